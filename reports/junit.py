@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from xml.etree import ElementTree
 
 from ..checkers.result import PropertyVerdict
-from ..support.omissions import doubt_lines
+from ..support.omissions import OmissionKind, doubt_lines
 from .findings import INSTANCE, ReportedFinding, findings
 from .judged import CiVerdict, JobResult
 
@@ -64,8 +64,10 @@ def _case(
         if kind != "skipped":
             result.set("type", judged.ci_verdict.value)
             result.text = "\n".join([text, *_next(finding)])
+    others = {(OmissionKind.EMPTY_CLAIM, one) for one in judged.result.properties if one != name}
+    doubts = doubt_lines(one for one in judged.omissions if (one.kind, one.subject) not in others)
     premises = () if finding else judged.premises.get(name, ())
-    if told := "\n".join([*doubt_lines(judged.omissions), *premises]):
+    if told := "\n".join([*doubts, *(one for one in premises if one not in "".join(doubts))]):
         ElementTree.SubElement(case, "system-out").text = _UNPRINTABLE.sub("?", told)
     return case
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
@@ -10,6 +11,9 @@ from enum import Enum
 
 _LIMIT, _DOUBT = False, True
 _SHORT = 45  # characters
+_EXPLORE = "let --engine explore run to its end"
+_COPIED = "declare them as Set, Seq or Map"
+_PROJECT = "return them from `project`"
 
 
 @dataclass(frozen=True)
@@ -48,21 +52,17 @@ class OmissionKind(Enum):
     POOR_SAMPLE = _DOUBT, "{}", "take more runs, or longer ones"
     NO_CLAIM = _DOUBT, "no property was judged", "add a property, or name one with --property"
     EMPTY_CLAIM = _DOUBT, "{}", "look at its premise, or raise a bound"
-    UNKNOWN_FAIR_RUN = _DOUBT, "no run is known to satisfy the assumptions of {}", "explore it"
-    UNJUDGED_PROPERTY = _DOUBT, "properties that this engine cannot judge: {}", "explore them"
+    UNKNOWN_FAIR_RUN = _DOUBT, "no run is known to satisfy the assumptions of {}", _EXPLORE
+    UNJUDGED_PROPERTY = _DOUBT, "properties that this engine cannot judge: {}", _EXPLORE
     UNTRIED_VALUE = _DOUBT, "{}", "give the parameter a finite type"
     UNTRIED_ORDER = _DOUBT, "{}", "sort the set before the loop"
     UNPROVED_SAFETY = _DOUBT, "{}", "add an invariant that excludes it"
     SHARED_OBJECT = (
         _DOUBT,
         "objects that Python may share or keep in another class: {}",
-        "store copies, or confirm every state with QUORATE_CONFIRM=all",
+        f"{_COPIED}, or run with QUORATE_CONFIRM=all",
     )
-    SHARED_IN_OTHER_SIZES = (
-        _DOUBT,
-        "objects that Python may share in other sizes: {}",
-        "store copies",
-    )
+    SHARED_IN_OTHER_SIZES = _DOUBT, "objects that Python may share in other sizes: {}", _COPIED
     UNCONFIRMED = _DOUBT, "{}", "check with --engine python"
 
     # Of code that is compared with a spec
@@ -84,16 +84,12 @@ class OmissionKind(Enum):
         "no race was judged in {} of steps that can exceed a declared bound",
         "raise the bound",
     )
-    UNDRIVEN_ACTION = _DOUBT, "actions never taken by the code: {}", "use an instance that has them"
+    UNDRIVEN_ACTION = _DOUBT, "actions never taken by the code: {}", "enable them in the instance"
     UNREFUSED_ACTION = _DOUBT, "actions never refused: {}", "use an instance that forbids them"
     PARTIAL_REFUSAL = _DOUBT, "refused after a change of state: {}", "refuse before any change"
-    HIDDEN_STATE = _DOUBT, "never shown by the adapter: {}", "return them from `project`"
+    HIDDEN_STATE = _DOUBT, "never shown by the adapter: {}", _PROJECT
     HIDDEN_INPUT = _DOUBT, "{} also reads what the adapter does not show", "show it in `project`"
-    HIDDEN_PROGRESS = (
-        _DOUBT,
-        "progress in what the adapter does not show would be missed: {}",
-        "return them from `project`",
-    )
+    HIDDEN_PROGRESS = _DOUBT, "progress in what the adapter hides would be missed: {}", _PROJECT
     UNCOMPARED_EFFECT = _DOUBT, "effects that were not compared: {}", "map them in the adapter"
     PENDING_WORK = _DOUBT, "still pending at the end of a step: {}", "await it in the adapter"
 
@@ -102,22 +98,22 @@ class OmissionKind(Enum):
     UNLOGGED_STATE = _DOUBT, "variables that the log never shows: {}", "log them with the events"
     CUT_LOG = _DOUBT, "a log ends early, so only the first {} lines count", "use the whole logs"
     CUT_LINE = _DOUBT, "the file is cut off in line {}: only whole events count", "complete it"
-    GUESSED_ORDER = _DOUBT, "events are ordered by time", "--order lines takes the file's order"
+    GUESSED_ORDER = _DOUBT, "events are ordered by time", "choose --order time or --order lines"
     NO_ANSWER = _DOUBT, "no operation was answered, so nothing could be wrong", "record answers"
 
     # Of schedules
     UNREPEATED_FAILURE = _DOUBT, "{}", "make the program independent of all outside its process"
     UNSTARTED_TASK = _DOUBT, "{}", "name a function that runs as a task"
-    TIMED_OUT_RUNS = _DOUBT, "{}", "with --max-delay, that is a failure"
+    TIMED_OUT_RUNS = _DOUBT, "{}", "set --max-delay to what the program must survive"
     CUT_RUNS = _DOUBT, "{}", "raise --time-limit, or shorten the program"
     ESCAPED_RUNS = _DOUBT, "{}", "replace that part with one that the loop can schedule"
-    CANCELLED_RUNS = _DOUBT, "{}", "name the task to cancel: cancel=FUNCTION"
+    CANCELLED_RUNS = _DOUBT, "{}", "catch it there, or cancel another task with cancel=FUNCTION"
     OWN_THREAD = _DOUBT, "{}", "look for data races with another tool"
     STALE_SCHEDULE = _DOUBT, "{}", "search again, without the saved schedule"
     UNSHRUNK_FAILURE = _LIMIT, "there was no time to shrink the failure fully", "raise --time-limit"
 
     # Of runs under faults
-    UNSTRUCK_FAULT = _DOUBT, "faults that never struck: {}", "run longer, or with other seeds"
+    UNSTRUCK_FAULT = _DOUBT, "faults that never struck: {}", "run longer, or leave them out"
     UNJUDGED_RUN = _DOUBT, "{}", "raise the limits, or run `histories` or `validate` on its files"
     UNFINISHED_READS = _DOUBT, "{}", "raise --time-limit, or --set patience"
     NODE_EXIT = _DOUBT, "{}", "read the node's log"
@@ -224,17 +220,17 @@ def within(scope: str, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
 
 
 def merged(omissions: Iterable[Omission]) -> list[Omission]:
-    """Make one omission of those whose subjects form a list in one sentence."""
+    """Make one omission of those whose subjects form a list, at its first place in the project."""
     groups: dict[Omission, list[Omission]] = {}
     for one in dict.fromkeys(omissions):
         is_listed = one.kind.template != "{}" and not one.detail
-        groups.setdefault(replace(one, subject="", place=None) if is_listed else one, []).append(
-            one
-        )
-    return [
-        replace(key, subject=", ".join(one.subject for one in some)) if some[1:] else some[0]
-        for key, some in groups.items()
-    ]
+        key = replace(one, subject="", place=None) if is_listed else one
+        groups.setdefault(key, []).append(one)
+    found = []
+    for some in groups.values():
+        own = (one for one in some if one.place and not os.path.isabs(one.place.file))
+        found.append(replace(next(own, some[0]), subject=", ".join(one.subject for one in some)))
+    return found
 
 
 def limits_among(omissions: Iterable[Omission]) -> list[Omission]:

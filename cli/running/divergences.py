@@ -206,8 +206,7 @@ def _left_out(report: ConformanceReport) -> str:
     others = [one.name for one in report.model.instances if not one.flaws and one is not entry]
     told = f"{', '.join(others[:4])}{', ...' if others[4:] else ''}" if others else ""
     larger = f"other instances (--instance {told})" if others else "other parameters (--set)"
-    beyond = "" if report.asked.beyond else "; steps that the spec does not allow (--beyond)"
-    return f"left out: {larger}{beyond}"
+    return f"left out: {larger}"
 
 
 def _figures(result: Conformance) -> Iterator[str]:

@@ -269,9 +269,9 @@ def _everything(report: CheckReport) -> Iterator[Line]:
     yield from _coverage(result)
     yield from _bounds(result)
     yield from _obligations(result, every=True)
-    if result.assumptions:
+    if rest := [one for one in result.assumptions if one not in sentences(report.omissions)]:
         yield heading("assumptions and evidence")
-        yield from (f"  {one}" for one in result.assumptions)
+        yield from (f"  {one}" for one in rest)
     for violation in (*result.unproved, *result.violations):
         yield from _counterexample(report, violation)
     if limits := limits_among(report.omissions):

@@ -440,3 +440,28 @@ def test_markdown_shows_the_scope_of_a_doubt_as_it_is_written(quorate):
     write_project(None)
     Path("manifest.toml").write_text(MANIFEST.replace("small", "~a~ &lt; $b$"))
     assert r"doubt: shelf/\~a\~ \&lt; \$b\$: " in quorate("ci", "--markdown", "-").out
+
+
+def test_a_doubt_about_several_subjects_has_the_place_of_the_first(quorate):
+    write_project(None)
+    assert "class: items, saved (shelf.py:7);" in " ".join(quorate("check", "shelf").out.split())
+
+
+def test_an_empty_claim_is_doubted_once_and_only_in_its_own_test_case(quorate):
+    write_project(None)
+    claim = """
+    def is_overfull(self) -> bool:
+        return len(self.items) > 2
+
+    @leads_to(when=is_overfull)
+    def emptied(self) -> bool:
+        return not self.items
+
+    @invariant"""
+    spec = SPEC.replace("\n    @invariant", claim).replace("invariant,", "invariant, leads_to,")
+    Path("shelf.py").write_text(spec)
+    assert quorate("check", "shelf", "-v").out.count("`when` is never true") == 1
+    quorate("ci", "--junit", "junit.xml")
+    cases = ElementTree.parse("junit.xml").iter("testcase")
+    told = {one.get("name"): one.findtext("system-out").count("is never true") for one in cases}
+    assert (told["emptied (explore)"], told["saved_is_older (explore)"]) == (1, 0)

@@ -172,7 +172,7 @@ def test_by_itself_it_takes_a_small_instance(
         ran = quorate("conform", lock, "--against", against, "-v")
         assert (ran.status, ran.err) == (0, "")
         assert ran.out.splitlines()[1].endswith("(instance two)")
-        assert "left out: other instances (--instance three); steps that the spec" in ran.out
+        assert "left out: other instances (--instance three)\n" in ran.out
         again = ran.out.splitlines()[-1]
         assert again == f"again: quorate conform {lock} --instance two --against {against}"
     named = quorate("conform", lock, "--against", "real", "--instance", "three", "-v")
