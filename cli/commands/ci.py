@@ -31,17 +31,8 @@ from ..catalog.manifest import Manifest
 from ..judging.project import CiShard, judge_cases, judge_implementations
 from ..judging.specs import cases_of, unreadable
 from ..running.pools import pool_for_manifests, require_one_of
+from ..terminal import options
 from ..terminal.detail import is_verbose
-from ..terminal.options import (
-    CacheOption,
-    ClusterOption,
-    ConfigOption,
-    JobsOption,
-    JsonOption,
-    SlowOption,
-    output_option,
-    text_option,
-)
 from ..terminal.outputs import JsonOutput, OutputTarget
 from ..terminal.screen import ScreenSection, more, present, to_copy, window
 from ..terminal.status import guarded, say, tolerating_closed_output
@@ -106,16 +97,16 @@ class _CiOutputWriters:
 
 @guarded(doing="checking instances")
 def command(
-    config: ConfigOption = None,
-    slow: SlowOption = None,
-    workers: JobsOption = None,
-    cluster: ClusterOption = None,
-    cache: CacheOption = True,
-    part: Annotated[str, text_option("K/N", "Run only the K-th of N shards.")] = "1/1",
-    junit: Annotated[str | None, output_option("Write JUnit XML.")] = None,
-    sarif: Annotated[str | None, output_option("Write SARIF.")] = None,
-    markdown: Annotated[str | None, output_option("Write a Markdown summary.")] = None,
-    json: JsonOption = None,
+    config: options.ConfigOption = None,
+    slow: options.SlowOption = None,
+    workers: options.JobsOption = None,
+    cluster: options.ClusterOption = None,
+    cache: options.CacheOption = True,
+    part: Annotated[str, options.text_option("K/N", "Run only the K-th of N shards.")] = "1/1",
+    junit: Annotated[str | None, options.output_option("Write JUnit XML.")] = None,
+    sarif: Annotated[str | None, options.output_option("Write SARIF.")] = None,
+    markdown: Annotated[str | None, options.output_option("Write a Markdown summary.")] = None,
+    json: options.JsonOption = None,
 ) -> CommandResult[Sequence[JobResult]]:
     """Check a project's instances and implementations against the expectations in its manifests."""
     require_one_of(cluster, workers_given=workers is not None)

@@ -21,17 +21,8 @@ from ...support.omissions import INTERRUPTION, Omission, within
 from ...support.results import CommandResult, Status, gravest
 from ...support.suggestions import unknown
 from ...traces.display.fitting import Line
+from ..terminal import options
 from ..terminal.detail import is_verbose
-from ..terminal.options import (
-    FlawOption,
-    InstanceOption,
-    JsonOption,
-    MaxMemoryOption,
-    SetOption,
-    TimeLimitOption,
-    output_option,
-    text_option,
-)
 from ..terminal.outputs import JsonOutput, OutputTarget, stdout_is_ours
 from ..terminal.screen import more, present, verdict, window
 from ..terminal.status import guarded, say
@@ -71,30 +62,31 @@ def _on_interrupt(json: str | None = None, **_: Any) -> None:
 @guarded(interrupted=_on_interrupt, doing="checking the histories")
 def command(
     files: Annotated[list[str], typer.Argument(metavar="FILE...", help=_FILES)],
-    model: Annotated[str, text_option("MODEL", _MODEL, "--model")],
+    model: Annotated[str, options.text_option("MODEL", _MODEL, "--model")],
     sequential: Annotated[bool, _flag("--sequential", "Check sequential consistency.")] = False,
     initial: Annotated[
-        str | None, text_option("JSON", "First value of a register, key or counter.")
+        str | None, options.text_option("JSON", "First value of a register, key or counter.")
     ] = None,
     independent: Annotated[
         bool, _flag("--independent", "Each value is [key, value], as in Jepsen.")
     ] = False,
-    order: Annotated[str | None, text_option("ORDER", _ORDER, "--order")] = None,
+    order: Annotated[str | None, options.text_option("ORDER", _ORDER, "--order")] = None,
     drop_cut_line: Annotated[
         bool, _flag("--drop-cut-line", "Leave out a last line that is cut off.")
     ] = False,
-    instance: InstanceOption = None,
-    set_: SetOption = None,
-    flaw: FlawOption = None,
+    instance: options.InstanceOption = None,
+    set_: options.SetOption = None,
+    flaw: options.FlawOption = None,
     unlogged: Annotated[
-        list[str] | None, text_option("ACTION", "Action of the spec that may happen unseen.")
+        list[str] | None,
+        options.text_option("ACTION", "Action of the spec that may happen unseen."),
     ] = None,
-    time_limit: TimeLimitOption = None,
-    max_memory: MaxMemoryOption = None,
+    time_limit: options.TimeLimitOption = None,
+    max_memory: options.MaxMemoryOption = None,
     html: Annotated[
-        str | None, output_option("Write a page with a bar for each operation.")
+        str | None, options.output_option("Write a page with a bar for each operation.")
     ] = None,
-    json: JsonOption = None,
+    json: options.JsonOption = None,
 ) -> CommandResult[Sequence[JudgedFile]]:
     """Check that the histories of a system's clients are linearizable."""
     data, page = JsonOutput(json), OutputTarget(html, "--html")

@@ -26,14 +26,7 @@ from ..running.instances import build
 from ..running.results import sign
 from ..running.saving import SUFFIX
 from ..running.second_opinion import require_same
-from ..terminal.options import (
-    FlawOption,
-    InstanceOption,
-    ModelOption,
-    SetOption,
-    path_argument,
-    path_option,
-)
+from ..terminal import options
 from ..terminal.outputs import DEFAULT_TRACE_DIR, OutputTarget, require_writable
 from ..terminal.screen import present, to_copy
 from ..terminal.status import guarded
@@ -41,12 +34,14 @@ from ..terminal.status import guarded
 
 @guarded(doing="importing")
 def command(
-    trace: Annotated[Path, path_argument("FILE", "ITF, or TLC's -dumpTrace json.")],
-    model: ModelOption,
-    instance: InstanceOption = None,
-    set_: SetOption = None,
-    flaw: FlawOption = None,
-    out: Annotated[Path | None, path_option("FILE", "Default: a file in quorate-traces.")] = None,
+    trace: Annotated[Path, options.path_argument("FILE", "ITF, or TLC's -dumpTrace json.")],
+    model: options.ModelOption,
+    instance: options.InstanceOption = None,
+    set_: options.SetOption = None,
+    flaw: options.FlawOption = None,
+    out: Annotated[
+        Path | None, options.path_option("FILE", "Default: a file in quorate-traces.")
+    ] = None,
 ) -> CommandResult[Trace]:
     """Convert a trace from Apalache, Quint or TLC into a Quorate trace of the model."""
     found, settings = select_layer(find(model), instance, set_, flaw)

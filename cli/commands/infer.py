@@ -22,18 +22,8 @@ from ..running.present import check_details, check_result
 from ..running.results import CheckReport, finished
 from ..running.saving import say_unsaved
 from ..running.second_opinion import require_same
+from ..terminal import options
 from ..terminal.detail import is_quiet
-from ..terminal.options import (
-    InstanceOption,
-    JsonOption,
-    ModelArgument,
-    SetOption,
-    TimeLimitOption,
-    TraceDirOption,
-    int_option,
-    path_option,
-    text_option,
-)
 from ..terminal.outputs import JsonOutput, as_warnings, require_trace_dir, require_writable
 from ..terminal.progress import ProgressDisplay
 from ..terminal.screen import ScreenSection, present
@@ -53,19 +43,23 @@ FOUND_BY = "Found by: quorate infer "
 
 @guarded(doing="looking for invariants")
 def command(
-    model: ModelArgument,
-    instance: InstanceOption = None,
-    set_: SetOption = None,
+    model: options.ModelArgument,
+    instance: options.InstanceOption = None,
+    set_: options.SetOption = None,
     property_: Annotated[
         list[str] | None,
-        text_option("NAME", "Invariant to prove. Default: the one checked.", "--property"),
+        options.text_option("NAME", "Invariant to prove. Default: the one checked.", "--property"),
     ] = None,
-    variables: Annotated[int, int_option("Maximum quantified variables per clause.", 0, 6)] = 3,
-    literals: Annotated[int, int_option("Maximum literals per clause.", 1, 6)] = 3,
-    time_limit: TimeLimitOption = None,
-    out: Annotated[Path | None, path_option("FILE.py", "Write the invariants here.")] = None,
-    trace_dir: TraceDirOption = None,
-    json: JsonOption = None,
+    variables: Annotated[
+        int, options.int_option("Maximum quantified variables per clause.", 0, 6)
+    ] = 3,
+    literals: Annotated[int, options.int_option("Maximum literals per clause.", 1, 6)] = 3,
+    time_limit: options.TimeLimitOption = None,
+    out: Annotated[
+        Path | None, options.path_option("FILE.py", "Write the invariants here.")
+    ] = None,
+    trace_dir: options.TraceDirOption = None,
+    json: options.JsonOption = None,
 ) -> CommandResult[CheckReport]:
     """Find auxiliary invariants that make a property inductive."""
     from ...checkers.specs.symbolic.infer.clauses import ClauseTemplate

@@ -14,16 +14,8 @@ from ..catalog.locations import located
 from ..catalog.registry import find
 from ..judging.reviewing import subject_of
 from ..running.second_opinion import require_same
+from ..terminal import options
 from ..terminal.detail import is_verbose
-from ..terminal.options import (
-    JsonOption,
-    ModelArgument,
-    SetOption,
-    SlowOption,
-    WorkersOption,
-    seconds_option,
-    text_option,
-)
 from ..terminal.outputs import JsonOutput
 from ..terminal.progress import ProgressDisplay
 from ..terminal.screen import heading, publish
@@ -44,18 +36,18 @@ def _on_interrupt(model: str, json: str | None, **_: Any) -> None:
 
 @guarded(interrupted=_on_interrupt, doing="reviewing")
 def command(
-    model: ModelArgument,
+    model: options.ModelArgument,
     instance: Annotated[
         list[str] | None,
-        text_option("NAME", "Instance to review. Default: all fast ones that hold."),
+        options.text_option("NAME", "Instance to review. Default: all fast ones that hold."),
     ] = None,
-    set_: SetOption = None,
-    slow: SlowOption = None,
+    set_: options.SetOption = None,
+    slow: options.SlowOption = None,
     time_limit: Annotated[
-        float | None, seconds_option(f"Stop after this time. Default: {SECONDS:.0f}.")
+        float | None, options.seconds_option(f"Stop after this time. Default: {SECONDS:.0f}.")
     ] = None,
-    workers: WorkersOption = 1,
-    json: JsonOption = None,
+    workers: options.WorkersOption = 1,
+    json: options.JsonOption = None,
 ) -> CommandResult[ReviewResult]:
     """Find claims that cannot fail, and parts of a spec that no instance uses."""
     from ...checkers.specs.review.engine import review

@@ -25,18 +25,8 @@ from ...support.plurals import counted
 from ...support.results import CommandResult, Status
 from ...traces.display.fitting import Line
 from ..catalog.targets import faults_named, find_target, with_settings
-from ..terminal import interrupts, stages
+from ..terminal import interrupts, options, stages
 from ..terminal.detail import is_verbose
-from ..terminal.options import (
-    FlawOption,
-    JsonOption,
-    MaxMemoryOption,
-    int_option,
-    output_option,
-    path_option,
-    seconds_option,
-    text_option,
-)
 from ..terminal.outputs import (
     DEFAULT_TRACE_DIR,
     JsonOutput,
@@ -65,23 +55,26 @@ def _on_interrupt(json: str | None = None, **_: Any) -> None:
 def command(
     target: Annotated[str | None, typer.Argument(metavar="[TARGET]", help=_TARGET)] = None,
     maelstrom: Annotated[
-        str | None, text_option("COMMAND", "A node that speaks Maelstrom's protocol.")
+        str | None, options.text_option("COMMAND", "A node that speaks Maelstrom's protocol.")
     ] = None,
-    workload: Annotated[str | None, text_option("NAME", _WORKLOAD)] = None,
-    fault: Annotated[list[str] | None, text_option("LIST", _FAULTS, "--faults", "--fault")] = None,
-    seed: Annotated[int, int_option("Random seed of the faults.", 0)] = 0,
-    only: Annotated[str | None, text_option("NUMBERS", _ONLY)] = None,
-    set_: Annotated[list[str] | None, text_option("NAME=VALUE", _SET, "--set")] = None,
-    flaw: FlawOption = None,
+    workload: Annotated[str | None, options.text_option("NAME", _WORKLOAD)] = None,
+    fault: Annotated[
+        list[str] | None, options.text_option("LIST", _FAULTS, "--faults", "--fault")
+    ] = None,
+    seed: Annotated[int, options.int_option("Random seed of the faults.", 0)] = 0,
+    only: Annotated[str | None, options.text_option("NUMBERS", _ONLY)] = None,
+    set_: Annotated[list[str] | None, options.text_option("NAME=VALUE", _SET, "--set")] = None,
+    flaw: options.FlawOption = None,
     time_limit: Annotated[
-        float | None, seconds_option("End within this time, shrinking included. Default: 60.")
+        float | None,
+        options.seconds_option("End within this time, shrinking included. Default: 60."),
     ] = None,
-    max_memory: MaxMemoryOption = None,
+    max_memory: options.MaxMemoryOption = None,
     trace_dir: Annotated[
-        Path | None, path_option("DIR", "Folder for the history, the logs and the report.")
+        Path | None, options.path_option("DIR", "Folder for the history, the logs and the report.")
     ] = None,
-    html: Annotated[str | None, output_option("Write the report here instead.")] = None,
-    json: JsonOption = None,
+    html: Annotated[str | None, options.output_option("Write the report here instead.")] = None,
+    json: options.JsonOption = None,
 ) -> CommandResult[StressSearchResult]:
     """Run a system as real processes under faults, and judge what its clients saw."""
     limit = time_limit or 60.0

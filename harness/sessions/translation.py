@@ -9,21 +9,7 @@ from functools import cached_property, lru_cache, partial
 from typing import Any, Protocol, TypeAlias, assert_never, cast
 
 from ...language import Node, Spec
-from ...language.ir.types import (
-    BagType,
-    BoolType,
-    DictType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-)
+from ...language.ir import types
 from ...language.ir.unions import is_mixed
 from ...language.runtime.frozen import freeze
 from ...language.schema.shape import SpecSchema, parameter_attributes, shape_of
@@ -144,7 +130,11 @@ class ValueTranslator:
         found = {}
         for variable, shape in self.shape.variables.items():
             match shape.type:
-                case SetType(NodeType(s)) | MapType(NodeType(s)) | DictType(key=NodeType(s)):
+                case (
+                    types.SetType(types.NodeType(s))
+                    | types.MapType(types.NodeType(s))
+                    | types.DictType(key=types.NodeType(s))
+                ):
                     found[variable] = self.names(s.name)
         return found
 
@@ -152,9 +142,9 @@ class ValueTranslator:
         """The element classes of a variable. Raises TypeError unless it is a set of records."""
         shape = self.shape.variables[variable]
         match shape.type:
-            case SetType(UnionType(variants)):
+            case types.SetType(types.UnionType(variants)):
                 return tuple(self.shape.universe.records[one.name] for one in variants)
-            case SetType(RecordType(name)):
+            case types.SetType(types.RecordType(name)):
                 return (self.shape.universe.records[name],)
             case _:
                 raise TypeError(f"{variable} is no set of records: {shape.type}")
@@ -186,7 +176,7 @@ class ValueTranslator:
         shape = self.shape.variables.get(name)
         return value if shape is None else self.value(shape.type, value)
 
-    def value(self, kind: Type, value: Any) -> Value:
+    def value(self, kind: types.Type, value: Any) -> Value:
         """A value of a core as a type of the spec; a value of that type is its own.
 
         Integers go through `number` if needed, and nodes through `name`; for `Node | None`, an
@@ -197,11 +187,11 @@ class ValueTranslator:
         return self._converter(kind)(value)
 
     @cached_property
-    def _converters(self) -> dict[int, tuple[Type, _Converter]]:
+    def _converters(self) -> dict[int, tuple[types.Type, _Converter]]:
         """Keyed by identity, since hashing a nested type is slow. An entry keeps its type alive."""
         return {}
 
-    def _converter(self, kind: Type) -> _Converter:
+    def _converter(self, kind: types.Type) -> _Converter:
         """The conversion to a type. It runs after every step, so the type is inspected once."""
         if known := self._converters.get(id(kind)):
             return known[1]
@@ -219,67 +209,67 @@ class ValueTranslator:
         self._converters[id(kind)] = kind, convert
         return convert
 
-    def _plain_converter(self, kind: Type) -> _Converter:
+    def _plain_converter(self, kind: types.Type) -> _Converter:
         match kind:
-            case BoolType():
+            case types.BoolType():
                 return itself
-            case IntType():
+            case types.IntType():
                 return lambda value: value if isinstance(value, int) else self.number(value)
-            case EnumType("str"):
+            case types.EnumType("str"):
                 return Text
-            case RecordType("tuple"):
+            case types.RecordType("tuple"):
                 return lambda value: self._record(kind, partial(getattr, Row(*value)))
-            case EnumType(name):
+            case types.EnumType(name):
                 member = self.shape.universe.enums[name]
                 return lambda value: member(value.value if isinstance(value, Enum) else value)
-            case NodeType():
+            case types.NodeType():
                 return lambda one: one if isinstance(one, Node) else self.nodes[self.name(one)]
-            case OptionType(inner):
+            case types.OptionType(inner):
                 some = self._converter(inner)
                 return lambda one: None if one is None or self._nobody(inner, one) else some(one)
-            case DictType():
+            case types.DictType():
                 left, right = self._converter(kind.key), self._converter(kind.value)
                 make = CLASSES[kind.name].of
                 return lambda pairs: make({left(k): right(v) for k, v in dict(pairs).items()})
-            case RecordType(name):
+            case types.RecordType(name):
                 record = self.shape.universe.records[name]
                 return lambda value: (
                     value
                     if isinstance(value, record) and is_fixed(value)
                     else self._record(kind, partial(getattr, value))
                 )
-            case UnionType() if is_mixed(kind):
+            case types.UnionType() if is_mixed(kind):
                 return freeze
-            case UnionType(variants):
+            case types.UnionType(variants):
                 by_name = {one.name: self._converter(one) for one in variants}
                 return lambda value: by_name[type(value).__name__](value)
-            case SetType(element) | SeqType(element):
+            case types.SetType(element) | types.SeqType(element):
                 item = self._converter(element)
-                collect = frozenset if isinstance(kind, SetType) else tuple
+                collect = frozenset if isinstance(kind, types.SetType) else tuple
                 return lambda value: collect(map(item, value))
-            case BagType(element):
+            case types.BagType(element):
                 item = self._converter(element)
                 return lambda value: FrozenBag((item(one), n) for one, n in value.items())
-            case MapType(key, inner):
+            case types.MapType(key, inner):
                 return self._map_converter(key, inner)
             case _:
                 assert_never(kind)
 
-    def _record(self, kind: RecordType, field: Callable[[str], Any]) -> Value:
+    def _record(self, kind: types.RecordType, field: Callable[[str], Any]) -> Value:
         make = self.shape.universe.records[kind.name]
         return make(**{name: self.value(inner, field(name)) for name, inner in kind.fields})
 
-    def _map_converter(self, key: Type, inner: Type) -> _Converter:
+    def _map_converter(self, key: types.Type, inner: types.Type) -> _Converter:
         absent: dict[Value, Value] = {}
         match key, inner:
-            case NodeType(sort), OptionType():
+            case types.NodeType(sort), types.OptionType():
                 absent = dict.fromkeys(self.shape.universe.nodes[sort.name])
-            case IntType(low, high), OptionType():
+            case types.IntType(low, high), types.OptionType():
                 absent = dict.fromkeys(range(low, high + 1))
         left, right = self._converter(key), self._converter(inner)
         return lambda pairs: FrozenMap(absent | {left(k): right(v) for k, v in dict(pairs).items()})
 
-    def _nobody(self, kind: Type, value: Any) -> bool:
-        if not isinstance(kind, NodeType) or isinstance(value, Node):
+    def _nobody(self, kind: types.Type, value: Any) -> bool:
+        if not isinstance(kind, types.NodeType) or isinstance(value, Node):
             return False
         return self.name(value) not in self.nodes

@@ -6,18 +6,8 @@ from collections.abc import Callable, Iterator
 from random import Random
 from typing import Any
 
+from ...language.ir import types
 from ...language.ir.nodes import Action, Kind, Parameter, SpecIR
-from ...language.ir.types import (
-    BoolType,
-    EnumType,
-    IntType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SetType,
-    Type,
-    UnionType,
-)
 from ...language.values.core import Value
 from ...language.values.labels import Label
 from ...language.values.universe import Universe
@@ -75,7 +65,9 @@ class RequestGenerator:
             yield site.name, _label(action, [*values[:first], site, *values[first + 1 :]])
 
     def _is_site(self, parameter: Parameter) -> bool:
-        return isinstance(parameter.type, NodeType) and parameter.type.sort.name in self._sites
+        return (
+            isinstance(parameter.type, types.NodeType) and parameter.type.sort.name in self._sites
+        )
 
     def served(self, name: str) -> None:
         """Record that a site accepted the last request."""
@@ -97,25 +89,25 @@ class RequestGenerator:
         known = [pick for pick in picks if pick is not None]
         return known if len(known) == len(picks) else None
 
-    def _pick(self, kind: Type, *, messages: bool = False) -> Pick | None:
+    def _pick(self, kind: types.Type, *, messages: bool = False) -> Pick | None:
         match kind:
-            case BoolType():
+            case types.BoolType():
                 return lambda random: random.random() < 0.5
-            case IntType(low, high):
+            case types.IntType(low, high):
                 return lambda random: random.randint(low, high)
-            case EnumType(name, names):
+            case types.EnumType(name, names):
                 members = [self._universe.member(name, one) for one in names]
                 return lambda random: random.choice(members)
-            case NodeType(sort):
+            case types.NodeType(sort):
                 nodes = self._universe.nodes[sort.name]
                 return lambda random: random.choice(nodes)
-            case OptionType(inner):
+            case types.OptionType(inner):
                 some = self._pick(inner)
                 return some and (lambda random: some(random) if random.random() < 0.5 else None)
-            case SetType(NodeType(sort)):
+            case types.SetType(types.NodeType(sort)):
                 every = self._universe.nodes[sort.name]
                 return lambda random: frozenset(n for n in every if random.random() < 0.5)
-            case RecordType() | UnionType() if messages:
+            case types.RecordType() | types.UnionType() if messages:
                 return lambda random: None  # the message itself, which no answer reads
         return None
 
@@ -129,7 +121,9 @@ def fault_targets(kind: Kind, ir: SpecIR, universe: Universe, words: Vocabulary)
     found: set[str] = set()
     for action in ir.actions:
         if action.kind is kind:
-            sorts = [p.type.sort.name for p in action.parameters if isinstance(p.type, NodeType)]
+            sorts = [
+                p.type.sort.name for p in action.parameters if isinstance(p.type, types.NodeType)
+            ]
             if sort := next((one for one in sorts if runs(words, one)), None):
                 found.update(one.name for one in universe.nodes[sort])
             elif not words.others:

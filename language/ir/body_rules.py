@@ -6,29 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import assert_never
 
-from .nodes import (
-    Apply,
-    Assign,
-    Bind,
-    Binder,
-    Choose,
-    Comprehension,
-    Const,
-    Do,
-    Expr,
-    Fold,
-    For,
-    If,
-    Key,
-    Local,
-    Mutate,
-    Op,
-    Path,
-    Require,
-    SourceSpan,
-    Stmt,
-    Var,
-)
+from . import nodes
 from .signatures import IllTypedError, check_apply, check_change, check_fold, element_type, fits
 from .type_text import shown
 from .types import BOOL, BoolType, EnumType, IntType, MapType, NodeType, OptionType, SeqType, Type
@@ -43,7 +21,7 @@ class IRProblem:
 
     where: str
     message: str
-    span: SourceSpan | None = None
+    span: nodes.SourceSpan | None = None
 
     def __str__(self) -> str:
         place = "" if self.span is None else f" ({self.span.file}:{self.span.line})"
@@ -57,7 +35,7 @@ class ProblemSink:
     problems: list[IRProblem]
     where: str
 
-    def __call__(self, message: str, span: SourceSpan | None = None) -> None:
+    def __call__(self, message: str, span: nodes.SourceSpan | None = None) -> None:
         """Note a problem."""
         self.problems.append(IRProblem(self.where, message, span))
 
@@ -74,35 +52,35 @@ class BodyVerifier:
 
     # --- Expressions ---
 
-    def value(self, expr: Expr, wanted: Type, scope: Scope | None = None) -> None:
+    def value(self, expr: nodes.Expr, wanted: Type, scope: Scope | None = None) -> None:
         """Check an expression whose value is stored in, or used as, the type `wanted`."""
         self.expression(expr, {} if scope is None else scope)
         if not fits(expr.type, wanted):
             message = f"a value of {shown(wanted)} is needed, not of {shown(expr.type)}"
             self.report(message, expr.span)
 
-    def expression(self, expr: Expr, scope: Scope) -> None:
+    def expression(self, expr: nodes.Expr, scope: Scope) -> None:
         """Check an expression against its own declared type."""
         match expr:
-            case Const(kind, value):
+            case nodes.Const(kind, value):
                 if not _constant_fits(expr):
                     self.report(f"{value!r} is not a constant of {shown(kind)}", expr.span)
-            case Local(kind, name):
+            case nodes.Local(kind, name):
                 if name not in scope:
                     self.report(f"{name!r} may be read before it is bound", expr.span)
                 elif (bound := scope[name]) != kind:
                     self.report(f"{name!r} is of {shown(bound)}, not {shown(kind)}", expr.span)
-            case Var():
+            case nodes.Var():
                 self._variable(expr)
-            case Apply():
+            case nodes.Apply():
                 for arg in expr.args:
                     self.expression(arg, scope)
                 with _TypeRuleGuard(self.report, expr.span):
                     kinds = [arg.type for arg in expr.args]
                     check_apply(expr.op, kinds, expr.name, expr.type)
-            case Comprehension():
+            case nodes.Comprehension():
                 self._comprehension(expr, scope)
-            case Do():
+            case nodes.Do():
                 inner = dict(scope)
                 self._pure(expr.body, scope)
                 self.statements(expr.body, inner)
@@ -110,7 +88,7 @@ class BodyVerifier:
             case _:
                 assert_never(expr)
 
-    def _variable(self, expr: Var) -> None:
+    def _variable(self, expr: nodes.Var) -> None:
         if expr.name not in self.variables:
             self.report(f"no variable {expr.name!r} may be read here", expr.span)
         elif (kind := self.variables[expr.name]) != expr.type:
@@ -119,7 +97,7 @@ class BodyVerifier:
         if expr.after and not self.after:
             self.report("only step properties read the later state", expr.span)
 
-    def _comprehension(self, expr: Comprehension, scope: Scope) -> None:
+    def _comprehension(self, expr: nodes.Comprehension, scope: Scope) -> None:
         inner = dict(scope)
         for binder in expr.binders:
             self._binder(binder, inner)
@@ -137,10 +115,10 @@ class BodyVerifier:
             check_fold(expr.fold, sources, expr.body.type, default, expr.type)
         if not expr.binders:
             self.report("a comprehension needs a binder", expr.span)
-        if expr.fold is Fold.MAP and not _is_over_domain(expr.binders):
+        if expr.fold is nodes.Fold.MAP and not _is_over_domain(expr.binders):
             self.report("a map comprehension runs over a whole domain", expr.span)
 
-    def _binder(self, binder: Binder, scope: Scope) -> None:
+    def _binder(self, binder: nodes.Binder, scope: Scope) -> None:
         self.expression(binder.source, scope)
         with _TypeRuleGuard(self.report, binder.source.span):
             if element_type(binder.source.type) != binder.type:
@@ -150,55 +128,55 @@ class BodyVerifier:
         if binder.condition is not None:
             self.value(binder.condition, BOOL, {**scope, binder.name: binder.type})
 
-    def _pure(self, body: Iterable[Stmt], scope: Scope) -> None:
+    def _pure(self, body: Iterable[nodes.Stmt], scope: Scope) -> None:
         for stmt in body:
             match stmt:
-                case Bind(name):
+                case nodes.Bind(name):
                     if name in scope:
                         self.report(f"a Do binds {name!r} of its surroundings", stmt.span)
-                case If(_, then, orelse):
+                case nodes.If(_, then, orelse):
                     self._pure((*then, *orelse), scope)
-                case For(_, inner):
+                case nodes.For(_, inner):
                     self._pure(inner, scope)
                 case _:
                     self.report(f"{type(stmt).__name__} in a Do, which is pure", stmt.span)
 
     # --- Statements ---
 
-    def statements(self, body: Iterable[Stmt], scope: Scope) -> bool:
+    def statements(self, body: Iterable[nodes.Stmt], scope: Scope) -> bool:
         """Check statements; `scope` gains what they bind. False where the end is never reached."""
         reachable = True
         for stmt in body:
             reachable = self._statement(stmt, scope) and reachable
         return reachable
 
-    def _statement(self, stmt: Stmt, scope: Scope) -> bool:
+    def _statement(self, stmt: nodes.Stmt, scope: Scope) -> bool:
         match stmt:
-            case Assign(place, value):
+            case nodes.Assign(place, value):
                 self.value(value, place.type, scope)
                 self._place(place, scope)
-            case Mutate(change, place, args):
+            case nodes.Mutate(change, place, args):
                 self._place(place, scope)
                 for arg in args:
                     self.expression(arg, scope)
                 with _TypeRuleGuard(self.report, stmt.span):
                     check_change(change, place.type, [arg.type for arg in args])
-            case Bind(name, kind, value):
+            case nodes.Bind(name, kind, value):
                 self.value(value, kind, scope)
                 self._assigns(name, kind, scope, stmt.span)
-            case Require(condition):
+            case nodes.Require(condition):
                 self.value(condition, BOOL, scope)
-                return not (isinstance(condition, Const) and condition.value is False)
-            case If(condition, then, orelse):
+                return not (isinstance(condition, nodes.Const) and condition.value is False)
+            case nodes.If(condition, then, orelse):
                 self.value(condition, BOOL, scope)
                 return self._arms(then, orelse, scope)
-            case For(binder, body):
+            case nodes.For(binder, body):
                 self._binder(binder, scope)
                 inner = {**scope, binder.name: binder.type}
                 self.fixed.add(binder.name)
                 self.statements(body, inner)
                 self.fixed.discard(binder.name)
-            case Choose(binder):
+            case nodes.Choose(binder):
                 others = {name: kind for name, kind in scope.items() if name != binder.name}
                 self._binder(binder, others)
                 self._assigns(binder.name, binder.type, scope, stmt.span)
@@ -206,7 +184,7 @@ class BodyVerifier:
                 assert_never(stmt)
         return True
 
-    def _arms(self, then: Iterable[Stmt], orelse: Iterable[Stmt], scope: Scope) -> bool:
+    def _arms(self, then: Iterable[nodes.Stmt], orelse: Iterable[nodes.Stmt], scope: Scope) -> bool:
         first, second = dict(scope), dict(scope)
         ends = self.statements(then, first), self.statements(orelse, second)
         match ends:
@@ -218,24 +196,24 @@ class BodyVerifier:
                 scope.update((name, first[name]) for name in first.keys() & second.keys())
         return any(ends)
 
-    def _assigns(self, name: str, kind: Type, scope: Scope, span: SourceSpan | None) -> None:
+    def _assigns(self, name: str, kind: Type, scope: Scope, span: nodes.SourceSpan | None) -> None:
         if name in self.fixed:
             self.report(f"{name!r} is bound already and cannot be changed", span)
         if self.assigned.setdefault(name, kind) != kind:
             self.report(f"{name!r} is of {shown(self.assigned[name])}, then of {shown(kind)}", span)
         scope[name] = kind
 
-    def _place(self, place: Path, scope: Scope) -> None:
+    def _place(self, place: nodes.Path, scope: Scope) -> None:
         if place.var not in self.variables:
             self.report(f"no variable {place.var!r} can be changed here", place.span)
             return
         kind = self.variables[place.var]
         for step in place.steps:
-            inner = step.key if isinstance(step, Key) else step.index
+            inner = step.key if isinstance(step, nodes.Key) else step.index
             self.expression(inner, scope)
-            is_index = isinstance(inner.type, IntType) and step != Key(inner)
+            is_index = isinstance(inner.type, IntType) and step != nodes.Key(inner)
             match step, kind:
-                case (Key(), MapType(key, value)) if fits(inner.type, key):
+                case (nodes.Key(), MapType(key, value)) if fits(inner.type, key):
                     kind = value
                 case (_, SeqType(element)) if is_index:
                     kind = element
@@ -252,7 +230,7 @@ class _TypeRuleGuard:
     """Turns a broken type rule into a problem."""
 
     report: ProblemSink
-    span: SourceSpan | None
+    span: nodes.SourceSpan | None
 
     def __enter__(self) -> None:
         return
@@ -264,7 +242,7 @@ class _TypeRuleGuard:
         return True
 
 
-def _constant_fits(expr: Const) -> bool:
+def _constant_fits(expr: nodes.Const) -> bool:
     value = expr.value
     match expr.type:
         case BoolType():
@@ -280,8 +258,8 @@ def _constant_fits(expr: Const) -> bool:
     return False
 
 
-def _is_over_domain(binders: tuple[Binder, ...]) -> bool:
+def _is_over_domain(binders: tuple[nodes.Binder, ...]) -> bool:
     if len(binders) != 1 or binders[0].condition is not None:
         return False
     source = binders[0].source
-    return isinstance(source, Apply) and source.op is Op.DOMAIN
+    return isinstance(source, nodes.Apply) and source.op is nodes.Op.DOMAIN

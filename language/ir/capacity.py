@@ -15,22 +15,7 @@ from enum import Enum, auto
 from typing import Any, Generic, Self, TypeVar
 
 from ...support.limits import Limit, LimitReached
-from .types import (
-    INT,
-    INT_MAX,
-    BagType,
-    DictType,
-    IntType,
-    MapType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-    cardinality,
-    per_object,
-)
+from . import types
 from .walk import inner_types
 
 FIRST = 4
@@ -197,7 +182,7 @@ class CapacityTable:
         return CapacityTable({**self.sizes, key: min(most, size)}, self.least)
 
 
-UNLIMITED = CapacityTable(least=INT_MAX)
+UNLIMITED = CapacityTable(least=types.INT_MAX)
 """The capacities of a spec that only CPython runs."""
 
 
@@ -227,7 +212,7 @@ def admits(members: tuple[str, ...], text: str) -> bool:
     return text in members or isinstance(members, AnyStrings)
 
 
-def has_built_strings(kind: Type) -> bool:
+def has_built_strings(kind: types.Type) -> bool:
     """True if a type has a `str` in it that may grow."""
     return any(isinstance(getattr(part, "members", ()), KnownStrings) for part in parts(kind))
 
@@ -241,51 +226,52 @@ def exceeds(size: int, capacity: int | None, subject: str = "") -> bool:
     return True
 
 
-@per_object
-def parts(kind: Type) -> tuple[Type, ...]:
+@types.per_object
+def parts(kind: types.Type) -> tuple[types.Type, ...]:
     """A type and all types within it."""
     return kind, *(part for inner in inner_types(kind) for part in parts(inner))
 
 
-def capacity_of(kind: Type) -> Capacity | None:
+def capacity_of(kind: types.Type) -> Capacity | None:
     """The provisional capacity of the type itself, if it has one."""
-    limit = kind.high if isinstance(kind, IntType) else getattr(kind, "capacity", None)
+    limit = kind.high if isinstance(kind, types.IntType) else getattr(kind, "capacity", None)
     return limit if isinstance(limit, Capacity) else None
 
 
-def is_open(kind: Type) -> bool:
+def is_open(kind: types.Type) -> bool:
     """True if a type has a part without declared bounds. Its values must never be enumerated."""
     return any(
-        part == INT or capacity_of(part) is not None or _is_loose(part) for part in parts(kind)
+        part == types.INT or capacity_of(part) is not None or _is_loose(part)
+        for part in parts(kind)
     )
 
 
-def _is_loose(kind: Type) -> bool:
+def _is_loose(kind: types.Type) -> bool:
     """True for a dict whose encoding has values that are none of the dict."""
-    return isinstance(kind, DictType) and kind.capacity is not None
+    return isinstance(kind, types.DictType) and kind.capacity is not None
 
 
-def is_growable(kind: Type) -> bool:
+def is_growable(kind: types.Type) -> bool:
     """True if any part of a type has provisional capacity."""
     return any(capacity_of(part) is not None for part in parts(kind))
 
 
-def is_wide(kind: Type) -> bool:
+def is_wide(kind: types.Type) -> bool:
     """True for a bare `int`, and for most results of arithmetic on one."""
-    return isinstance(kind, IntType) and kind.high - kind.low > 2**32
+    return isinstance(kind, types.IntType) and kind.high - kind.low > 2**32
 
 
-def cells(kind: Type) -> int:
+def cells(kind: types.Type) -> int:
     """An estimate of the scalars in the largest value of a type."""
     match kind:
-        case OptionType(inner):
+        case types.OptionType(inner):
             return cells(inner)
-        case SetType() | SeqType() | BagType():
+        case types.SetType() | types.SeqType() | types.BagType():
             return (kind.capacity or 1) * cells(kind.element)
-        case MapType(key, value):
-            return cardinality(key) * cells(value)
-        case RecordType(_, fields):
+        case types.MapType(key, value):
+            return types.cardinality(key) * cells(value)
+        case types.RecordType(_, fields):
             return sum(cells(inner) for _, inner in fields)
-        case UnionType(variants):
+        case types.UnionType(variants):
             return max(map(cells, variants))
     return 1

@@ -6,22 +6,8 @@ import re
 from typing import assert_never
 from urllib.parse import quote
 
+from . import types
 from .sexpr import Node, SexprAtom, form, quoted, write
-from .types import (
-    BagType,
-    BoolType,
-    DictType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-)
 
 
 class PrintedDefault:
@@ -47,43 +33,43 @@ def _text(default: object) -> str:
     return re.sub(r" at 0x\w+", "", repr(default))
 
 
-def shown(kind: Type) -> str:
+def shown(kind: types.Type) -> str:
     """A type as it stands in IR text: `(set (node rms))`."""
     return write(type_node(kind))
 
 
-def type_node(kind: Type) -> Node:
+def type_node(kind: types.Type) -> Node:
     """The S-expression of a type."""
     match kind:
-        case BoolType():
+        case types.BoolType():
             return SexprAtom("bool")
-        case IntType(low, high):
+        case types.IntType(low, high):
             return form("int", str(low), str(high))
-        case DictType(key=key, value=value, capacity=capacity):
+        case types.DictType(key=key, value=value, capacity=capacity):
             plain = form("dict", type_node(key), type_node(value), *_optional(capacity))
             words = map(string_word, (kind.family, _text(kind.default)))
             return plain if kind.family == "dict" else form("family", *words, plain)
-        case RecordType("tuple", fields):
+        case types.RecordType("tuple", fields):
             return form("tuple", *(type_node(inner) for _, inner in fields))
-        case EnumType("str", members):
+        case types.EnumType("str", members):
             return form("str", *map(string_word, members))
-        case RecordType("bool"):  # NOTE(mixed)
+        case types.RecordType("bool"):  # NOTE(mixed)
             return form("variant", "bool")
-        case EnumType(name) | RecordType(name):
+        case types.EnumType(name) | types.RecordType(name):
             return SexprAtom(quoted(name))
-        case NodeType(sort):
+        case types.NodeType(sort):
             return form("node", quoted(sort.name))
-        case OptionType(inner):
+        case types.OptionType(inner):
             return form("option", type_node(inner))
-        case UnionType(variants):
+        case types.UnionType(variants):
             return form("union", *(quoted(variant.name) for variant in variants))
-        case SetType(element, capacity):
+        case types.SetType(element, capacity):
             return form("set", type_node(element), *_optional(capacity))
-        case MapType(key, value):
+        case types.MapType(key, value):
             return form("map", type_node(key), type_node(value))
-        case SeqType(element, limit):
+        case types.SeqType(element, limit):
             return form("seq", type_node(element), str(limit))
-        case BagType(element, copies, capacity):
+        case types.BagType(element, copies, capacity):
             return form("bag", type_node(element), str(copies), *_optional(capacity))
     assert_never(kind)
 

@@ -18,26 +18,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from . import types
 from .body_rules import BodyVerifier, IRProblem, ProblemSink
 from .nodes import Action, Fairness, Property, PropertyKind, Refinement, SpecIR
 from .signatures import INTERMEDIATE_MAX, fits
-from .types import (
-    BOOL,
-    STRUCTURAL,
-    BagType,
-    BoolType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeSort,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-)
 from .unions import BOOLS
 from .walk import types_of
 
@@ -59,7 +43,9 @@ def verify(spec: SpecIR) -> list[IRProblem]:
     for action in spec.actions:
         _action(action, variables, problems)
     if spec.constraint is not None:
-        BodyVerifier(variables, ProblemSink(problems, "constraint")).value(spec.constraint, BOOL)
+        BodyVerifier(variables, ProblemSink(problems, "constraint")).value(
+            spec.constraint, types.BOOL
+        )
     for item in spec.properties:
         _property(item, spec, variables, problems)
     for fairness in spec.fairness:
@@ -69,7 +55,7 @@ def verify(spec: SpecIR) -> list[IRProblem]:
     return problems
 
 
-def _action(action: Action, variables: dict[str, Type], problems: list[IRProblem]) -> None:
+def _action(action: Action, variables: dict[str, types.Type], problems: list[IRProblem]) -> None:
     report = ProblemSink(problems, f"action {action.name}")
     names = [parameter.name for parameter in action.parameters]
     _unique(names, "parameters", report)
@@ -80,28 +66,31 @@ def _action(action: Action, variables: dict[str, Type], problems: list[IRProblem
 
 
 def _property(
-    item: Property, spec: SpecIR, variables: dict[str, Type], problems: list[IRProblem]
+    item: Property, spec: SpecIR, variables: dict[str, types.Type], problems: list[IRProblem]
 ) -> None:
     report = ProblemSink(problems, f"property {item.name}")
     rules = BodyVerifier(variables, report, after=item.kind.of_steps)
     scope = {parameter.name: parameter.type for parameter in item.parameters}
-    rules.value(item.predicate, BOOL, dict(scope))
+    rules.value(item.predicate, types.BOOL, dict(scope))
     if item.when is not None:
-        BodyVerifier(variables, report).value(item.when, BOOL, dict(scope))
+        BodyVerifier(variables, report).value(item.when, types.BOOL, dict(scope))
         if item.kind not in (PropertyKind.ALWAYS_POSSIBLE, PropertyKind.LEADS_TO):
             report("`when` belongs to always_possible properties and to leads_to", item.span)
     elif item.kind is PropertyKind.LEADS_TO:
         report("leads_to needs `when`", item.span)
     if item.once is not None:
-        BodyVerifier(variables, report).value(item.once, BOOL)
+        BodyVerifier(variables, report).value(item.once, types.BOOL)
     for part in item.ranking:
         BodyVerifier(variables, report).value(part, part.type, dict(scope))
-        if not (item.kind.of_runs and isinstance(part.type, BoolType | IntType | SetType)):
+        if not (
+            item.kind.of_runs
+            and isinstance(part.type, types.BoolType | types.IntType | types.SetType)
+        ):
             report("a ranking is made of sets, bools and ints, in a claim of progress", item.span)
     if not item.kind.of_runs and (scope or item.fairness or item.faults_stop or item.once):
         report("parameters and assumptions belong to claims of progress", item.span)
     for name, kind in scope.items():
-        if not isinstance(kind, BoolType | EnumType | IntType | NodeType):
+        if not isinstance(kind, types.BoolType | types.EnumType | types.IntType | types.NodeType):
             report(f"a claim cannot range over {name!r}", item.span)
     for name in sorted(set(item.fairness) - {one.name for one in spec.fairness}):
         report(f"there is no fairness {name!r}", item.span)
@@ -124,7 +113,7 @@ def _fairness(item: Fairness, spec: SpecIR, problems: list[IRProblem]) -> None:
 
 
 def _refinement(
-    item: Refinement, spec: SpecIR, variables: dict[str, Type], problems: list[IRProblem]
+    item: Refinement, spec: SpecIR, variables: dict[str, types.Type], problems: list[IRProblem]
 ) -> None:
     report = ProblemSink(problems, f"refinement {item.name}")
     for problem in verify(item.abstract):
@@ -169,11 +158,14 @@ def _unique(names: Iterable[str], what: str, report: ProblemSink) -> None:
 
 def _type_definitions(spec: SpecIR, report: ProblemSink) -> None:
     """Rule 2, over every type that occurs, also in nested abstract specs."""
-    named: dict[str, Type] = {}
+    named: dict[str, types.Type] = {}
     for kind in types_of(spec):
         for problem in _malformed(kind, spec.sorts):
             report(problem)
-        if isinstance(kind, EnumType | RecordType) and kind.name not in STRUCTURAL:
+        if (
+            isinstance(kind, types.EnumType | types.RecordType)
+            and kind.name not in types.STRUCTURAL
+        ):
             if named.setdefault(kind.name, kind) != kind:
                 report(f"two types are called {kind.name!r}")
             if not kind.name.isidentifier() or (kind.name == "bool" and kind != BOOLS):
@@ -183,32 +175,32 @@ def _type_definitions(spec: SpecIR, report: ProblemSink) -> None:
             report(f"the sort {sort.name!r} has no nodes")
 
 
-def _malformed(kind: Type, sorts: tuple[NodeSort, ...]) -> Iterator[str]:
+def _malformed(kind: types.Type, sorts: tuple[types.NodeSort, ...]) -> Iterator[str]:
     match kind:
-        case BoolType() | MapType():
+        case types.BoolType() | types.MapType():
             return
-        case IntType(low, high):
+        case types.IntType(low, high):
             if low > high or low < -INTERMEDIATE_MAX or high > INTERMEDIATE_MAX:
                 yield f"not an integer interval within 2**62: {low} .. {high}"
-        case EnumType(name, members):
+        case types.EnumType(name, members):
             if not members or len(set(members)) != len(members):
                 yield f"the members of {name!r} are not distinct, or none"
-        case NodeType(sort):
+        case types.NodeType(sort):
             if sort not in sorts:
                 yield f"{sort.name!r} with {sort.size} nodes is not a sort of the spec"
-        case OptionType(inner):
-            if isinstance(inner, OptionType):
+        case types.OptionType(inner):
+            if isinstance(inner, types.OptionType):
                 yield "an option of an option"
-        case RecordType(name, fields):
+        case types.RecordType(name, fields):
             if len({field for field, _ in fields}) != len(fields):
                 yield f"two fields of {name!r} have one name"
-        case UnionType(variants):
+        case types.UnionType(variants):
             names = [variant.name for variant in variants]
             if len(names) < 2 or names != sorted(set(names)):
                 yield f"a union has at least two variants, sorted by name: {names}"
-        case SetType(_, capacity) | SeqType(_, capacity):
+        case types.SetType(_, capacity) | types.SeqType(_, capacity):
             if capacity is not None and capacity < 0:
                 yield f"a capacity is not negative: {capacity}"
-        case BagType(_, copies, capacity):
+        case types.BagType(_, copies, capacity):
             if copies < 1 or (capacity is not None and capacity < 0):
                 yield f"a bag has at least one copy and no negative capacity: {copies}, {capacity}"

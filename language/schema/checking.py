@@ -7,23 +7,8 @@ from collections.abc import Mapping
 from enum import Enum
 from typing import Any, NamedTuple
 
+from ..ir import types
 from ..ir.capacity import admits, exceeds
-from ..ir.types import (
-    INT,
-    BagType,
-    BoolType,
-    DictType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-)
 from ..ir.unions import INFINITY, content, family
 from ..runtime.frozen import EmptyCollection, FrozenSeq, FrozenSet, UniformMap, freeze, out_of_bound
 from ..values.boxes import family_of
@@ -48,11 +33,11 @@ from .recursive_records import is_instance, require_capacity
 class StoreTarget(NamedTuple):
     """The target of a store: its declared type, its name in messages, and the instance's world."""
 
-    type: Type
+    type: types.Type
     subject: str
     universe: Universe
 
-    def of(self, inner: Type, subject: str | None = None) -> StoreTarget:
+    def of(self, inner: types.Type, subject: str | None = None) -> StoreTarget:
         """A place inside this one."""
         return StoreTarget(inner, subject or self.subject, self.universe)
 
@@ -67,40 +52,40 @@ def check(value: Any, place: StoreTarget) -> Value:
     Raises `Trapped` (BOUND) outside the declared bounds, TypeError for a value of another type.
     """
     match place.type:
-        case BoolType():
+        case types.BoolType():
             if isinstance(value, bool):
                 return value
-        case IntType(low, high):
+        case types.IntType(low, high):
             if isinstance(value, int) and not isinstance(value, bool):
                 if not low <= value <= high:
-                    allowed = "int (64 bits)" if place.type == INT else f"{low} .. {high}"
+                    allowed = "int (64 bits)" if place.type == types.INT else f"{low} .. {high}"
                     out_of_bound(place.subject, value, allowed)
                 return value
-        case EnumType("str", members):
+        case types.EnumType("str", members):
             if isinstance(value, str):
                 if not admits(members, value):
                     out_of_bound(place.subject, value, f"one of {', '.join(map(repr, members))}")
                 return Text(value)
-        case EnumType(name, members):
+        case types.EnumType(name, members):
             of_class = type(value).__name__ == name
             if isinstance(value, Enum) and of_class and name_of(value) in members:
                 return value
-        case NodeType(sort):
+        case types.NodeType(sort):
             if isinstance(value, Node) and value.sort.name == sort.name:
                 return value
-        case OptionType(inner):
+        case types.OptionType(inner):
             return None if value is None else check(value, place.of(inner))
-        case DictType():
+        case types.DictType():
             return _check_dict(value, place)
-        case RecordType(spelled="TypedDict"):
+        case types.RecordType(spelled="TypedDict"):
             return _check_entries(value, place)
-        case RecordType("tuple", fields):
+        case types.RecordType("tuple", fields):
             if isinstance(value := freeze(value), tuple):
                 if len(value) != len(fields):
                     out_of_bound(place.subject, value, f"a tuple of {len(fields)}")
                 pairs = zip(value, fields, strict=True)
                 return Row(*(check(item, place.of(inner)) for item, (_, inner) in pairs))
-        case RecordType() | UnionType():
+        case types.RecordType() | types.UnionType():
             return _check_record(value, place)
         case _:
             return _check_collection(value, place)
@@ -109,9 +94,9 @@ def check(value: Any, place: StoreTarget) -> Value:
 
 def _check_record(value: Any, place: StoreTarget) -> Value:
     kind = place.type
-    variants = kind.variants if isinstance(kind, UnionType) else (kind,)
+    variants = kind.variants if isinstance(kind, types.UnionType) else (kind,)
     for variant in variants:
-        assert isinstance(variant, RecordType)
+        assert isinstance(variant, types.RecordType)
         if variant.spelled == "plain":
             held = content(variant)
             if family(held) == family_of(freeze(value)) != "":
@@ -145,17 +130,17 @@ def _plain_class(value: object) -> str:
 def _check_collection(value: Any, place: StoreTarget) -> Value:
     require_capacity(place.type)
     match place.type:
-        case SetType(element, capacity):
+        case types.SetType(element, capacity):
             items = FrozenSet(check(item, place.of(element)) for item in value)
             check_size(len(items), capacity, place.subject, "elements")
             return items
-        case SeqType(element, capacity):
+        case types.SeqType(element, capacity):
             sequence = FrozenSeq(check(item, place.of(element)) for item in value)
             check_size(len(sequence), capacity, place.subject, "elements")
             return sequence
-        case BagType():
+        case types.BagType():
             return _check_bag(value, place, place.type)
-        case MapType():
+        case types.MapType():
             return _check_map(value, place, place.type)
     raise TypeError(f"{place.subject}: {value!r} is not a collection")
 
@@ -166,7 +151,7 @@ def check_size(size: int, capacity: int | None, subject: str, what: str) -> None
         out_of_bound(subject, f"{size} {what}", f"at most {capacity} {what}")
 
 
-def _check_bag(value: Any, place: StoreTarget, kind: BagType) -> FrozenBag[Any]:
+def _check_bag(value: Any, place: StoreTarget, kind: types.BagType) -> FrozenBag[Any]:
     counts: dict[Any, int] = {}
     pairs = value.items() if isinstance(value, Mapping) else ((item, 1) for item in value)
     for item, copies in pairs:
@@ -177,7 +162,7 @@ def _check_bag(value: Any, place: StoreTarget, kind: BagType) -> FrozenBag[Any]:
     return FrozenBag({key: counts[key] for key in sorted(counts, key=order_key)})
 
 
-def _check_map(value: Any, place: StoreTarget, kind: MapType) -> FrozenMap[Any, Any]:
+def _check_map(value: Any, place: StoreTarget, kind: types.MapType) -> FrozenMap[Any, Any]:
     keys = list(values_of(kind.key, place.universe))
     if isinstance(value, UniformMap):
         single = check(value.value, place.of(kind.value))
@@ -188,7 +173,7 @@ def _check_map(value: Any, place: StoreTarget, kind: MapType) -> FrozenMap[Any, 
 
 
 def _check_entries(value: Any, place: StoreTarget) -> Value:
-    assert isinstance(place.type, RecordType)
+    assert isinstance(place.type, types.RecordType)
     name, kinds = place.type.name, dict(place.type.fields)
     cls = place.universe.records[name]
     if not isinstance(value, Mapping) or set(value) != set(field_names(cls)):
@@ -198,7 +183,7 @@ def _check_entries(value: Any, place: StoreTarget) -> Value:
 
 def _check_dict(value: Any, place: StoreTarget) -> Value:
     kind = place.type
-    assert isinstance(kind, DictType)
+    assert isinstance(kind, types.DictType)
     if isinstance(value, UniformMap):
         value = dict.fromkeys(values_of(kind.key, place.universe), value.value)
     elif isinstance(value, EmptyCollection):

@@ -13,22 +13,8 @@ from dataclasses import replace
 
 from ..declare.members import AnnotationError
 from ..declare.strings import class_named
+from ..ir import types
 from ..ir.capacity import UNLIMITED, UnionPayloads
-from ..ir.types import (
-    BOOL,
-    INT,
-    DictType,
-    IntType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-    is_tuple,
-    tuple_of,
-)
 from ..ir.unions import DICTS, SEQUENCES, SETS, content, family
 from ..runtime.frozen import FrozenSeq, FrozenSet
 from ..values.boxes import box_class
@@ -69,67 +55,71 @@ def known(resolver: TypeTables, path: Path) -> set[str]:
     return {one[at] for one in all_facts(resolver) if one[at:] and one[:at] == path}
 
 
-def word(resolver: TypeTables, kind: Type) -> str:
+def word(resolver: TypeTables, kind: types.Type) -> str:
     """The name of a type in a path."""
-    if isinstance(kind, NodeType):
+    if isinstance(kind, types.NodeType):
         return next(cls.__name__ for cls, sort in resolver.sorts.items() if sort == kind.sort)
-    plain = "int" if isinstance(kind, IntType) else "bool" if kind == BOOL else ""
+    plain = "int" if isinstance(kind, types.IntType) else "bool" if kind == types.BOOL else ""
     return plain or family(kind) or getattr(kind, "name", type(kind).__name__)
 
 
-def _paths(resolver: TypeTables, kind: Type) -> Iterator[Path]:
+def _paths(resolver: TypeTables, kind: types.Type) -> Iterator[Path]:
     match kind:
-        case OptionType(inner):
+        case types.OptionType(inner):
             yield ("None",)
-            yield from _paths(resolver, inner) if inner != BOOL else ()  # That is a bare None.
-        case UnionType(variants):  # With its collections, `(m[1],)` would nest without end.
+            yield from (
+                _paths(resolver, inner) if inner != types.BOOL else ()
+            )  # That is a bare None.
+        case types.UnionType(variants):  # With its collections, `(m[1],)` would nest without end.
             yield from ((word(resolver, one),) for one in map(content, variants) if not family(one))
         case _:
             inside = list(_inside(resolver, kind)) or [()]
             yield from ((word(resolver, kind), *path) for path in inside)
 
 
-def _inside(resolver: TypeTables, kind: Type) -> Iterator[Path]:
-    if isinstance(kind, SeqType):
+def _inside(resolver: TypeTables, kind: types.Type) -> Iterator[Path]:
+    if isinstance(kind, types.SeqType):
         yield (_TUPLE if kind.spelled == "tuple" else _LIST,)
     match kind:
-        case DictType() if kind.capacity != 0:
+        case types.DictType() if kind.capacity != 0:
             yield from ((_KEY, *path) for path in _paths(resolver, kind.key))
             yield from _paths(resolver, kind.value)
-        case SeqType(element, capacity) | SetType(element, capacity) if capacity != 0:
+        case types.SeqType(element, capacity) | types.SetType(element, capacity) if capacity != 0:
             yield from _paths(resolver, element)
-        case RecordType("tuple", fields):
+        case types.RecordType("tuple", fields):
             yield (f"<{len(fields)}>",)
             for at, (_, item) in enumerate(fields):
                 for path in _paths(resolver, item):
                     yield from (path, (f"<at{at}>", *path))
 
 
-def admit(resolver: TypeTables, path: Path, kind: Type) -> None:
+def admit(resolver: TypeTables, path: Path, kind: types.Type) -> None:
     """Have the variant at a path hold the collections of a type."""
     learn(resolver, *((*path, *inner) for inner in _inside(resolver, kind)))
 
 
-def path_of(box: RecordType) -> Path:
+def path_of(box: types.RecordType) -> Path:
     """The path of the variant of a collection."""
     return tuple(one if one in _FAMILIES else f"<{one}>" for one in box.name.split("_")[-2::-1])
 
 
-def variant(resolver: TypeTables, path: Path) -> RecordType:
+def variant(resolver: TypeTables, path: Path) -> types.RecordType:
     """The variant for the collections at a path."""
     kind, name = _type(resolver, path), "".join(f"{one.strip('<>')}_" for one in path[::-1])
-    plain: type = FrozenSet if isinstance(kind, SetType) else Row if is_tuple(kind) else FrozenSeq
-    plain = CLASSES[kind.name] if isinstance(kind, DictType) else plain
+    plain: type = (
+        FrozenSet if isinstance(kind, types.SetType) else Row if types.is_tuple(kind) else FrozenSeq
+    )
+    plain = CLASSES[kind.name] if isinstance(kind, types.DictType) else plain
     resolver.records[name] = box_class(name, plain)
-    return RecordType(name, (("real", kind),), "plain")
+    return types.RecordType(name, (("real", kind),), "plain")
 
 
-def member(resolver: TypeTables, path: Path) -> Type:
+def member(resolver: TypeTables, path: Path) -> types.Type:
     """The type at a path, as a part of a union."""
     return (variant if path[-1] in _FAMILIES else _type)(resolver, path)
 
 
-def _type(resolver: TypeTables, path: Path) -> Type:
+def _type(resolver: TypeTables, path: Path) -> types.Type:
     if path[-1] == SETS:
         return replace(resolver.set_of(_item(resolver, path)), spelled="frozenset")
     if path[-1] == DICTS:
@@ -139,7 +129,9 @@ def _type(resolver: TypeTables, path: Path) -> Type:
         facts = known(resolver, path)
         words = {one for one in facts if one in (_LIST, _TUPLE) or one[1:-1].isdigit()}
         if len(words) == 1 and (length := min(words)[1:-1]).isdigit():
-            return tuple_of(_item(resolver, (*path, f"<at{at}>")) for at in range(int(length)))
+            return types.tuple_of(
+                _item(resolver, (*path, f"<at{at}>")) for at in range(int(length))
+            )
         if _LIST in words and len(words) > 1:
             advice = "write `tuple(...)` for each list in a tuple of several shapes"
             raise AnnotationError("mixed values cannot be both lists and tuples", advice)
@@ -153,17 +145,17 @@ def _type(resolver: TypeTables, path: Path) -> Type:
     return resolver.resolve(cls)
 
 
-def _item(resolver: TypeTables, path: Path) -> Type:
+def _item(resolver: TypeTables, path: Path) -> types.Type:
     words = {one for one in known(resolver, path) if not one.startswith("<")}
     paths = [(*path, one) for one in sorted(words - {"None"})]
     if len(paths) < 2:
-        kind: Type | None = _type(resolver, paths[0]) if paths else INT
+        kind: types.Type | None = _type(resolver, paths[0]) if paths else types.INT
     else:
         kind = resolver.mixed([member(resolver, one) for one in paths])
     if kind is None:
         message = f"{' and '.join(sorted(words))} cannot be in one union"
         raise AnnotationError(message, ADVICE)
-    return OptionType(kind) if "None" in words else kind
+    return types.OptionType(kind) if "None" in words else kind
 
 
 ADVICE = (

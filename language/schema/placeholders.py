@@ -4,18 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..ir.types import (
-    BoolType,
-    DictType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeType,
-    OptionType,
-    RecordType,
-    Type,
-    UnionType,
-)
+from ..ir import types
 from ..runtime.frozen import EmptyCollection, UniformMap
 from ..values.core import Node
 from ..values.enums import members_of
@@ -23,25 +12,25 @@ from ..values.tuples import assembled
 from .annotations import TypeResolver
 
 
-def placeholder(kind: Type, resolver: TypeResolver) -> Any:
+def placeholder(kind: types.Type, resolver: TypeResolver) -> Any:
     """Some initial value of a type."""
     match kind:
-        case BoolType():
+        case types.BoolType():
             return False
-        case IntType(low, high):
+        case types.IntType(low, high):
             return min(max(0, low), high)
-        case EnumType(name, (first, *_)):
+        case types.EnumType(name, (first, *_)):
             return first if name == "str" else members_of(resolver.enums[name])[first]
-        case NodeType(sort):
+        case types.NodeType(sort):
             return Node(sort, 0)
-        case OptionType():
+        case types.OptionType():
             return None
-        case DictType():
+        case types.DictType():
             return EmptyCollection()
-        case RecordType(name, fields):
+        case types.RecordType(name, fields):
             return assembled(resolver.records[name], [placeholder(k, resolver) for _, k in fields])
-        case UnionType(variants):
+        case types.UnionType(variants):
             return placeholder(variants[0], resolver)
-        case MapType(_, value):
+        case types.MapType(_, value):
             return UniformMap(placeholder(value, resolver))
     return EmptyCollection()

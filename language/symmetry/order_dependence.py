@@ -19,36 +19,11 @@ from dataclasses import dataclass, field, replace
 from functools import lru_cache, partial
 
 from ..evaluation.traps import TOO_MANY_ORDERS
+from ..ir import nodes
 from ..ir.analysis.commutativity import LoopIterations, OrderConflict
 from ..ir.analysis.definedness import KnownFacts, binder_defined, defined
 from ..ir.analysis.order_conditions import CommuteCondition, commute_condition
 from ..ir.dicts import unencoded
-from ..ir.nodes import (
-    Action,
-    Apply,
-    Assign,
-    Bind,
-    Binder,
-    Choose,
-    Comprehension,
-    Const,
-    Do,
-    Expr,
-    Fold,
-    For,
-    If,
-    Index,
-    Key,
-    Local,
-    Mutate,
-    Op,
-    PropertyKind,
-    Require,
-    SourceSpan,
-    SpecIR,
-    Stmt,
-    Var,
-)
 from ..ir.types import NodeType, SeqType, Type
 from ..ir.walk import children, locals_read, types_of
 from .total_dicts import assuming, full_keys
@@ -56,7 +31,7 @@ from .total_dicts import assuming, full_keys
 _Later = Callable[[], frozenset[str]]
 """The locals that are read later on, to be asked for: few statements want to know."""
 
-_LEAVES = (Const, Local, Var)
+_LEAVES = (nodes.Const, nodes.Local, nodes.Var)
 _EITHER = frozenset({True, False})
 _TRUE = frozenset({True})
 
@@ -71,8 +46,8 @@ class OrderDependence:
     """
 
     sorts: frozenset[str]
-    span: SourceSpan | None
-    loop: For | None = None
+    span: nodes.SourceSpan | None
+    loop: nodes.For | None = None
     trouble: OrderConflict | None = None
     of_step: bool = False
     claim: CommuteCondition | None = None
@@ -85,7 +60,7 @@ def symmetric_sorts(kind: Type) -> frozenset[str]:
     return frozenset(sort.name for sort in found if not sort.ordered and sort.size > 1)
 
 
-def dependences(spec: SpecIR) -> list[OrderDependence]:
+def dependences(spec: nodes.SpecIR) -> list[OrderDependence]:
     """All places that may depend on the order of interchangeable nodes."""
     search = _AsymmetryFinder()
     search.spec(spec)
@@ -103,7 +78,7 @@ class _AsymmetryFinder:
     _full: dict[str, list[Type]] | None = None
     of_step: bool = False
 
-    def spec(self, spec: SpecIR) -> None:
+    def spec(self, spec: nodes.SpecIR) -> None:
         start = KnownFacts()
         self.of_step = True
         for action in spec.actions:
@@ -112,7 +87,7 @@ class _AsymmetryFinder:
         if spec.constraint is not None:
             self.unit(spec, spec.constraint)
         for item in spec.properties:
-            claim = item.kind in (PropertyKind.ALWAYS, PropertyKind.STEP)
+            claim = item.kind in (nodes.PropertyKind.ALWAYS, nodes.PropertyKind.STEP)
             self.unit(spec, item.predicate, _TRUE if claim else _EITHER)
             for condition in (item.when, item.once):
                 if condition is not None:
@@ -123,12 +98,14 @@ class _AsymmetryFinder:
             # Only what is evaluated in states of this spec can be watched there.
             self.found += [replace(one, claim=None) for one in dependences(refinement.abstract)]
 
-    def unit(self, spec: SpecIR, root: Action | Expr, wanted: frozenset[bool] = _EITHER) -> None:
+    def unit(
+        self, spec: nodes.SpecIR, root: nodes.Action | nodes.Expr, wanted: frozenset[bool] = _EITHER
+    ) -> None:
         """Search an action or a predicate, if possible as it was before its dicts were encoded."""
 
-        def within(tree: Action | Expr) -> list[OrderDependence]:
+        def within(tree: nodes.Action | nodes.Expr) -> list[OrderDependence]:
             search = _AsymmetryFinder(of_step=self.of_step)
-            search.root(tree.body if isinstance(tree, Action) else tree, wanted)
+            search.root(tree.body if isinstance(tree, nodes.Action) else tree, wanted)
             return search.found
 
         plain = unencoded(root)
@@ -141,7 +118,9 @@ class _AsymmetryFinder:
                 found = within(root)
         self.found += found
 
-    def root(self, tree: tuple[Stmt, ...] | Expr, wanted: frozenset[bool] = _EITHER) -> None:
+    def root(
+        self, tree: tuple[nodes.Stmt, ...] | nodes.Expr, wanted: frozenset[bool] = _EITHER
+    ) -> None:
         if isinstance(tree, tuple):
             self.block(tree, KnownFacts(), frozenset)
         else:
@@ -149,45 +128,45 @@ class _AsymmetryFinder:
 
     # --- Statements ---
 
-    def block(self, body: tuple[Stmt, ...], known: KnownFacts, later: _Later) -> KnownFacts:
+    def block(self, body: tuple[nodes.Stmt, ...], known: KnownFacts, later: _Later) -> KnownFacts:
         last = max((i for i, stmt in enumerate(body) if self._matters(stmt)), default=-1)
         for position, stmt in enumerate(body[: last + 1]):
             known = self.statement(stmt, known, partial(_after, body[position + 1 :], later))
         return known
 
-    def statement(self, stmt: Stmt, known: KnownFacts, later: _Later) -> KnownFacts:
+    def statement(self, stmt: nodes.Stmt, known: KnownFacts, later: _Later) -> KnownFacts:
         match stmt:
-            case Assign(place, value):
+            case nodes.Assign(place, value):
                 self.value(value, known)
                 self._steps(place.steps, known)
                 return known.changed(place.var)
-            case Mutate(_, place, args):
+            case nodes.Mutate(_, place, args):
                 self._steps(place.steps, known)
                 for arg in args:
                     self.value(arg, known)
                 return known.changed(place.var)
-            case Bind(name, _, value):
+            case nodes.Bind(name, _, value):
                 self.value(value, known)
                 return known.bound(name, value)
-            case Require(condition):
+            case nodes.Require(condition):
                 self.value(condition, known)
                 return known.after(condition, True)
-            case If(condition, then, orelse):
+            case nodes.If(condition, then, orelse):
                 self.value(condition, known)
                 for arm, truth in ((then, True), (orelse, False)):
                     self.block(arm, known.after(condition, truth), later)
                 return known.behind((*then, *orelse))
-            case For():
+            case nodes.For():
                 return self._loop(stmt, known, later)
-            case Choose(binder):
+            case nodes.Choose(binder):
                 self._binder(binder, known)
                 return known.without([binder.name])
 
-    def _steps(self, steps: Iterable[Key | Index], known: KnownFacts) -> None:
+    def _steps(self, steps: Iterable[nodes.Key | nodes.Index], known: KnownFacts) -> None:
         for step in steps:
-            self.value(step.key if isinstance(step, Key) else step.index, known)
+            self.value(step.key if isinstance(step, nodes.Key) else step.index, known)
 
-    def _loop(self, loop: For, known: KnownFacts, later: _Later) -> KnownFacts:
+    def _loop(self, loop: nodes.For, known: KnownFacts, later: _Later) -> KnownFacts:
         binder = loop.binder
         sorts = _unordered(binder)
         again = partial(_after, loop.body, later)
@@ -200,13 +179,13 @@ class _AsymmetryFinder:
                 self.found.append(OrderDependence(sorts, span, loop, trouble, self.of_step, claim))
         return self._rounds(loop, known, again)
 
-    def _rounds(self, loop: For, known: KnownFacts, later: _Later) -> KnownFacts:
+    def _rounds(self, loop: nodes.For, known: KnownFacts, later: _Later) -> KnownFacts:
         self._binder(loop.binder, known)
         known = known.behind(loop.body)
         self.block(loop.body, known.within(loop.binder), later)
         return known
 
-    def _binder(self, binder: Binder, known: KnownFacts) -> None:
+    def _binder(self, binder: nodes.Binder, known: KnownFacts) -> None:
         self.value(binder.source, known)
         if binder.condition is not None:
             self.value(binder.condition, known.without([binder.name]))
@@ -215,9 +194,11 @@ class _AsymmetryFinder:
 
     def _is_subject(self, node: object) -> bool:
         """True for a loop or a quantifier over interchangeable nodes."""
-        if isinstance(node, Comprehension):
-            return node.fold in (Fold.ANY, Fold.ALL) and any(map(_unordered, node.binders))
-        return isinstance(node, For) and bool(_unordered(node.binder))
+        if isinstance(node, nodes.Comprehension):
+            return node.fold in (nodes.Fold.ANY, nodes.Fold.ALL) and any(
+                map(_unordered, node.binders)
+            )
+        return isinstance(node, nodes.For) and bool(_unordered(node.binder))
 
     def _matters(self, node: object) -> bool:
         if isinstance(node, _LEAVES):
@@ -227,38 +208,38 @@ class _AsymmetryFinder:
             self._matter[id(node)] = here or any(map(self._matters, children(node)))
         return self._matter[id(node)]
 
-    def value(self, expr: Expr, known: KnownFacts, wanted: frozenset[bool] = _EITHER) -> None:
+    def value(self, expr: nodes.Expr, known: KnownFacts, wanted: frozenset[bool] = _EITHER) -> None:
         if not self._matters(expr):
             return
         match expr:
-            case Apply(op=Op.NOT, args=(inner,)):
+            case nodes.Apply(op=nodes.Op.NOT, args=(inner,)):
                 self.value(inner, known, frozenset(not answer for answer in wanted))
-            case Apply(op=Op.AND | Op.OR as op, args=args):
-                plain = op is Op.AND
+            case nodes.Apply(op=nodes.Op.AND | nodes.Op.OR as op, args=args):
+                plain = op is nodes.Op.AND
                 # Where only this answer counts, every operand has given it.
                 each = wanted if wanted == frozenset({plain}) else _EITHER
                 for arg in args:
                     self.value(arg, known, each)
                     known = known.after(arg, plain)
-            case Apply(op=Op.IF, args=(test, then, orelse)):
+            case nodes.Apply(op=nodes.Op.IF, args=(test, then, orelse)):
                 self.value(test, known)
                 self.value(then, known.after(test, True), wanted)
                 self.value(orelse, known.after(test, False), wanted)
-            case Apply(op=Op.CHECK, args=(claim,)):
+            case nodes.Apply(op=nodes.Op.CHECK, args=(claim,)):
                 self.value(claim, known, _TRUE)
-            case Apply(args=args):
+            case nodes.Apply(args=args):
                 for arg in args:
                     self.value(arg, known)
-            case Comprehension():
+            case nodes.Comprehension():
                 self._fold(expr, known, wanted)
-            case Do(_, body, result):
+            case nodes.Do(_, body, result):
                 before, self.of_step = self.of_step, False
                 known = self.block(body, known, partial(locals_read, result))
                 self.value(result, known, wanted)
                 self.of_step = before
 
-    def _fold(self, expr: Comprehension, known: KnownFacts, wanted: frozenset[bool]) -> None:
-        stops = {Fold.ANY: True, Fold.ALL: False}.get(expr.fold)
+    def _fold(self, expr: nodes.Comprehension, known: KnownFacts, wanted: frozenset[bool]) -> None:
+        stops = {nodes.Fold.ANY: True, nodes.Fold.ALL: False}.get(expr.fold)
         each = _EITHER
         if stops is not None and stops not in wanted:
             each = wanted
@@ -271,7 +252,7 @@ class _AsymmetryFinder:
             known = known.within(binder)
         self.value(expr.body, known, each)
 
-    def _may_stop(self, expr: Comprehension, known: KnownFacts) -> None:
+    def _may_stop(self, expr: nodes.Comprehension, known: KnownFacts) -> None:
         sorts = frozenset().union(*map(_unordered, expr.binders))
         if sorts and not _each_defined(expr, known):
             self.found.append(OrderDependence(sorts, expr.span, of_step=self.of_step))
@@ -281,18 +262,20 @@ class _AsymmetryFinder:
 class _LoopCollector(_AsymmetryFinder):
     """Collects every loop with its context, and judges none."""
 
-    loops: list[tuple[For, frozenset[str], KnownFacts]] = field(default_factory=list)
+    loops: list[tuple[nodes.For, frozenset[str], KnownFacts]] = field(default_factory=list)
 
     def _is_subject(self, node: object) -> bool:
-        return isinstance(node, For)
+        return isinstance(node, nodes.For)
 
-    def _loop(self, loop: For, known: KnownFacts, later: _Later) -> KnownFacts:
+    def _loop(self, loop: nodes.For, known: KnownFacts, later: _Later) -> KnownFacts:
         again = partial(_after, loop.body, later)
         self.loops.append((loop, again(), known))
         return self._rounds(loop, known, again)
 
 
-def loops_in(root: tuple[Stmt, ...] | Expr) -> list[tuple[For, frozenset[str], KnownFacts]]:
+def loops_in(
+    root: tuple[nodes.Stmt, ...] | nodes.Expr,
+) -> list[tuple[nodes.For, frozenset[str], KnownFacts]]:
     """Each loop, with the locals that its rounds carry and the facts before it."""
     search = _LoopCollector()
     search.root(root)
@@ -304,42 +287,46 @@ class _QuantifierCollector(_AsymmetryFinder):
     """Collects the quantifiers for `doubtful_stops`."""
 
     binders: Container[str] = ()
-    doubtful: list[Comprehension] = field(default_factory=list)
+    doubtful: list[nodes.Comprehension] = field(default_factory=list)
 
     def _is_subject(self, node: object) -> bool:
-        return isinstance(node, Comprehension) and any(b.name in self.binders for b in node.binders)
+        return isinstance(node, nodes.Comprehension) and any(
+            b.name in self.binders for b in node.binders
+        )
 
-    def _loop(self, loop: For, known: KnownFacts, later: _Later) -> KnownFacts:
+    def _loop(self, loop: nodes.For, known: KnownFacts, later: _Later) -> KnownFacts:
         return self._rounds(loop, known, later)
 
-    def _may_stop(self, expr: Comprehension, known: KnownFacts) -> None:
+    def _may_stop(self, expr: nodes.Comprehension, known: KnownFacts) -> None:
         if self._is_subject(expr) and not _each_defined(expr, known):
             self.doubtful.append(expr)
 
 
 def doubtful_stops(
-    root: tuple[Stmt, ...] | Expr, binders: Container[str], is_claim: bool
-) -> list[Comprehension]:
+    root: tuple[nodes.Stmt, ...] | nodes.Expr, binders: Container[str], is_claim: bool
+) -> list[nodes.Comprehension]:
     """Each `any` and `all` with one of some binders that may stop before an element that traps."""
     search = _QuantifierCollector(binders=binders)
     search.root(root, _TRUE if is_claim else _EITHER)
     return search.doubtful
 
 
-def _unordered(binder: Binder) -> frozenset[str]:
+def _unordered(binder: nodes.Binder) -> frozenset[str]:
     """The sorts that decide in which order a binder takes its elements, though they have none."""
     return frozenset() if isinstance(binder.source.type, SeqType) else symmetric_sorts(binder.type)
 
 
-def _feeds_trials(loop: For) -> bool:
+def _feeds_trials(loop: nodes.For) -> bool:
     """True for a loop that lists its elements only to try all their orders."""
     match loop.body:
-        case (Bind(value=Apply() as check), _) | (If(then=(Bind(value=Apply() as check), _)),):
+        case (nodes.Bind(value=nodes.Apply() as check), _) | (
+            nodes.If(then=(nodes.Bind(value=nodes.Apply() as check), _)),
+        ):
             return check.label == TOO_MANY_ORDERS
     return False
 
 
-def _each_defined(expr: Comprehension, known: KnownFacts) -> bool:
+def _each_defined(expr: nodes.Comprehension, known: KnownFacts) -> bool:
     """True if the conditions and the body cannot trap for any element."""
     first, *others = expr.binders
     bare = known.within(replace(first, condition=None))
@@ -353,26 +340,26 @@ def _each_defined(expr: Comprehension, known: KnownFacts) -> bool:
     return defined(expr.body, known)
 
 
-def _after(body: tuple[Stmt, ...], later: _Later) -> frozenset[str]:
+def _after(body: tuple[nodes.Stmt, ...], later: _Later) -> frozenset[str]:
     """The locals that statements may read before they have set them, or that are read later."""
     return later() | frozenset(_exposed(body, set()))
 
 
-def _exposed(body: Iterable[Stmt], bound: set[str]) -> Iterator[str]:
+def _exposed(body: Iterable[nodes.Stmt], bound: set[str]) -> Iterator[str]:
     """`bound` gains what is certainly set."""
     for stmt in body:
         match stmt:
-            case If(condition, then, orelse):
+            case nodes.If(condition, then, orelse):
                 yield from locals_read(condition) - bound
                 arms = set(bound), set(bound)
                 yield from _exposed(then, arms[0])
                 yield from _exposed(orelse, arms[1])
                 bound |= arms[0] & arms[1]
-            case For(binder, inner):
+            case nodes.For(binder, inner):
                 yield from locals_read(binder) - bound
                 yield from _exposed(inner, {*bound, binder.name})
             case _:
                 yield from locals_read(stmt) - bound
                 match stmt:
-                    case Bind(name) | Choose(Binder(name)):
+                    case nodes.Bind(name) | nodes.Choose(nodes.Binder(name)):
                         bound.add(name)

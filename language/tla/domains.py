@@ -5,23 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import assert_never
 
-from ..ir.types import (
-    INT,
-    BagType,
-    BoolType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeSort,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-    cardinality,
-)
+from ..ir import types
 from ..ir.walk import types_of
 from .names import KEYWORDS, identifier
 from .terms import (
@@ -56,47 +40,51 @@ _MOST_LISTED = 10_000
 """Sequences of a type that TLC may list; it stops at a million values of anything."""
 
 
-def values(words: TlaNotation, kind: Type) -> Term:
+def values(words: TlaNotation, kind: types.Type) -> Term:
     """The set of all values of a type."""
     match kind:
-        case BoolType():
+        case types.BoolType():
             return TlaName("BOOLEAN")
-        case IntType() if kind == INT:
+        case types.IntType() if kind == types.INT:
             return TlaName("Int")
-        case IntType(low, high):
+        case types.IntType(low, high):
             if low >= -LARGEST and high <= LARGEST:
                 return InfixOp("..", _number(low), _number(high))
             return _between(words, low, high)
-        case EnumType(name, members):
+        case types.EnumType(name, members):
             strings = tuple(map(words.literal, members))
             return words.set_named(name, SetOrTuple("{", strings, "}"), kind)
-        case NodeType(sort):
+        case types.NodeType(sort):
             return TlaName(words.sorts[sort.name])
-        case OptionType(inner):
+        case types.OptionType(inner):
             all_inner = values(words, inner)
-            if isinstance(inner, IntType) and inner != INT and cardinality(inner) > _MOST_LISTED:
+            if (
+                isinstance(inner, types.IntType)
+                and inner != types.INT
+                and types.cardinality(inner) > _MOST_LISTED
+            ):
                 all_inner = _between(words, inner.low, inner.high)  # TLC would list `0 .. n`
             return InfixOp("\\cup", all_inner, SetOrTuple("{", (NONE,), "}"))
-        case RecordType(name, fields):
+        case types.RecordType(name, fields):
             sets = [values(words, inner) for _, inner in fields]
             return words.set_named(name, words.records(kind, sets), kind)
-        case UnionType(variants):
+        case types.UnionType(variants):
             first, *others = (values(words, variant) for variant in variants)
             for other in others:
                 first = InfixOp("\\cup", first, other)
             return first
-        case SetType(element, capacity):
+        case types.SetType(element, capacity):
             return _at_most(words, PrefixOp("SUBSET", values(words, element)), capacity)
-        case MapType(key, value):
+        case types.MapType(key, value):
             return _functions(values(words, key), values(words, value))
-        case SeqType(element, capacity):
-            listed = cardinality(kind) <= _MOST_LISTED
+        case types.SeqType(element, capacity):
+            listed = types.cardinality(kind) <= _MOST_LISTED
             name = "BoundedSeq" if listed else "ShortSeq"
             return words.library(name, values(words, element), _number(capacity))
-        case BagType(element, copies, capacity):
+        case types.BagType(element, copies, capacity):
             name = words.names.bound("S")
             of = _functions(TlaName(name), InfixOp("..", _number(1), _number(copies)))
-            supports = BoundVariable(name, values(words, SetType(element, capacity)))
+            supports = BoundVariable(name, values(words, types.SetType(element, capacity)))
             return PrefixOp("UNION", SetImage(supports, of))
     assert_never(kind)
 
@@ -140,35 +128,35 @@ def _at_most(words: TlaNotation, sets: Term, capacity: int | None) -> Term:
     return SetFilter(BoundVariable(name, sets), InfixOp("<=", size, _number(capacity)))
 
 
-def is_value(words: TlaNotation, kind: Type, term: Term) -> Term:
+def is_value(words: TlaNotation, kind: types.Type, term: Term) -> Term:
     """A type membership test that TLC can evaluate.
 
     Bags are too many to list, so what has some is taken apart.
     """
-    if not any(isinstance(inner, BagType) for inner in types_of(kind)):
+    if not any(isinstance(inner, types.BagType) for inner in types_of(kind)):
         return InfixOp("\\in", term, values(words, kind))
     match kind:
-        case BagType(element, copies, capacity):
+        case types.BagType(element, copies, capacity):
             elements = PrefixOp("DOMAIN", term)
             name = words.names.bound("x")
             counts = InfixOp("..", _number(1), _number(copies))
             few = InfixOp("\\in", TlaApply(term, TlaName(name)), counts)
             return conjunction(
-                is_value(words, SetType(element, capacity), elements),
+                is_value(words, types.SetType(element, capacity), elements),
                 Quantifier("\\A", BoundVariable(name, elements), few),
             )
-        case MapType(key, value):
+        case types.MapType(key, value):
             name = words.names.bound("key")
             inner = is_value(words, value, TlaApply(term, TlaName(name)))
             return Quantifier("\\A", BoundVariable(name, values(words, key)), inner)
-        case OptionType(inner):
+        case types.OptionType(inner):
             return disjunction(InfixOp("=", term, NONE), is_value(words, inner, term))
-        case RecordType(_, fields):
+        case types.RecordType(_, fields):
             parts = (is_value(words, k, words.part(kind, term, f)) for f, k in fields)
             return conjunction(*parts)
-        case SetType(element) | SeqType(element):
+        case types.SetType(element) | types.SeqType(element):
             name = words.names.bound("x")
-            source = term if isinstance(kind, SetType) else words.library("Range", term)
+            source = term if isinstance(kind, types.SetType) else words.library("Range", term)
             each = is_value(words, element, TlaName(name))
             return Quantifier("\\A", BoundVariable(name, source), each)
     return is_value(words, kind, term)
@@ -177,7 +165,7 @@ def is_value(words: TlaNotation, kind: Type, term: Term) -> Term:
 # --- Order ---------------------------------------------------------------------------------------
 
 
-def position(words: TlaNotation, kind: EnumType, term: Term) -> Term:
+def position(words: TlaNotation, kind: types.EnumType, term: Term) -> Term:
     """The position of a member in its enumeration."""
     places = _numbered(words, kind.members)
     return TlaApply(words.set_named(f"{kind.name}_position", places, kind), term)
@@ -196,50 +184,50 @@ def _numbered(words: TlaNotation, names: Sequence[str]) -> Term:
     return TlaFunction(BoundVariable(text.text, SetOrTuple("{", listed.items, "}")), found)
 
 
-def before(words: TlaNotation, kind: Type, a: Term, b: Term) -> Term:
+def before(words: TlaNotation, kind: types.Type, a: Term, b: Term) -> Term:
     """A comparison of two values in the order of `values.order_key`."""
     match kind:
-        case BoolType():
+        case types.BoolType():
             return conjunction(negation(a), b)
-        case IntType():
+        case types.IntType():
             return InfixOp("<", a, b)
-        case EnumType():
+        case types.EnumType():
             return InfixOp("<", position(words, kind, a), position(words, kind, b))
-        case NodeType(sort):
+        case types.NodeType(sort):
             if sort.ordered:
                 return InfixOp("<", a, b)
             places = _places(words, sort)
             return InfixOp("<", TlaApply(places, a), TlaApply(places, b))
-        case OptionType(inner):
+        case types.OptionType(inner):
             later = conjunction(InfixOp("#", a, NONE), before(words, inner, a, b))
             return conjunction(InfixOp("#", b, NONE), disjunction(InfixOp("=", a, NONE), later))
-        case RecordType(_, fields):
+        case types.RecordType(_, fields):
             made: Term = FALSE
             for name, inner in reversed(fields):
                 one, other = (words.part(kind, term, name) for term in (a, b))
                 same = conjunction(InfixOp("=", one, other), made)
                 made = disjunction(before(words, inner, one, other), same)
             return made
-        case UnionType(variants):
+        case types.UnionType(variants):
             return _variant_before(words, variants, a, b)
-        case SeqType(element):
+        case types.SeqType(element):
             sizes = TlaCall("Len", (a,)), TlaCall("Len", (b,))
-            at = IntType(1, max(1, kind.capacity))
+            at = types.IntType(1, max(1, kind.capacity))
             longer = _decided(words, at, PrefixOp("DOMAIN", a), element, (a, b), first=True)
             same = conjunction(InfixOp("=", *sizes), longer)
             return disjunction(InfixOp("<", *sizes), same)
-        case MapType(key, value):
+        case types.MapType(key, value):
             return _decided(words, key, values(words, key), value, (a, b), first=True)
-        case SetType(element):
+        case types.SetType(element):
             return _decided(words, element, InfixOp("\\cup", a, b), None, (a, b), first=False)
-        case BagType(element, copies):
+        case types.BagType(element, copies):
             of = InfixOp("\\cup", PrefixOp("DOMAIN", a), PrefixOp("DOMAIN", b))
-            counts = IntType(0, copies)
+            counts = types.IntType(0, copies)
             return _decided(words, element, of, counts, (a, b), first=False, bags=True)
     assert_never(kind)
 
 
-def _places(words: TlaNotation, sort: NodeSort) -> TlaName:
+def _places(words: TlaNotation, sort: types.NodeSort) -> TlaName:
     """Some order of interchangeable nodes: which one makes no difference to the spec."""
     nodes = TlaName(words.sorts[sort.name])
     f, a, b = (TlaName(words.names.bound(name)) for name in ("f", "a", "b"))
@@ -252,7 +240,9 @@ def _places(words: TlaNotation, sort: NodeSort) -> TlaName:
     return words.set_named(f"{sort.name}_position", order, sort)
 
 
-def _variant_before(words: TlaNotation, variants: tuple[RecordType, ...], a: Term, b: Term) -> Term:
+def _variant_before(
+    words: TlaNotation, variants: tuple[types.RecordType, ...], a: Term, b: Term
+) -> Term:
     """Variants in the order of their names, then by their fields."""
     tags = FieldAccess(a, words.tag), FieldAccess(b, words.tag)
     places = _numbered(words, [variant.name for variant in variants])
@@ -265,9 +255,9 @@ def _variant_before(words: TlaNotation, variants: tuple[RecordType, ...], a: Ter
 
 def _decided(
     words: TlaNotation,
-    place: Type,
+    place: types.Type,
     places: Term,
-    kind: Type | None,
+    kind: types.Type | None,
     pair: tuple[Term, Term],
     *,
     first: bool,
@@ -289,6 +279,6 @@ def _decided(
     nearer = before(words, place, *((here, other) if first else (other, here)))
     same = InfixOp("=", *both(other))
     alone = disjunction(InfixOp("=", here, other), same, nearer)
-    smaller = before(words, BoolType() if kind is None else kind, *both(here))
+    smaller = before(words, types.BoolType() if kind is None else kind, *both(here))
     others = Quantifier("\\A", BoundVariable(other.text, places), alone)
     return Quantifier("\\E", BoundVariable(here.text, places), conjunction(smaller, others))

@@ -6,19 +6,8 @@ from abc import ABC, abstractmethod
 from typing import assert_never
 
 from ..evaluation.traps import trap_at
+from ..ir import types
 from ..ir.nodes import Apply, Binder, Comprehension, Const, Do, Expr, Fold, Local, Op, TrapKind, Var
-from ..ir.types import (
-    BagType,
-    BoolType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-)
 from ..values.core import singular
 from .domains import LARGEST, before, values
 from .scope import TlaScope
@@ -82,11 +71,11 @@ class TlaExpressionWriter(ABC):
 
     def _constant(self, expr: Const) -> Term:
         match expr.type, expr.value:
-            case BoolType(), value:
+            case types.BoolType(), value:
                 return TRUE if value else FALSE
-            case EnumType(), str(member):
+            case types.EnumType(), str(member):
                 return self.words.literal(member)
-            case NodeType(sort), _:
+            case types.NodeType(sort), _:
                 nodes = TlaName(self.words.sorts[sort.name])
                 return Quantifier("CHOOSE", BoundVariable(self.words.names.bound("n"), nodes), TRUE)
             case _, None:
@@ -115,13 +104,13 @@ class TlaExpressionWriter(ABC):
             case Op.NOT:
                 return negation(args[0])
             case Op.IF:
-                return either(*args) if isinstance(expr.type, BoolType) else chosen(*args)
+                return either(*args) if isinstance(expr.type, types.BoolType) else chosen(*args)
             case Op.NEG:
                 return PrefixOp("-", args[0])
             case Op.LT:
                 return before(self.words, kinds[0], *args)
             case Op.LE:
-                if isinstance(kinds[0], EnumType):
+                if isinstance(kinds[0], types.EnumType):
                     return negation(before(self.words, kinds[0], args[1], args[0]))
                 return InfixOp("<=", *args)
             case Op.FLOORDIV | Op.MOD:
@@ -134,27 +123,27 @@ class TlaExpressionWriter(ABC):
             case Op.COERCE | Op.NARROW:
                 return args[0]
             case Op.FIELD:
-                assert isinstance(kinds[0], RecordType)
+                assert isinstance(kinds[0], types.RecordType)
                 return self.words.part(kinds[0], args[0], expr.name)
             case Op.IS:
                 tag = FieldAccess(args[0], self.words.tag)
                 return InfixOp("=", tag, self.words.literal(expr.name))
             case Op.RECORD:
-                assert isinstance(expr.type, RecordType)
+                assert isinstance(expr.type, types.RecordType)
                 return self.words.record(expr.type, args)
         return self._on_collection(expr, args, kinds)
 
     def _quotient(self, expr: Apply, left: Term, right: Term) -> Term:
         divisor = expr.args[1].type
         whole = expr.op is Op.FLOORDIV
-        if isinstance(divisor, IntType) and divisor.low > 0:
+        if isinstance(divisor, types.IntType) and divisor.low > 0:
             return InfixOp("\\div" if whole else "%", left, right)
         return self.words.library("Div" if whole else "Mod", left, right)
 
-    def _on_collection(self, expr: Apply, args: list[Term], kinds: list[Type]) -> Term:
+    def _on_collection(self, expr: Apply, args: list[Term], kinds: list[types.Type]) -> Term:
         match expr.op:
             case Op.DOMAIN:
-                assert isinstance(expr.type, SetType)
+                assert isinstance(expr.type, types.SetType)
                 return values(self.words, expr.type.element)
             case Op.SET:
                 return SetOrTuple("{", tuple(args), "}")
@@ -175,7 +164,7 @@ class TlaExpressionWriter(ABC):
             case Op.SIZE:
                 return size(kinds[0], args[0])
             case Op.EACH:
-                assert isinstance(expr.type, MapType)
+                assert isinstance(expr.type, types.MapType)
                 key = self.words.names.bound(_called(expr.type.key))
                 return TlaFunction(BoundVariable(key, values(self.words, expr.type.key)), args[0])
             case Op.GET:
@@ -190,18 +179,18 @@ class TlaExpressionWriter(ABC):
                 return TlaCall("CopiesIn", (args[1], args[0]))
         raise AssertionError(f"not an operator of collections: {expr.op}")
 
-    def contains(self, kind: Type, collection: Term, element: Term) -> Term:
+    def contains(self, kind: types.Type, collection: Term, element: Term) -> Term:
         """A membership test."""
         match kind:
-            case BagType():
+            case types.BagType():
                 return TlaCall("BagIn", (element, collection))
-            case SeqType():
+            case types.SeqType():
                 collection = self.words.library("Range", collection)
         return InfixOp("\\in", element, collection)
 
-    def place(self, sequence: Term, index: Term, kind: Type) -> Term:
+    def place(self, sequence: Term, index: Term, kind: types.Type) -> Term:
         """The place in a sequence, from 1, of an index from 0."""
-        assert isinstance(kind, IntType)
+        assert isinstance(kind, types.IntType)
         if kind.low >= 0:
             return plus(index, 1)
         if index == TlaName("-1"):
@@ -241,7 +230,7 @@ class TlaExpressionWriter(ABC):
         the elements that the binder's condition admits are in the set.
         """
         source = self.value(binder.source, scope)
-        by_place = places and isinstance(binder.source.type, SeqType)
+        by_place = places and isinstance(binder.source.type, types.SeqType)
 
         def bound_in(elements: Term) -> tuple[BoundVariable, TlaScope]:
             name = self.words.names.bound(binder.name)
@@ -252,10 +241,10 @@ class TlaExpressionWriter(ABC):
 
         elements = source
         match binder.source.type:
-            case SeqType():
+            case types.SeqType():
                 places_ = PrefixOp("DOMAIN", source)
                 elements = places_ if by_place else self.words.library("Range", source)
-            case BagType():
+            case types.BagType():
                 elements = TlaCall("BagToSet", (source,))
         if admitted and binder.condition is not None:
             bound, inner = bound_in(elements)
@@ -307,9 +296,9 @@ def _one_of(expr: Apply, args: list[Term]) -> Term:
     return disjunction(*args)
 
 
-def _called(kind: Type) -> str:
+def _called(kind: types.Type) -> str:
     """A name for a bound variable over keys of a type."""
-    return singular(kind.sort.name) if isinstance(kind, NodeType) else "key"
+    return singular(kind.sort.name) if isinstance(kind, types.NodeType) else "key"
 
 
 def plus(term: Term, number: int) -> Term:
@@ -328,12 +317,12 @@ def _sum(term: Term, number: int) -> Term:
     return InfixOp("+" if number > 0 else "-", term, TlaName(str(abs(number))))
 
 
-def size(kind: Type, collection: Term) -> Term:
+def size(kind: types.Type, collection: Term) -> Term:
     """The number of elements of a collection."""
     match kind:
-        case SeqType():
+        case types.SeqType():
             return TlaCall("Len", (collection,))
-        case BagType():
+        case types.BagType():
             return TlaCall("BagCardinality", (collection,))
     return TlaCall("Cardinality", (collection,))
 

@@ -11,33 +11,7 @@ import textwrap
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 
-from .terms import (
-    OLD,
-    BoundVariable,
-    FieldAccess,
-    IfThenElse,
-    InfixOp,
-    PrefixOp,
-    Quantifier,
-    SetFilter,
-    SetImage,
-    SetOrTuple,
-    Term,
-    TlaAlways,
-    TlaApply,
-    TlaAssignment,
-    TlaCall,
-    TlaExcept,
-    TlaFunction,
-    TlaJunction,
-    TlaLambda,
-    TlaLet,
-    TlaName,
-    TlaRecord,
-    Update,
-    occurrences,
-    rebuilt,
-)
+from . import terms
 
 WIDTH = 100
 _OPEN, _ATOM = 0, 200  # binds least: it ends where its surroundings do; binds most
@@ -62,7 +36,7 @@ _NEGATIVE = 95
 _CHAINS = {"\\cup", "\\cap", "+", "*", "(+)", "\\o", "\\X"}  # several of one need no brackets
 
 
-def lines(term: Term, columns: int = WIDTH) -> list[str]:
+def lines(term: terms.Term, columns: int = WIDTH) -> list[str]:
     """A term as a block, at most `columns` wide where it can be."""
     flat = text(term)
     if len(flat) <= columns and not _listed(term):
@@ -70,19 +44,19 @@ def lines(term: Term, columns: int = WIDTH) -> list[str]:
     return _broken(term, columns)
 
 
-def _listed(term: Term) -> bool:
+def _listed(term: terms.Term) -> bool:
     """True if a bulleted list reads better, even though the term fits on a line."""
     match term:
-        case TlaJunction(_, items):
+        case terms.TlaJunction(_, items):
             return any(isinstance(item, _LONG) for item in items)
-        case TlaLet() | Quantifier(_, _, TlaJunction("/\\", _)):
+        case terms.TlaLet() | terms.Quantifier(_, _, terms.TlaJunction("/\\", _)):
             return True
-        case IfThenElse(_, then, orelse):
+        case terms.IfThenElse(_, then, orelse):
             return _listed(then) or _listed(orelse)
     return False
 
 
-_LONG = TlaAssignment | TlaJunction | IfThenElse | Quantifier
+_LONG = terms.TlaAssignment | terms.TlaJunction | terms.IfThenElse | terms.Quantifier
 
 
 def behind(start: str, block: Sequence[str], end: str = "") -> list[str]:
@@ -96,36 +70,36 @@ def behind(start: str, block: Sequence[str], end: str = "") -> list[str]:
 # --- In one line ---------------------------------------------------------------------------------
 
 
-def text(term: Term) -> str:
+def text(term: terms.Term) -> str:
     """A term in one line."""
     match term:
-        case TlaName(word):
+        case terms.TlaName(word):
             return word
-        case PrefixOp(operator, operand):
+        case terms.PrefixOp(operator, operand):
             between = " " if operator.isalpha() else ""
             return f"{operator}{between}{_operand(operand, _ATOM)}"
-        case InfixOp(operator, left, right):
+        case terms.InfixOp(operator, left, right):
             first, second = _wanted(term)
             return f"{_operand(left, first)} {operator} {_operand(right, second)}"
-        case TlaJunction(operator, items):
+        case terms.TlaJunction(operator, items):
             return f" {operator} ".join(_operand(item, _above(operator)) for item in items)
-        case IfThenElse(condition, then, orelse):
+        case terms.IfThenElse(condition, then, orelse):
             return f"IF {text(condition)} THEN {text(then)} ELSE {text(orelse)}"
-        case TlaLet(definitions, body):
+        case terms.TlaLet(definitions, body):
             given = " ".join(f"{name} == {text(value)}" for name, value in definitions)
             return f"LET {given} IN {text(body)}"
-        case Quantifier(quantifier):
+        case terms.Quantifier(quantifier):
             bounds, body = _together(term)
             return f"{quantifier} {bounds} : {text(body)}"
-        case TlaLambda(parameters, body):
+        case terms.TlaLambda(parameters, body):
             return f"LAMBDA {', '.join(parameters)} : {text(body)}"
-        case TlaAssignment(variable, value):
+        case terms.TlaAssignment(variable, value):
             return f"{variable} = {_operand(value, _above('='), last=True)}"
-        case TlaAlways(step, variables):
+        case terms.TlaAlways(step, variables):
             return f"[][{text(_shielded(step))}]_{variables}"
-        case FieldAccess(record, field):
+        case terms.FieldAccess(record, field):
             return f"{_operand(record, _ATOM)}.{field}"
-        case TlaApply(function, key):
+        case terms.TlaApply(function, key):
             return f"{_operand(function, _ATOM)}[{text(_shielded(key))}]"
         case _:
             opening, items_, closing = _bracketed(term)
@@ -133,22 +107,22 @@ def text(term: Term) -> str:
             return f"{opening}{inside}{closing}"
 
 
-def _together(term: Quantifier) -> tuple[str, Term]:
+def _together(term: terms.Quantifier) -> tuple[str, terms.Term]:
     """The variables of quantifiers that follow each other, and what is said of them."""
     bounds, body = [term.bound], term.body
-    while isinstance(body, Quantifier) and body.quantifier == term.quantifier != "CHOOSE":
-        if any(occurrences(body.bound.source)[bound.name] for bound in bounds):
+    while isinstance(body, terms.Quantifier) and body.quantifier == term.quantifier != "CHOOSE":
+        if any(terms.occurrences(body.bound.source)[bound.name] for bound in bounds):
             break
         bounds.append(body.bound)
         body = body.body
     together = [
-        BoundVariable(", ".join(bound.name for bound in same), source)
+        terms.BoundVariable(", ".join(bound.name for bound in same), source)
         for source, same in groupby(bounds, key=lambda bound: bound.source)
     ]
     return ", ".join(map(_bound, together)), body
 
 
-def _bound(bound: BoundVariable) -> str:
+def _bound(bound: terms.BoundVariable) -> str:
     return f"{bound.name} \\in {_operand(bound.source, _OPEN + 1)}"
 
 
@@ -157,144 +131,154 @@ def _above(operator: str) -> int:
     return _BINDS[operator][1] + 1
 
 
-def _wanted(term: InfixOp) -> tuple[int, int]:
+def _wanted(term: terms.InfixOp) -> tuple[int, int]:
     """The precedence required of both operands."""
     least = _above(term.operator)
     match term.left:
-        case InfixOp(other) if other == term.operator and other in _CHAINS:
+        case terms.InfixOp(other) if other == term.operator and other in _CHAINS:
             return _BINDS[other][0], least
     return least, least
 
 
-def _level(term: Term) -> int:
+def _level(term: terms.Term) -> int:
     """The precedence of a term."""
     match term:
-        case PrefixOp("-"):
+        case terms.PrefixOp("-"):
             return _NEGATIVE
-        case TlaName(word) if word.startswith("-"):
+        case terms.TlaName(word) if word.startswith("-"):
             return _NEGATIVE
-        case InfixOp(operator) | TlaJunction(operator) | PrefixOp(operator):
+        case terms.InfixOp(operator) | terms.TlaJunction(operator) | terms.PrefixOp(operator):
             return _BINDS[operator][0]
-        case IfThenElse() | TlaLet() | Quantifier() | TlaLambda() | TlaAssignment():
+        case (
+            terms.IfThenElse()
+            | terms.TlaLet()
+            | terms.Quantifier()
+            | terms.TlaLambda()
+            | terms.TlaAssignment()
+        ):
             return _OPEN
     return _ATOM
 
 
-def _operand(term: Term, least: int, *, last: bool = False) -> str:
+def _operand(term: terms.Term, least: int, *, last: bool = False) -> str:
     """A term as a part of another that wants it to hold together that well."""
     free = last and _level(term) == _OPEN
     return text(term) if free or _level(term) >= least else f"({text(term)})"
 
 
-def _shielded(term: Term) -> Term:
+def _shielded(term: terms.Term) -> terms.Term:
     """Parenthesise a term after `{` or `[` if a leading `x \\in S` would bind `x`."""
     first = term
-    while isinstance(first, InfixOp | TlaJunction):
-        if isinstance(first, InfixOp) and first.operator == "\\in":
-            return SetOrTuple("(", (term,), ")")
-        first = first.left if isinstance(first, InfixOp) else first.items[0]
+    while isinstance(first, terms.InfixOp | terms.TlaJunction):
+        if isinstance(first, terms.InfixOp) and first.operator == "\\in":
+            return terms.SetOrTuple("(", (term,), ")")
+        first = first.left if isinstance(first, terms.InfixOp) else first.items[0]
     return term
 
 
-def _bracketed(term: Term) -> tuple[str, list[tuple[str, Term]], str]:
+def _bracketed(term: terms.Term) -> tuple[str, list[tuple[str, terms.Term]], str]:
     """Terms that are lists of others in brackets: how they begin, the items, how they end."""
     match term:
-        case TlaCall(operator, arguments):
+        case terms.TlaCall(operator, arguments):
             return f"{operator}(", [("", item) for item in arguments], ")"
-        case SetOrTuple("{", (first, *others), closing):
+        case terms.SetOrTuple("{", (first, *others), closing):
             return "{", [("", item) for item in (_shielded(first), *others)], closing
-        case SetOrTuple(opening, items, closing):
+        case terms.SetOrTuple(opening, items, closing):
             return opening, [("", item) for item in items], closing
-        case TlaRecord(fields, between):
+        case terms.TlaRecord(fields, between):
             return "[", [(f"{name}{between} ", value) for name, value in fields], "]"
-        case TlaExcept(function, updates):
+        case terms.TlaExcept(function, updates):
             opening = f"[{_operand(function, _ATOM)} EXCEPT "
             return opening, list(_updates(function, updates)), "]"
-        case SetFilter(bound, condition):
+        case terms.SetFilter(bound, condition):
             return "{", [(f"{_bound(bound)} : ", condition)], "}"
-        case SetImage(bound, body):
+        case terms.SetImage(bound, body):
             return "{", [("", _shielded(body))], f" : {_bound(bound)}}}"
-        case TlaFunction(bound, body):
+        case terms.TlaFunction(bound, body):
             return "[", [(f"{_bound(bound)} |-> ", body)], "]"
         case _:
             raise AssertionError(f"not in brackets: {term}")
 
 
-def _updates(function: Term, updates: Sequence[Update]) -> Iterator[tuple[str, Term]]:
+def _updates(
+    function: terms.Term, updates: Sequence[terms.Update]
+) -> Iterator[tuple[str, terms.Term]]:
     """The changes of an EXCEPT, in which `@` is what was there."""
     for position, (path, value) in enumerate(updates):
-        place: Term = TlaExcept(function, tuple(updates[:position])) if position else function
+        place: terms.Term = (
+            terms.TlaExcept(function, tuple(updates[:position])) if position else function
+        )
         for step in path:
-            place = TlaApply(place, step)
+            place = terms.TlaApply(place, step)
         steps = "".join(f"[{text(_shielded(step))}]" for step in path)
         yield f"!{steps} = ", _with_old(value, place)
 
 
-def _with_old(value: Term, place: Term) -> Term:
+def _with_old(value: terms.Term, place: terms.Term) -> terms.Term:
     if value == place:
-        return OLD
-    if isinstance(value, TlaExcept):  # in whose changes `@` is something else
-        return TlaExcept(_with_old(value.function, place), value.updates)
-    return rebuilt(value, lambda inner: _with_old(inner, place))
+        return terms.OLD
+    if isinstance(value, terms.TlaExcept):  # in whose changes `@` is something else
+        return terms.TlaExcept(_with_old(value.function, place), value.updates)
+    return terms.rebuilt(value, lambda inner: _with_old(inner, place))
 
 
 # --- In several lines ----------------------------------------------------------------------------
 
 
-def _broken(term: Term, columns: int) -> list[str]:
+def _broken(term: terms.Term, columns: int) -> list[str]:
     match term:
-        case TlaName():
+        case terms.TlaName():
             return [term.text]
-        case TlaJunction(operator, items):
+        case terms.TlaJunction(operator, items):
             start = f"{operator} "
             blocks = [behind(start, lines(item, columns - len(start))) for item in items]
             return [line for block in blocks for line in block]
-        case IfThenElse(condition, then, orelse):
+        case terms.IfThenElse(condition, then, orelse):
             parts = (("IF ", condition), ("THEN ", then), ("ELSE ", orelse))
             blocks = [behind(start, lines(part, columns - len(start))) for start, part in parts]
             return [line for block in blocks for line in block]
-        case TlaLet(definitions, body):
+        case terms.TlaLet(definitions, body):
             made = []
             for position, (name, value) in enumerate(definitions):
                 start = "LET " if position == 0 else "    "
                 made += behind(start, _led(f"{name} == ", value, columns - len(start)))
             return [*made, *behind("IN  ", lines(body, columns - 4))]
-        case Quantifier(quantifier):
+        case terms.Quantifier(quantifier):
             bounds, body = _together(term)
             return [f"{quantifier} {bounds} :", *_indented(body, columns)]
-        case TlaLambda(parameters, body):
+        case terms.TlaLambda(parameters, body):
             return [f"LAMBDA {', '.join(parameters)} :", *_indented(body, columns)]
-        case TlaAssignment(variable, value):
+        case terms.TlaAssignment(variable, value):
             if _OPEN < _level(value) < _above("="):
                 return behind(f"{variable} = (", lines(value, columns - len(variable) - 5), ")")
             return _led(f"{variable} = ", value, columns)
-        case InfixOp():
+        case terms.InfixOp():
             return _operation(term, columns)
-        case PrefixOp(operator, operand):
+        case terms.PrefixOp(operator, operand):
             start = f"{operator} " if operator.isalpha() else operator
             return behind(start, _fenced(operand, _ATOM, columns - len(start)))
-        case TlaAlways(step, variables):
-            whole = step if isinstance(step, TlaJunction) else _shielded(step)
+        case terms.TlaAlways(step, variables):
+            whole = step if isinstance(step, terms.TlaJunction) else _shielded(step)
             return behind("[][", lines(whole, columns - 3), f"]_{variables}")
-        case FieldAccess(record, field):
+        case terms.FieldAccess(record, field):
             return behind("", _fenced(record, _ATOM, columns), f".{field}")
-        case TlaApply(function, key):
+        case terms.TlaApply(function, key):
             return behind("", _fenced(function, _ATOM, columns), f"[{text(_shielded(key))}]")
     return _items(term, columns)
 
 
-def _indented(body: Term, columns: int) -> list[str]:
+def _indented(body: terms.Term, columns: int) -> list[str]:
     return behind("    ", lines(body, columns - 4))
 
 
-def _fenced(term: Term, least: int, columns: int, *, last: bool = False) -> list[str]:
+def _fenced(term: terms.Term, least: int, columns: int, *, last: bool = False) -> list[str]:
     """The block of an operand, in brackets where it needs some."""
     if _level(term) >= least or (last and _level(term) == _OPEN):
         return lines(term, columns)
     return behind("(", lines(term, columns - 2), ")")
 
 
-def _operation(term: InfixOp, columns: int) -> list[str]:
+def _operation(term: terms.InfixOp, columns: int) -> list[str]:
     """Both operands in a line each, or the second behind the first where that is short."""
     first, second = _wanted(term)
     left = _fenced(term.left, first, columns)
@@ -305,18 +289,18 @@ def _operation(term: InfixOp, columns: int) -> list[str]:
     return [*left, *behind(start, _fenced(term.right, second, columns - len(start)))]
 
 
-def _items(term: Term, columns: int) -> list[str]:
+def _items(term: terms.Term, columns: int) -> list[str]:
     """Lay out bracketed items, one a line. Plain names share lines."""
     opening, items, closing = _bracketed(term)
     if not items:
         return [opening + closing]
-    is_word = (isinstance(item, TlaName) and " " not in item.text for _, item in items)
+    is_word = (isinstance(item, terms.TlaName) and " " not in item.text for _, item in items)
     if all(is_word) and not any(start for start, _ in items):
         width = max(columns - len(opening) - 2, WIDTH // 4)
         listed = ", ".join(text(item) for _, item in items)
         words = textwrap.wrap(listed, width, break_long_words=False, break_on_hyphens=False)
         return behind(opening, words, closing)
-    if isinstance(term, SetImage):
+    if isinstance(term, terms.SetImage):
         body = behind(opening, lines(items[0][1], columns - len(opening)))
         return [*body, f"{' ' * (len(opening) - 1)}{closing}"]
     if len(opening) > columns // 3:
@@ -324,7 +308,7 @@ def _items(term: Term, columns: int) -> list[str]:
     return behind(opening, _stacked(items, closing, columns - len(opening)))
 
 
-def _stacked(items: Sequence[tuple[str, Term]], closing: str, columns: int) -> list[str]:
+def _stacked(items: Sequence[tuple[str, terms.Term]], closing: str, columns: int) -> list[str]:
     made: list[str] = []
     for position, (start, item) in enumerate(items):
         end = "," if position < len(items) - 1 else closing
@@ -332,7 +316,7 @@ def _stacked(items: Sequence[tuple[str, Term]], closing: str, columns: int) -> l
     return made
 
 
-def _led(start: str, term: Term, columns: int, end: str = "") -> list[str]:
+def _led(start: str, term: terms.Term, columns: int, end: str = "") -> list[str]:
     """A term behind some text, or below it where that takes fewer lines."""
     beside = behind(start, lines(term, columns - len(start) - len(end)), end)
     if len(beside) == 1 or len(start) <= 4:

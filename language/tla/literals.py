@@ -5,19 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from ..ir.types import (
-    BagType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-)
+from ..ir import types
 from ..values.core import Node, Value, order_key, variant_name
 from ..values.domains import values_of
 from ..values.enums import name_of
@@ -36,33 +24,33 @@ class TlaLiteralWriter:
     node: Callable[[Node], str] = str
     universe: Universe | None = None
 
-    def term(self, value: Value, kind: Type) -> Term:
+    def term(self, value: Value, kind: types.Type) -> Term:
         """A value of a type."""
         match kind:
-            case EnumType():
+            case types.EnumType():
                 return self.words.literal(name_of(value))
-            case NodeType(sort):
+            case types.NodeType(sort):
                 return TlaName(str(value.index + 1) if sort.ordered else self.node(value))
-            case OptionType(inner):
+            case types.OptionType(inner):
                 return NONE if value is None else self.term(value, inner)
-            case RecordType(name, fields):
+            case types.RecordType(name, fields):
                 parts = value if name == "tuple" else [field_value(value, one) for one, _ in fields]
                 return self.words.record(kind, map(self.term, parts, (of for _, of in fields)))
-            case UnionType(variants):
+            case types.UnionType(variants):
                 return self.term(value, variant_of(value, variants))
-            case SetType(element):
+            case types.SetType(element):
                 elements = sorted(value, key=order_key)
                 return SetOrTuple("{", tuple(self.term(one, element) for one in elements), "}")
-            case SeqType(element):
+            case types.SeqType(element):
                 return SetOrTuple("<<", tuple(self.term(one, element) for one in value), ">>")
-            case MapType(key, inner):
+            case types.MapType(key, inner):
                 keys = value if self.universe is None else values_of(key, self.universe)
                 return self._function({one: value[one] for one in keys}, key, inner)
-            case BagType(element, copies):
-                return self._function(value, element, IntType(1, copies))
+            case types.BagType(element, copies):
+                return self._function(value, element, types.IntType(1, copies))
         return TlaName(str(value).upper())
 
-    def _function(self, value: Value, key: Type, inner: Type) -> Term:
+    def _function(self, value: Value, key: types.Type, inner: types.Type) -> Term:
         pairs = [
             f"{text(self.term(one, key))} :> {text(self.term(value[one], inner))}"
             for one in sorted(value, key=order_key)
@@ -70,6 +58,6 @@ class TlaLiteralWriter:
         return TlaName(f"({' @@ '.join(pairs)})" if pairs else "<<>>")
 
 
-def variant_of(value: Value, variants: tuple[RecordType, ...]) -> RecordType:
+def variant_of(value: Value, variants: tuple[types.RecordType, ...]) -> types.RecordType:
     """The type of a value of a union."""
     return next(one for one in variants if one.name == variant_name(value))

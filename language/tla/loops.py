@@ -9,36 +9,10 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from ..ir.types import MapType, SeqType, Type
+from . import terms
 from .domains import before, values
 from .names import free, plain
 from .scope import TlaScope
-from .terms import (
-    TRUE,
-    BoundVariable,
-    FieldAccess,
-    IfThenElse,
-    InfixOp,
-    PrefixOp,
-    SetFilter,
-    SetImage,
-    SetOrTuple,
-    Term,
-    TlaApply,
-    TlaCall,
-    TlaExcept,
-    TlaFunction,
-    TlaLambda,
-    TlaName,
-    TlaRecord,
-    applied,
-    chosen,
-    conjunction,
-    names,
-    negation,
-    replaced,
-    substituted,
-    updated,
-)
 from .vocabulary import TlaNotation
 
 
@@ -51,9 +25,9 @@ class LoopAccumulator:
     `kind` is the type of a variable, None for a local.
     """
 
-    old: TlaName
-    first: Term
-    new: Term
+    old: terms.TlaName
+    first: terms.Term
+    new: terms.Term
     kind: Type | None = None
 
 
@@ -62,19 +36,21 @@ class LoopDomain:
     """A loop's source, with its element type and the scope of one iteration."""
 
     words: TlaNotation
-    bound: BoundVariable
+    bound: terms.BoundVariable
     collection: Type
     element: Type
     inner: TlaScope
     of_while: bool = False
 
-    def results(self, changed: list[LoopAccumulator], scope: TlaScope) -> dict[TlaName, Term]:
+    def results(
+        self, changed: list[LoopAccumulator], scope: TlaScope
+    ) -> dict[terms.TlaName, terms.Term]:
         """The values after the loop, by the names in a round."""
-        found: dict[TlaName, Term] = {}
+        found: dict[terms.TlaName, terms.Term] = {}
         together: list[LoopAccumulator] = []
         olds = {one.old for one in changed}
         news = {one.old: self.inner.closed(one.new) for one in changed}
-        read = {old: (names(new) & olds) - {old} for old, new in news.items()}
+        read = {old: (terms.names(new) & olds) - {old} for old, new in news.items()}
         entangled = {old for others in read.values() for old in others}
         for one in changed:
             if read[one.old] or one.old in entangled:
@@ -85,80 +61,88 @@ class LoopDomain:
             found |= self._fold_together(together, scope)
         return found
 
-    def _alone(self, one: LoopAccumulator) -> Term:
+    def _alone(self, one: LoopAccumulator) -> terms.Term:
         """The value after the loop of what depends on nothing else that the loop changes."""
-        condition: Term = TRUE
+        condition: terms.Term = terms.TRUE
         change = one.new
         match change:
-            case IfThenElse(when, then, one.old):
+            case terms.IfThenElse(when, then, one.old):
                 condition, change = when, then
-            case IfThenElse(when, one.old, orelse):
-                condition, change = negation(when), orelse
-        if one.old not in names(condition):
+            case terms.IfThenElse(when, one.old, orelse):
+                condition, change = terms.negation(when), orelse
+        if one.old not in terms.names(condition):
             match change:
-                case InfixOp("\\cup" | "\\" as operator, one.old, more):
-                    if one.old not in names(more):
-                        return InfixOp(operator, one.first, self._united(condition, more))
-                case TlaExcept(one.old, (((*_, TlaName(last)), _),)) if last == self.bound.name:
+                case terms.InfixOp("\\cup" | "\\" as operator, one.old, more):
+                    if one.old not in terms.names(more):
+                        return terms.InfixOp(operator, one.first, self._united(condition, more))
+                case terms.TlaExcept(one.old, (((*_, terms.TlaName(last)), _),)) if (
+                    last == self.bound.name
+                ):
                     if (made := self._everywhere(one, condition, change)) is not None:
                         return made
         return self._fold(one.old, one.first, one.new)
 
-    def _united(self, condition: Term, more: Term) -> Term:
+    def _united(self, condition: terms.Term, more: terms.Term) -> terms.Term:
         """The union of the elements that the iterations add to a set, or remove from it."""
         bound = self.bound
-        if condition != TRUE:
-            bound = replace(bound, source=SetFilter(bound, condition))
+        if condition != terms.TRUE:
+            bound = replace(bound, source=terms.SetFilter(bound, condition))
         match more:
-            case SetOrTuple("{", (element,)) if element == TlaName(bound.name):
+            case terms.SetOrTuple("{", (element,)) if element == terms.TlaName(bound.name):
                 return bound.source
-            case SetOrTuple("{", (element,)):
-                return SetImage(bound, element)
-        if TlaName(bound.name) not in names(more) and condition == TRUE:
-            return chosen(InfixOp("=", bound.source, SetOrTuple("{", (), "}")), bound.source, more)
-        return PrefixOp("UNION", SetImage(bound, more))
+            case terms.SetOrTuple("{", (element,)):
+                return terms.SetImage(bound, element)
+        if terms.TlaName(bound.name) not in terms.names(more) and condition == terms.TRUE:
+            return terms.chosen(
+                terms.InfixOp("=", bound.source, terms.SetOrTuple("{", (), "}")), bound.source, more
+            )
+        return terms.PrefixOp("UNION", terms.SetImage(bound, more))
 
-    def _everywhere(self, one: LoopAccumulator, condition: Term, change: TlaExcept) -> Term | None:
+    def _everywhere(
+        self, one: LoopAccumulator, condition: terms.Term, change: terms.TlaExcept
+    ) -> terms.Term | None:
         """A function of which each round changes the value at its own key; None if it is not so."""
         ((path, value),) = change.updates
         key, place, kind = path[-1], one.first, one.kind
-        mine: Term = one.old
+        mine: terms.Term = one.old
         for step in path[:-1]:
-            if not isinstance(kind, MapType) or {key, one.old} & names(step):
+            if not isinstance(kind, MapType) or {key, one.old} & terms.names(step):
                 return None
-            place, mine, kind = applied(place, step), TlaApply(mine, step), kind.value
-        there = replaced(value, TlaApply(mine, key), applied(place, key))
+            place, mine, kind = terms.applied(place, step), terms.TlaApply(mine, step), kind.value
+        there = terms.replaced(value, terms.TlaApply(mine, key), terms.applied(place, key))
         repeated = isinstance(self.collection, SeqType) and there != value
-        if not isinstance(kind, MapType) or one.old in names(there) or repeated:
+        if not isinstance(kind, MapType) or one.old in terms.names(there) or repeated:
             return None
         domain = values(self.words, kind.key)
         if self.bound.source != domain:
-            condition = conjunction(InfixOp("\\in", key, self.bound.source), condition)
-        body = chosen(condition, there, applied(place, key))
-        function = TlaFunction(BoundVariable(self.bound.name, domain), body)
-        return updated(one.first, path[:-1], function)
+            condition = terms.conjunction(terms.InfixOp("\\in", key, self.bound.source), condition)
+        body = terms.chosen(condition, there, terms.applied(place, key))
+        function = terms.TlaFunction(terms.BoundVariable(self.bound.name, domain), body)
+        return terms.updated(one.first, path[:-1], function)
 
-    def _fold(self, old: TlaName, first: Term, new: Term) -> Term:
-        step = TlaLambda((old.text, self.bound.name), new)
+    def _fold(self, old: terms.TlaName, first: terms.Term, new: terms.Term) -> terms.Term:
+        step = terms.TlaLambda((old.text, self.bound.name), new)
         if isinstance(self.collection, SeqType):
-            assert isinstance(self.bound.source, TlaCall)
+            assert isinstance(self.bound.source, terms.TlaCall)
             return self.words.library("FoldSeq", step, first, *self.bound.source.arguments)
         if self.of_while:
             return self.words.library("FoldRounds", step, first, self.bound.source)
-        a, b = (TlaName(self.words.names.bound(name)) for name in ("a", "b"))
-        order = TlaLambda((a.text, b.text), before(self.words, self.element, a, b))
+        a, b = (terms.TlaName(self.words.names.bound(name)) for name in ("a", "b"))
+        order = terms.TlaLambda((a.text, b.text), before(self.words, self.element, a, b))
         return self.words.library("FoldSet", step, first, self.bound.source, order)
 
     def _fold_together(
         self, changed: list[LoopAccumulator], scope: TlaScope
-    ) -> dict[TlaName, Term]:
+    ) -> dict[terms.TlaName, terms.Term]:
         """One fold over a record of all that depend on each other."""
-        old = TlaName(self.words.names.bound("old"))
-        fields: dict[TlaName, str] = {}
+        old = terms.TlaName(self.words.names.bound("old"))
+        fields: dict[terms.TlaName, str] = {}
         for one in changed:
             fields[one.old] = free(plain(one.old.text), fields.values())
-        read = {one.old.text: FieldAccess(old, fields[one.old]) for one in changed}
-        first = TlaRecord(tuple((fields[one.old], one.first) for one in changed))
-        new = self.inner.closed(TlaRecord(tuple((fields[one.old], one.new) for one in changed)))
-        result = scope.held("after", self._fold(old, first, substituted(new, read)))
-        return {one.old: FieldAccess(result, fields[one.old]) for one in changed}
+        read = {one.old.text: terms.FieldAccess(old, fields[one.old]) for one in changed}
+        first = terms.TlaRecord(tuple((fields[one.old], one.first) for one in changed))
+        new = self.inner.closed(
+            terms.TlaRecord(tuple((fields[one.old], one.new) for one in changed))
+        )
+        result = scope.held("after", self._fold(old, first, terms.substituted(new, read)))
+        return {one.old: terms.FieldAccess(result, fields[one.old]) for one in changed}

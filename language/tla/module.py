@@ -14,6 +14,7 @@ from ..ir.signatures import element_type
 from ..ir.types import NodeSort, RecordType, UnionType
 from ..ir.walk import find
 from ..values.core import singular
+from . import terms
 from .bodies import TlaBodyWriter
 from .domains import LARGEST, is_value, values
 from .layout import WIDTH, behind, lines
@@ -22,21 +23,6 @@ from .names import KEYWORDS, MODULES, free, identifier, readable
 from .scope import TlaScope
 from .steps import undivided
 from .temporal import TlaTemporalWriter
-from .terms import (
-    BoundVariable,
-    FieldAccess,
-    InfixOp,
-    Quantifier,
-    SetFilter,
-    Term,
-    TlaAlways,
-    TlaCall,
-    TlaLambda,
-    TlaName,
-    conjunction,
-    disjunction,
-    negation,
-)
 from .vocabulary import NONE, TlaNotation
 
 _MODULES = {
@@ -140,10 +126,10 @@ class _TlaModuleWriter:
         kinds = self.words.types.items()
         types = (is_value(self.words, kind, scope.variables[name]) for name, kind in kinds)
         body = [
-            self.defined(self.type_ok, conjunction(*types)),
+            self.defined(self.type_ok, terms.conjunction(*types)),
             self.defined(self.init, self._initial()),
             *(self._action(action) for action in self.spec.actions),
-            self.defined(self.next, disjunction(*map(self.taken, self.spec.actions))),
+            self.defined(self.next, terms.disjunction(*map(self.taken, self.spec.actions))),
             f"{self.whole} == {self.init} /\\ [][{self.next}]_{self.vars}",
             *self._constraint(),
             *map(self._property, stated),
@@ -168,7 +154,9 @@ class _TlaModuleWriter:
     def now(self) -> TlaScope:
         """The state before a step."""
         names = self.words.variables
-        return TlaScope(self.words.names, {name: TlaName(word) for name, word in names.items()})
+        return TlaScope(
+            self.words.names, {name: terms.TlaName(word) for name, word in names.items()}
+        )
 
     def _taken_names(self) -> set[str]:
         return self.words.names.defined | self.words.names.expected | {"Abstract"}
@@ -176,11 +164,11 @@ class _TlaModuleWriter:
     # --- Definitions ---
 
     def defined(
-        self, name: str, term: Term, parameters: tuple[str, ...] = (), note: str = ""
+        self, name: str, term: terms.Term, parameters: tuple[str, ...] = (), note: str = ""
     ) -> str:
         """A definition, with a sentence above it."""
-        whole = readable(TlaLambda(parameters, term), self._taken_names())
-        assert isinstance(whole, TlaLambda)
+        whole = readable(terms.TlaLambda(parameters, term), self._taken_names())
+        assert isinstance(whole, terms.TlaLambda)
         arguments = f"({', '.join(whole.parameters)})" if parameters else ""
         head = f"{name}{arguments} =="
         block = lines(whole.body, WIDTH - 4)
@@ -188,7 +176,7 @@ class _TlaModuleWriter:
         made = [f"{head} {block[0]}"] if short else [head, *behind("    ", block)]
         return "\n".join([*_comment(note), *made])
 
-    def _initial(self) -> Term:
+    def _initial(self) -> terms.Term:
         scope = TlaScope(self.words.names, {})
         for variable in self.spec.variables:
             value = self.bodies.value(variable.initial, scope)
@@ -202,14 +190,14 @@ class _TlaModuleWriter:
         parameters = []
         for parameter in action.parameters:
             name = self.words.names.bound(parameter.name)
-            scope.locals[parameter.name] = TlaName(name)
+            scope.locals[parameter.name] = terms.TlaName(name)
             parameters.append(name)
         body = self.bodies.predicate(action.body, scope, self.words.variables)
         name = self.named[action.name]
         note = self.notes.get(action.name, "")
         return self.defined(name, undivided(scope.closed(body)), tuple(parameters), note)
 
-    def taken(self, action: Action, given: Mapping[str, Term] | None = None) -> Term:
+    def taken(self, action: Action, given: Mapping[str, terms.Term] | None = None) -> terms.Term:
         """An action for some values of the parameters that are not given."""
         scope = self.now()
         scope.locals.update(given or {})
@@ -218,16 +206,16 @@ class _TlaModuleWriter:
             if given and parameter.name in given:
                 continue
             name = self.words.names.bound(parameter.name)
-            bounds.append(BoundVariable(name, self._candidates(action, depth, scope)))
-            scope.locals[parameter.name] = TlaName(name)
+            bounds.append(terms.BoundVariable(name, self._candidates(action, depth, scope)))
+            scope.locals[parameter.name] = terms.TlaName(name)
         arguments = tuple(scope.locals[parameter.name] for parameter in action.parameters)
         name = self.named[action.name]
-        taken: Term = TlaCall(name, arguments) if arguments else TlaName(name)
+        taken: terms.Term = terms.TlaCall(name, arguments) if arguments else terms.TlaName(name)
         for bound in reversed(bounds):
-            taken = Quantifier("\\E", bound, taken)
+            taken = terms.Quantifier("\\E", bound, taken)
         return taken
 
-    def _candidates(self, action: Action, depth: int, scope: TlaScope) -> Term:
+    def _candidates(self, action: Action, depth: int, scope: TlaScope) -> terms.Term:
         """The set that a parameter ranges over. Its whole type may be too large to try."""
         parameter = action.parameters[depth]
         source = (drawn_from if is_open(parameter.type) else required_source)(action, depth)
@@ -236,9 +224,9 @@ class _TlaModuleWriter:
         binder = Binder(parameter.name, element_type(source.type), source)
         bound, _ = self.bodies.bind(binder, scope)
         if isinstance(parameter.type, RecordType) and isinstance(binder.type, UnionType):
-            tag = FieldAccess(TlaName(bound.name), self.words.tag)
-            is_one = InfixOp("=", tag, self.words.literal(parameter.type.name))
-            return scope.closed(SetFilter(bound, is_one))
+            tag = terms.FieldAccess(terms.TlaName(bound.name), self.words.tag)
+            is_one = terms.InfixOp("=", tag, self.words.literal(parameter.type.name))
+            return scope.closed(terms.SetFilter(bound, is_one))
         return scope.closed(bound.source)
 
     def _constraint(self) -> list[str]:
@@ -253,17 +241,17 @@ class _TlaModuleWriter:
         scope = self.now()
         term = scope.closed(self.bodies.value(item.predicate, scope))
         if _is_witness(item):
-            term = negation(term)
+            term = terms.negation(term)
         if item.kind.of_steps:
-            term = TlaAlways(term, self.vars)
+            term = terms.TlaAlways(term, self.vars)
         return self.defined(self.named[item.name], term, note=self.notes.get(item.name, ""))
 
     def _refinement(self, item: Refinement, abstract: _TlaModuleWriter, module: str) -> list[str]:
         """The abstract module with terms for its variables, and that this one behaves as it."""
         theirs, ours = abstract.words, self.words
         scope = self.now()
-        given: dict[str, Term] = {
-            constant: TlaName(ours.sorts[name]) for name, constant in theirs.sorts.items()
+        given: dict[str, terms.Term] = {
+            constant: terms.TlaName(ours.sorts[name]) for name, constant in theirs.sorts.items()
         }
         for variable, expr in zip(item.abstract.variables, item.mapping, strict=True):
             term = scope.closed(self.bodies.value(expr, scope))

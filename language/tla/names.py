@@ -6,18 +6,7 @@ import re
 import unicodedata
 from collections.abc import Collection, Iterable
 
-from .terms import (
-    BoundVariable,
-    Quantifier,
-    SetFilter,
-    SetImage,
-    Term,
-    TlaFunction,
-    TlaLambda,
-    TlaLet,
-    TlaName,
-    rebuilt,
-)
+from . import terms
 
 _KEYWORDS = """
 ACTION ASSUME ASSUMPTION AXIOM BY CASE CHOOSE CONSTANT CONSTANTS COROLLARY DEF DEFINE DEFS DOMAIN
@@ -111,13 +100,13 @@ def distinct(names: Iterable[str], taken: Collection[str] = ()) -> dict[str, str
     return made
 
 
-def readable(term: Term, defined: Iterable[str]) -> Term:
+def readable(term: terms.Term, defined: Iterable[str]) -> terms.Term:
     """A term whose bound variables are called as they should be, where nothing hides another."""
     return _readable(term, frozenset(defined), {})
 
 
-def _readable(term: Term, taken: frozenset[str], called: dict[str, str]) -> Term:
-    def below(part: Term) -> Term:
+def _readable(term: terms.Term, taken: frozenset[str], called: dict[str, str]) -> terms.Term:
+    def below(part: terms.Term) -> terms.Term:
         return _readable(part, taken, called)
 
     def bind(name: str) -> tuple[str, frozenset[str], dict[str, str]]:
@@ -125,27 +114,27 @@ def _readable(term: Term, taken: frozenset[str], called: dict[str, str]) -> Term
         return found, taken | {found}, {**called, name: found}
 
     match term:
-        case TlaName(word):
-            return TlaName(called.get(word, word))
-        case Quantifier() | SetFilter() | SetImage() | TlaFunction():
+        case terms.TlaName(word):
+            return terms.TlaName(called.get(word, word))
+        case terms.Quantifier() | terms.SetFilter() | terms.SetImage() | terms.TlaFunction():
             found, inside, names = bind(term.bound.name)
-            bound = BoundVariable(found, below(term.bound.source))
-            if isinstance(term, Quantifier):
-                return Quantifier(term.quantifier, bound, _readable(term.body, inside, names))
-            if isinstance(term, SetFilter):
-                return SetFilter(bound, _readable(term.condition, inside, names))
+            bound = terms.BoundVariable(found, below(term.bound.source))
+            if isinstance(term, terms.Quantifier):
+                return terms.Quantifier(term.quantifier, bound, _readable(term.body, inside, names))
+            if isinstance(term, terms.SetFilter):
+                return terms.SetFilter(bound, _readable(term.condition, inside, names))
             return type(term)(bound=bound, body=_readable(term.body, inside, names))
-        case TlaLambda(parameters, body):
+        case terms.TlaLambda(parameters, body):
             made = []
             for name in parameters:
                 found, taken, called = bind(name)
                 made.append(found)
-            return TlaLambda(tuple(made), below(body))
-        case TlaLet(definitions, body):
+            return terms.TlaLambda(tuple(made), below(body))
+        case terms.TlaLet(definitions, body):
             given = []
             for name, value in definitions:
                 value = below(value)
                 found, taken, called = bind(name)
                 given.append((found, value))
-            return TlaLet(tuple(given), below(body))
-    return rebuilt(term, below)
+            return terms.TlaLet(tuple(given), below(body))
+    return terms.rebuilt(term, below)

@@ -6,23 +6,8 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence, Sized
 from itertools import product
 
+from ..ir import types
 from ..ir.capacity import exceeds
-from ..ir.types import (
-    BagType,
-    BoolType,
-    DictType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-    cardinality,
-)
 from .core import FrozenBag, FrozenMap, Value
 from .tuples import field_value
 from .universe import Universe
@@ -31,42 +16,42 @@ LISTED = 4096
 """Values of a field that are listed before those of the record begin."""
 
 
-def values_of(kind: Type, universe: Universe) -> Iterator[Value]:
+def values_of(kind: types.Type, universe: Universe) -> Iterator[Value]:
     """The values of a type, one by one, smallest first.
 
     Lazy where the type is large: a set type of n elements has 2**n values. Element types are
     enumerated up front.
     """
     match kind:
-        case BoolType():
+        case types.BoolType():
             return iter((False, True))
-        case IntType(low, high):
+        case types.IntType(low, high):
             return iter(range(low, high + 1))
-        case EnumType(name, members):
+        case types.EnumType(name, members):
             return iter([universe.member(name, member) for member in members])
-        case NodeType(sort):
+        case types.NodeType(sort):
             return iter(universe.nodes[sort.name])
-        case OptionType(inner):
+        case types.OptionType(inner):
             return _options(inner, universe)
-        case RecordType(name, fields):
+        case types.RecordType(name, fields):
             kinds = [field for _, field in fields]
-            few = all(cardinality(field) <= LISTED for field in kinds)
+            few = all(types.cardinality(field) <= LISTED for field in kinds)
             ranges = (values_of(field, universe) for field in kinds)
             rows = product(*ranges) if few else _rows(kinds, universe)
             return (universe.maker(name)(*values) for values in rows)
-        case UnionType(variants):
+        case types.UnionType(variants):
             return (value for variant in variants for value in values_of(variant, universe))
-        case SetType(element, capacity):
+        case types.SetType(element, capacity):
             return (frozenset(bag) for bag in _bags(element, 1, capacity, universe))
-        case MapType(key, value):
+        case types.MapType(key, value):
             return _maps(key, value, universe)
-        case SeqType(element, capacity):
+        case types.SeqType(element, capacity):
             return _sequences(element, capacity, universe)
-        case BagType(element, copies, capacity):
+        case types.BagType(element, copies, capacity):
             return _bags(element, copies, capacity, universe)
 
 
-def _rows(kinds: Sequence[Type], universe: Universe) -> Iterator[tuple[Value, ...]]:
+def _rows(kinds: Sequence[types.Type], universe: Universe) -> Iterator[tuple[Value, ...]]:
     """`product`, without a list of the values of each type."""
     if not kinds:
         yield ()
@@ -76,51 +61,53 @@ def _rows(kinds: Sequence[Type], universe: Universe) -> Iterator[tuple[Value, ..
             yield (first, *others)
 
 
-def is_value(value: object, kind: Type, universe: Universe) -> bool:
+def is_value(value: object, kind: types.Type, universe: Universe) -> bool:
     """Test membership in a type without enumerating `values_of`."""
     match kind:
-        case BoolType():
+        case types.BoolType():
             return isinstance(value, bool)
-        case IntType(low, high):
+        case types.IntType(low, high):
             return type(value) is int and low <= value <= high
-        case EnumType("str", members):
+        case types.EnumType("str", members):
             return isinstance(value, str) and value in members
-        case EnumType(name, members):
+        case types.EnumType(name, members):
             return any(value is universe.member(name, member) for member in members)
-        case NodeType(sort):
+        case types.NodeType(sort):
             return value in universe.nodes[sort.name]
-        case OptionType(inner):
+        case types.OptionType(inner):
             return value is None or is_value(value, inner, universe)
-        case DictType(key=key, value=inner):
+        case types.DictType(key=key, value=inner):
             if not (isinstance(value, FrozenMap) and _at_most(value, kind.capacity)):
                 return False
             items = value.items()
             fits = (is_value(k, key, universe) and is_value(v, inner, universe) for k, v in items)
             return all(fits)
-        case RecordType("tuple", fields) if isinstance(value, tuple) and len(value) != len(fields):
+        case types.RecordType("tuple", fields) if isinstance(value, tuple) and len(value) != len(
+            fields
+        ):
             return False
-        case RecordType(name, fields):
+        case types.RecordType(name, fields):
             return type(value) is universe.records[name] and all(
                 is_value(field_value(value, field), inner, universe) for field, inner in fields
             )
-        case UnionType(variants):
+        case types.UnionType(variants):
             return any(is_value(value, variant, universe) for variant in variants)
     return _is_collection(value, kind, universe)
 
 
-def _is_collection(value: object, kind: Type, universe: Universe) -> bool:
-    def all_are(items: Iterable[object], element: Type) -> bool:
+def _is_collection(value: object, kind: types.Type, universe: Universe) -> bool:
+    def all_are(items: Iterable[object], element: types.Type) -> bool:
         return all(is_value(item, element, universe) for item in items)
 
     match kind, value:
-        case SetType(element, capacity), frozenset():
+        case types.SetType(element, capacity), frozenset():
             return _at_most(value, capacity) and all_are(value, element)
-        case MapType(key, inner), FrozenMap():
-            total = type(value) is FrozenMap and len(value) == cardinality(key)
+        case types.MapType(key, inner), FrozenMap():
+            total = type(value) is FrozenMap and len(value) == types.cardinality(key)
             return total and all_are(value, key) and all_are(value.values(), inner)
-        case SeqType(element, capacity), tuple():
+        case types.SeqType(element, capacity), tuple():
             return _at_most(value, capacity) and all_are(value, element)
-        case BagType(element, copies, capacity), FrozenBag():
+        case types.BagType(element, copies, capacity), FrozenBag():
             counts = Counter(value)
             within = _at_most(counts, capacity) and max(counts.values(), default=0) <= copies
             return within and all_are(counts, element)
@@ -131,20 +118,20 @@ def _at_most(items: Sized, capacity: int | None) -> bool:
     return not exceeds(len(items), capacity)
 
 
-def _options(inner: Type, universe: Universe) -> Iterator[Value]:
+def _options(inner: types.Type, universe: Universe) -> Iterator[Value]:
     yield None
     yield from values_of(inner, universe)
 
 
-def _maps(key: Type, value: Type, universe: Universe) -> Iterator[Value]:
+def _maps(key: types.Type, value: types.Type, universe: Universe) -> Iterator[Value]:
     keys = list(values_of(key, universe))
-    few, kinds = cardinality(value) <= LISTED, [value] * len(keys)
+    few, kinds = types.cardinality(value) <= LISTED, [value] * len(keys)
     rows = product(values_of(value, universe), repeat=len(keys)) if few else _rows(kinds, universe)
     for values in rows:
         yield FrozenMap(zip(keys, values, strict=True))
 
 
-def _sequences(element: Type, capacity: int, universe: Universe) -> Iterator[Value]:
+def _sequences(element: types.Type, capacity: int, universe: Universe) -> Iterator[Value]:
     yield ()  # the first value is available even if the elements are too many to list
     elements = list(values_of(element, universe))
     for length in range(1, capacity + 1):
@@ -152,7 +139,7 @@ def _sequences(element: Type, capacity: int, universe: Universe) -> Iterator[Val
 
 
 def _bags(
-    element: Type, copies: int, capacity: int | None, universe: Universe
+    element: types.Type, copies: int, capacity: int | None, universe: Universe
 ) -> Iterator[FrozenBag[Value]]:
     yield FrozenBag()
     elements = list(values_of(element, universe))

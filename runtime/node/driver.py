@@ -12,25 +12,7 @@ from typing import Any, Generic, TypeVar
 
 import msgspec
 
-from ..contract import (
-    BaseCore,
-    Call,
-    Cancel,
-    CancelTimer,
-    Clock,
-    Continue,
-    Discard,
-    Persist,
-    ProtocolError,
-    Reason,
-    Received,
-    Refusal,
-    Reply,
-    Send,
-    SetTimer,
-    Setup,
-    TimedOut,
-)
+from .. import contract
 from .config import USUAL_TIMEOUT, NodeConfig
 from .disk import DataFolder, LogPartition
 from .events import NodeEventLog
@@ -38,13 +20,13 @@ from .metrics import Metrics
 from .request import ForwardRequest, HttpError
 from .timers import TimerTable
 
-C = TypeVar("C", bound=BaseCore[Any])
-Done = Callable[[Reply | Refusal], None]
+C = TypeVar("C", bound=contract.BaseCore[Any])
+Done = Callable[[contract.Reply | contract.Refusal], None]
 """Takes the answer to a call."""
 Line = dict[str, Any]
 Describe = Callable[[Any, Sequence[Any]], Iterable[Line]]
 
-_STATUS = {Reason.INVALID: 409, Reason.BUSY: 503, Reason.UNKNOWN: 504}
+_STATUS = {contract.Reason.INVALID: 409, contract.Reason.BUSY: 503, contract.Reason.UNKNOWN: 504}
 _pack, _unpack = msgspec.msgpack.Encoder().encode, msgspec.msgpack.Decoder().decode
 _Deferred = tuple[Callable[[Any], None], Any]
 
@@ -71,7 +53,7 @@ class CoreDriver:
         """The seconds in one millisecond of the cores."""
         self.ended: asyncio.Future[BaseException | None] = self.loop.create_future()
         self.timers = TimerTable[tuple["HostedCore[Any]", Hashable]](
-            lambda key: self.guarded(key[0].handle, TimedOut(key[1]))
+            lambda key: self.guarded(key[0].handle, contract.TimedOut(key[1]))
         )
         self._stall = config.timeout / 4
         self._metrics = metrics
@@ -160,7 +142,9 @@ class HostedCore(Generic[C]):
         self._ids = count()
         self._now = int(monotonic() / driver.tick)
         self.journal = kind.interface.journal(LogPartition(driver.disk, self._part))
-        setup = Setup(name, nodes, options, frozenset(flaws), self._now, secrets.randbits(63))
+        setup = contract.Setup(
+            name, nodes, options, frozenset(flaws), self._now, secrets.randbits(63)
+        )
         self.core = kind.open(setup, self.journal.load())
 
     def handle(self, event: object) -> None:
@@ -168,7 +152,7 @@ class HostedCore(Generic[C]):
         now = int(monotonic() / self._driver.tick)
         if self.core.interface.clock and now >= self._now + self.clock_step:
             self._now = now
-            self.step(Clock(now))
+            self.step(contract.Clock(now))
         self.step(event)
 
     def step(self, event: object) -> None:
@@ -177,21 +161,23 @@ class HostedCore(Generic[C]):
         try:
             effects = tuple(self.core.handle(event))
         except Exception as error:
-            if not isinstance(error, ProtocolError):
+            if not isinstance(error, contract.ProtocolError):
                 driver.end(error)
             raise
-        if effects or type(event) is not Clock:
+        if effects or type(event) is not contract.Clock:
             driver.guarded(self._note, event, effects)
 
     def call(self, request: object, done: Done) -> Hashable:
         """Make a request. `done` gets the answer after the write. Returns the call's id."""
         self._calls[number := next(self._ids)] = done
-        self.handle(Call(number, request))
+        self.handle(contract.Call(number, request))
         return number
 
     async def ask(self, request: object) -> Any:
         """Make a request and return its result. Raises the HttpError that fits a refusal."""
-        answered: asyncio.Future[Reply | Refusal] = self._driver.loop.create_future()
+        answered: asyncio.Future[contract.Reply | contract.Refusal] = (
+            self._driver.loop.create_future()
+        )
         number = self.call(
             request, lambda one: None if answered.done() else answered.set_result(one)
         )
@@ -199,8 +185,8 @@ class HostedCore(Generic[C]):
             answer = await answered
         finally:
             if self._calls.pop(number, None):
-                self._driver.guarded(self.handle, Cancel(number))
-        if isinstance(answer, Refusal):
+                self._driver.guarded(self.handle, contract.Cancel(number))
+        if isinstance(answer, contract.Refusal):
             raise error_for(answer)
         return answer.result
 
@@ -227,7 +213,7 @@ class HostedCore(Generic[C]):
         codec = self.core.interface.codec
         message = codec.decode(data) if data[:1] == b"[" else codec.from_plain(_unpack(data))
         if self.admits(message):
-            self.handle(Received(sender, message))
+            self.handle(contract.Received(sender, message))
 
     def _note(self, event: object, effects: Sequence[Any]) -> None:
         for line in self.describe(event, effects):
@@ -235,15 +221,15 @@ class HostedCore(Generic[C]):
         records: list[object] = []
         work: list[_Deferred] = []
         for effect in effects:
-            if isinstance(effect, Send):
+            if isinstance(effect, contract.Send):
                 work.append((self.send, effect))
-            elif isinstance(effect, (Persist, Discard)):
+            elif isinstance(effect, (contract.Persist, contract.Discard)):
                 records.append(effect)
             # Timers do not wait for the write: a cancelled one must not expire meanwhile.
-            elif isinstance(effect, SetTimer):
+            elif isinstance(effect, contract.SetTimer):
                 duration = self._driver.random.uniform(*self.core.duration(effect))
                 self._driver.timers.set((self, effect.timer), duration * self._driver.tick)
-            elif isinstance(effect, CancelTimer):
+            elif isinstance(effect, contract.CancelTimer):
                 self._driver.timers.cancel((self, effect.timer))
             else:
                 work.append((self._carry_out, effect))
@@ -264,31 +250,33 @@ class HostedCore(Generic[C]):
             self._driver.send(self._part, effect.to, data)
 
     def _carry_out(self, effect: Any) -> None:
-        if isinstance(effect, (Reply, Refusal)):
+        if isinstance(effect, (contract.Reply, contract.Refusal)):
             if done := self._calls.pop(effect.id, None):
                 done(effect)
-        elif isinstance(effect, Continue):
+        elif isinstance(effect, contract.Continue):
             self.handle(effect.event)
         elif work := self.on_effect(effect):
             self._driver.spawn(work)
 
     def _describe(self, event: Any, effects: Sequence[Any]) -> Iterable[Line]:
         line: Line = {"core": self._part} if self._part else {}
-        if isinstance(event, Received):
+        if isinstance(event, contract.Received):
             line["sender"] = event.sender
             line["message"] = event = event.message
         else:
-            line["parameters"] = event = event.request if isinstance(event, Call) else event
+            line["parameters"] = event = (
+                event.request if isinstance(event, contract.Call) else event
+            )
         line["sent"] = [
             {"to": one.to, "type": type(one.message).__name__, "message": one.message}
             for one in effects
-            if isinstance(one, Send)
+            if isinstance(one, contract.Send)
         ]
         return [{"event": type(event).__name__, **line, "state": self.core.report()}]
 
 
-def error_for(refusal: Refusal) -> HttpError:
+def error_for(refusal: contract.Refusal) -> HttpError:
     """The error that tells a client of a core's refusal."""
-    if refusal.reason is Reason.NOT_LEADER:
+    if refusal.reason is contract.Reason.NOT_LEADER:
         return ForwardRequest(refusal.leader)
     return HttpError(_STATUS[refusal.reason], refusal.message)

@@ -7,20 +7,8 @@ from __future__ import annotations
 
 import json
 
+from ...language.ir import types
 from ...language.ir.nodes import SpecIR
-from ...language.ir.types import (
-    BagType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-)
 from ...language.tla.layout import text
 from ...language.tla.literals import TlaLiteralWriter, variant_of
 from ...language.tla.vocabulary import NONE, TlaNotation
@@ -69,33 +57,33 @@ class TlcValueWriter:
         about: dict[str, Json] = {"name": name}
         return about | ({"context": context, "parameters": list(context)} if context else {})
 
-    def value(self, value: Value, kind: Type) -> Json:
+    def value(self, value: Value, kind: types.Type) -> Json:
         """A value of a type."""
         match kind:
-            case EnumType():
+            case types.EnumType():
                 return self._words.text(name_of(value))
-            case NodeType(sort):
+            case types.NodeType(sort):
                 return value.index + 1 if sort.ordered else value.name
-            case OptionType(inner):
+            case types.OptionType(inner):
                 return NONE.text if value is None else self.value(value, inner)
-            case RecordType("tuple", fields):
+            case types.RecordType("tuple", fields):
                 return [self.value(value[at], of) for at, (_, of) in enumerate(fields)]
-            case RecordType(_, fields):
+            case types.RecordType(_, fields):
                 values = (self.value(field_value(value, name), inner) for name, inner in fields)
                 return dict(self._words.tagged(kind, values, self._words.text(kind.name)))
-            case UnionType(variants):
+            case types.UnionType(variants):
                 return self.value(value, variant_of(value, variants))
-            case SetType(element):
+            case types.SetType(element):
                 return [self.value(one, element) for one in sorted(value, key=order_key)]
-            case SeqType(element):
+            case types.SeqType(element):
                 return [self.value(one, element) for one in value]
-            case MapType(key, inner):
+            case types.MapType(key, inner):
                 return self._function(value, key, inner)
-            case BagType(element, copies):
-                return self._function(value, element, IntType(1, copies))
+            case types.BagType(element, copies):
+                return self._function(value, element, types.IntType(1, copies))
         return value
 
-    def _function(self, value: Value, key: Type, inner: Type) -> Json:
+    def _function(self, value: Value, key: types.Type, inner: types.Type) -> Json:
         keys = sorted(value, key=order_key)
         values = [self.value(value[one], inner) for one in keys]
         domain = [self.value(one, key) for one in keys]

@@ -22,24 +22,9 @@ import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
+from ...language.ir import types
 from ...language.ir.capacity import exceeds
 from ...language.ir.nodes import SpecIR
-from ...language.ir.types import (
-    BagType,
-    BoolType,
-    DictType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeSort,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-)
 from ...language.schema.recursive_records import require_capacity
 from ...language.tla.vocabulary import TlaNotation
 from ...language.values.core import FrozenBag, FrozenMap, Node, Value, order_key
@@ -99,50 +84,52 @@ class ForeignValueReader:
             return exported[name]
         return qualified(name, given)
 
-    def value(self, item: Json, kind: Type, where: str) -> Value:
+    def value(self, item: Json, kind: types.Type, where: str) -> Value:
         """The value of a type that an item stands for; raises TraceError."""
         match kind:
-            case BoolType() | IntType():
+            case types.BoolType() | types.IntType():
                 return scalar(item, kind, where)
-            case EnumType():
+            case types.EnumType():
                 return self._member(item, kind, where)
-            case NodeType(sort):
+            case types.NodeType(sort):
                 return self._node(item, sort, where)
-            case OptionType(inner):
+            case types.OptionType(inner):
                 return self._option(item, inner, where)
-            case DictType("ordered_dict", ((_, held),)) if isinstance(item, list):
+            case types.DictType("ordered_dict", ((_, held),)) if isinstance(item, list):
                 return CLASSES[kind.name](self.value(item, held, where))
-            case DictType() if not (isinstance(item, dict) and "held" in item):  # not an export's
+            case types.DictType() if not (
+                isinstance(item, dict) and "held" in item
+            ):  # not an export's
                 entries = self._entries(item, kind.key, kind.value, where)
                 return CLASSES[kind.name].of(_few(entries, kind.capacity, where))
-            case RecordType("tuple", fields):
+            case types.RecordType("tuple", fields):
                 parts = _tuple(item)
                 if parts is None or len(parts) != len(fields):
                     raise fail(where, f"a tuple of {len(fields)}", item)
                 return Row(*(self.value(parts[at], of, where) for at, (_, of) in enumerate(fields)))
-            case RecordType():
+            case types.RecordType():
                 return self._variant(item, (kind,), where)
-            case UnionType(variants):
+            case types.UnionType(variants):
                 return self._variant(item, variants, where)
-            case SetType(element, capacity) | SeqType(element, capacity):
+            case types.SetType(element, capacity) | types.SeqType(element, capacity):
                 require_capacity(kind)
-                items = _items(item, where, sequence=isinstance(kind, SeqType))
+                items = _items(item, where, sequence=isinstance(kind, types.SeqType))
                 values = [self.value(one, element, where) for one in items]
-                made = frozenset(values) if isinstance(kind, SetType) else tuple(values)
+                made = frozenset(values) if isinstance(kind, types.SetType) else tuple(values)
                 return _few(made, capacity, where)
-            case MapType(key, value):
+            case types.MapType(key, value):
                 return self._map(item, key, value, where)
-            case BagType(element, copies, capacity):
+            case types.BagType(element, copies, capacity):
                 if isinstance(item, dict) and set(item) == {"#set"}:
                     item = {"#map": [[one, 1] for one in _items(item, where)]}
-                counts = self._entries(item, element, IntType(0, copies), where)
+                counts = self._entries(item, element, types.IntType(0, copies), where)
                 there = {one: count for one, count in counts.items() if count}
                 return FrozenBag(_few(there, capacity, where))
         raise AssertionError(f"no type: {kind}")
 
     # --- Names ---
 
-    def _member(self, item: Json, kind: EnumType, where: str) -> Value:
+    def _member(self, item: Json, kind: types.EnumType, where: str) -> Value:
         if isinstance(item, dict) and without_payload(item.get("value")):
             item = item.get("tag")
         written = {self._words.text(member): member for member in kind.members}
@@ -157,7 +144,7 @@ class ForeignValueReader:
             return None
         return matching_name(item, names) or matching_name(_OF_SORT.sub("", item), names)
 
-    def _node(self, item: Json, sort: NodeSort, where: str) -> Node:
+    def _node(self, item: Json, sort: types.NodeSort, where: str) -> Node:
         nodes = self._universe.nodes[sort.name]
         if not isinstance(item, str):
             item = str(integer(item, where))
@@ -180,7 +167,7 @@ class ForeignValueReader:
             )
         return known[item]
 
-    def _option(self, item: Json, inner: Type, where: str) -> Value:
+    def _option(self, item: Json, inner: types.Type, where: str) -> Value:
         if item is None:
             return None
         if isinstance(item, dict) and set(item) == {"tag", "value"}:
@@ -189,12 +176,12 @@ class ForeignValueReader:
             return None
         return self.value(item, inner, where)
 
-    def _optional(self, tag: Json, inside: Json, inner: Type, where: str) -> Value:
+    def _optional(self, tag: Json, inside: Json, inner: types.Type, where: str) -> Value:
         """Decode an option, written as a variant or as its bare content."""
         is_nothing = _is_nothing(tag) and (tag in _OPTIONS or not self._is_name(tag, inner))
         if is_nothing and without_payload(inside):
             return None
-        if tag != "Some" and isinstance(inner, EnumType | RecordType | UnionType):
+        if tag != "Some" and isinstance(inner, types.EnumType | types.RecordType | types.UnionType):
             try:
                 return self.value({"tag": tag, "value": inside}, inner, where)
             except TraceError:
@@ -208,16 +195,16 @@ class ForeignValueReader:
                 raise
             return self.value(inside[0], inner, where)
 
-    def _is_name(self, item: Json, kind: Type) -> bool:
+    def _is_name(self, item: Json, kind: types.Type) -> bool:
         """Return True if a null-like name denotes a real value, such as a vote `No` or a `NoOp`."""
         match kind:
-            case EnumType(_, members):
+            case types.EnumType(_, members):
                 names = set(members)
-            case NodeType(sort):
+            case types.NodeType(sort):
                 names = {node.name for node in self._universe.nodes[sort.name]}
-            case RecordType(name):
+            case types.RecordType(name):
                 names = {name}
-            case UnionType(variants):
+            case types.UnionType(variants):
                 names = {variant.name for variant in variants}
             case _:
                 return False
@@ -226,7 +213,7 @@ class ForeignValueReader:
 
     # --- Records ---
 
-    def _variant(self, item: Json, variants: tuple[RecordType, ...], where: str) -> Value:
+    def _variant(self, item: Json, variants: tuple[types.RecordType, ...], where: str) -> Value:
         """A record of one of these types, by its name or, where it has none, by its fields."""
         by_name = {variant.name: variant for variant in variants}
         if isinstance(item, dict) and set(item) == {"tag", "value"}:
@@ -250,8 +237,8 @@ class ForeignValueReader:
         return self._fields(item, self._recognised(item, variants, where), where)
 
     def _recognised(
-        self, item: Mapping[str, Json], variants: tuple[RecordType, ...], where: str
-    ) -> RecordType:
+        self, item: Mapping[str, Json], variants: tuple[types.RecordType, ...], where: str
+    ) -> types.RecordType:
         """Identify a record's type by the name stored beside its fields."""
         found = []
         for variant in variants:
@@ -268,7 +255,7 @@ class ForeignValueReader:
             raise fail(where, f"a record that says which it is: {names}", item)
         return named[0]
 
-    def _inside(self, item: Json, kind: RecordType, where: str) -> Value:
+    def _inside(self, item: Json, kind: types.RecordType, where: str) -> Value:
         """The payload of a variant: fields by name or in order, or the value of the only one."""
         names = [name for name, _ in kind.fields]
         if not names and without_payload(item):
@@ -287,16 +274,16 @@ class ForeignValueReader:
             raise fail(f"{where}, {kind.name}", allowed, item)
         return self._fields(dict(zip(names, parts, strict=True)), kind, where)
 
-    def _has_fields(self, item: Mapping[str, Json], kind: RecordType) -> bool:
+    def _has_fields(self, item: Mapping[str, Json], kind: types.RecordType) -> bool:
         return all(self._written(name, kind, item) for name, _ in kind.fields)
 
-    def _written(self, name: str, kind: RecordType, item: Mapping[str, Json]) -> str | None:
+    def _written(self, name: str, kind: types.RecordType, item: Mapping[str, Json]) -> str | None:
         """Find a field's key in an object; None if it is absent."""
         exported = self._words.field(kind, name)
         others = {other for other, _ in kind.fields} - {name}
         return exported if exported in item else matching_name(name, item.keys() - others)
 
-    def _fields(self, item: Mapping[str, Json], kind: RecordType, where: str) -> Value:
+    def _fields(self, item: Mapping[str, Json], kind: types.RecordType, where: str) -> Value:
         values = {}
         for name, inner in kind.fields:
             written = self._written(name, kind, item)
@@ -307,7 +294,7 @@ class ForeignValueReader:
 
     # --- Functions ---
 
-    def _map(self, item: Json, key: Type, value: Type, where: str) -> Value:
+    def _map(self, item: Json, key: types.Type, value: types.Type, where: str) -> Value:
         entries = self._entries(item, key, value, where)
         missing = [one for one in values_of(key, self._universe) if one not in entries]
         if missing:
@@ -317,27 +304,29 @@ class ForeignValueReader:
                 raise TraceError(f"{where}: no value for {show(missing[0])}") from None
         return _map(entries)
 
-    def _nothing(self, kind: Type) -> Value:
+    def _nothing(self, kind: types.Type) -> Value:
         """Return the default for a key missing from a partial map, or raise TypeError."""
         match kind:
-            case OptionType():
+            case types.OptionType():
                 return None
-            case SetType():
+            case types.SetType():
                 return frozenset()
-            case SeqType():
+            case types.SeqType():
                 return ()
-            case BagType():
+            case types.BagType():
                 return FrozenBag(())
-            case MapType(key, value):
+            case types.MapType(key, value):
                 return _map(dict.fromkeys(values_of(key, self._universe), self._nothing(value)))
         raise TypeError(kind)
 
-    def _entries(self, item: Json, key: Type, value: Type, where: str) -> dict[Value, Value]:
+    def _entries(
+        self, item: Json, key: types.Type, value: types.Type, where: str
+    ) -> dict[Value, Value]:
         """A function, whichever way it is written; raises TraceError where a key occurs twice."""
         if isinstance(item, dict) and set(item) == {"#map"}:
             written = pairs(item, where, "a map")
         elif isinstance(item, dict):
-            plainly = isinstance(key, EnumType | NodeType)
+            plainly = isinstance(key, types.EnumType | types.NodeType)
             written = [(name if plainly else parsed(name), one) for name, one in item.items()]
         elif isinstance(item, list):
             written = list(enumerate(item, start=1))

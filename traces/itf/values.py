@@ -29,24 +29,8 @@ from keyword import iskeyword
 from typing import Any
 
 from ...language.cpython.views import ObjectView, object_view
+from ...language.ir import types
 from ...language.ir.capacity import admits, exceeds
-from ...language.ir.types import (
-    BagType,
-    BoolType,
-    DictType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-    cardinality,
-    is_string,
-)
 from ...language.outline import OBJECT
 from ...language.schema.recursive_records import require_capacity
 from ...language.values.core import FrozenBag, FrozenMap, Node, Text, Value, order_key
@@ -121,9 +105,9 @@ def integer(item: Json, where: str) -> int:
     raise fail(where, 'an integer such as {"#bigint": "3"}', item)
 
 
-def scalar(item: Json, kind: BoolType | IntType, where: str) -> int:
+def scalar(item: Json, kind: types.BoolType | types.IntType, where: str) -> int:
     """A truth value, or an integer within the bounds of its type."""
-    if isinstance(kind, BoolType):
+    if isinstance(kind, types.BoolType):
         if not isinstance(item, bool):
             raise fail(where, "true or false", item)
         return item
@@ -146,89 +130,89 @@ class ValueCodec:
 
     # -- typed, for variables and parameters ------------------------------------------------
 
-    def encode(self, value: Value, kind: Type) -> Json:
+    def encode(self, value: Value, kind: types.Type) -> Json:
         """The JSON of a value of a type."""
         if kind is OBJECT:
             return self.describe(value)
         match kind:
-            case BoolType():
+            case types.BoolType():
                 return bool(value)
-            case IntType():
+            case types.IntType():
                 return {"#bigint": str(value)}
-            case EnumType("str"):
+            case types.EnumType("str"):
                 return str(value)
-            case RecordType("tuple", fields):
+            case types.RecordType("tuple", fields):
                 return {"#tup": [self.encode(value[at], of) for at, (_, of) in enumerate(fields)]}
-            case EnumType() | NodeType():
+            case types.EnumType() | types.NodeType():
                 return name_of(value)
-            case DictType("ordered_dict", ((_, held),)):
+            case types.DictType("ordered_dict", ((_, held),)):
                 return self.encode(value.held, held)
-            case DictType():
-                return self.encode(value, MapType(kind.key, kind.value))
-            case OptionType(inner):
+            case types.DictType():
+                return self.encode(value, types.MapType(kind.key, kind.value))
+            case types.OptionType(inner):
                 if value is None:
                     return {"tag": "Nothing", "value": []}
                 return {"tag": "Some", "value": [self.encode(value, inner)]}
-            case RecordType(name, fields):
+            case types.RecordType(name, fields):
                 item = {field: self.encode(field_value(value, field), of) for field, of in fields}
                 if set(item) == {"tag", "value"}:
                     return {"tag": name, "value": item}
                 return item or []  # NOTE(apalache)
-            case UnionType(variants):
+            case types.UnionType(variants):
                 name = self._record_names[type(value)]
                 variant = next(one for one in variants if one.name == name)
                 item = {f: self.encode(field_value(value, f), of) for f, of in variant.fields}
                 return {"tag": name, "value": item or []}
-            case SetType(element):
+            case types.SetType(element):
                 return {"#set": [self.encode(one, element) for one in _ordered(value)]}
-            case SeqType(element):
+            case types.SeqType(element):
                 return [self.encode(one, element) for one in value]
-            case MapType(key, of):
+            case types.MapType(key, of):
                 rows = ((one, value[one]) for one in _ordered(value))
                 return {"#map": [[self.encode(k, key), self.encode(v, of)] for k, v in rows]}
-            case BagType(element, copies):
-                return self.encode(value, MapType(element, IntType(1, copies)))
+            case types.BagType(element, copies):
+                return self.encode(value, types.MapType(element, types.IntType(1, copies)))
 
-    def decode(self, item: Json, kind: Type, where: str) -> Value:
+    def decode(self, item: Json, kind: types.Type, where: str) -> Value:
         """The value that an item stands for; raises TraceError where it is not of the type."""
         if kind is OBJECT:
             return self.recognise(item, where)
         match kind:
-            case BoolType() | IntType():
+            case types.BoolType() | types.IntType():
                 return scalar(item, kind, where)
-            case EnumType() | NodeType():
+            case types.EnumType() | types.NodeType():
                 return self._named(item, kind, where)
-            case OptionType(inner):
+            case types.OptionType(inner):
                 return self._option(item, inner, where)
-            case DictType("ordered_dict", ((_, held),)):
+            case types.DictType("ordered_dict", ((_, held),)):
                 entries = self.decode(item, held, where)
                 _distinct([key for key, _ in entries], where)
                 return CLASSES[kind.name](entries)
-            case DictType():
+            case types.DictType():
                 return self._map(item, kind, where)
-            case RecordType("tuple", fields):
+            case types.RecordType("tuple", fields):
                 items = payload(item, "#tup", where, "a tuple")
                 if len(items) != len(fields):
                     raise fail(where, f"a tuple of {len(fields)}", item)
                 parts = (self.decode(items[at], of, where) for at, (_, of) in enumerate(fields))
                 return Row(*parts)
-            case RecordType():
+            case types.RecordType():
                 return self._record(item, kind, where)
-            case UnionType(variants):
+            case types.UnionType(variants):
                 names = tuple(variant.name for variant in variants)
                 tag, inside = _variant(item, names, where)
                 return self._fields(inside, variants[names.index(tag)], f"{where}, {tag}")
-            case SetType() | SeqType():
+            case types.SetType() | types.SeqType():
                 return self._elements(item, kind, where)
-            case MapType():
+            case types.MapType():
                 return self._map(item, kind, where)
-            case BagType():
+            case types.BagType():
                 return self._bag(item, kind, where)
 
-    def _named(self, item: Json, kind: EnumType | NodeType, where: str) -> Value:
+    def _named(self, item: Json, kind: types.EnumType | types.NodeType, where: str) -> Value:
         names: Mapping[str, Value]
-        if isinstance(kind, EnumType):
-            if isinstance(item, str) and is_string(kind) and admits(kind.members, item):
+        if isinstance(kind, types.EnumType):
+            if isinstance(item, str) and types.is_string(kind) and admits(kind.members, item):
                 return Text(item)
             names = {member: self._universe.member(kind.name, member) for member in kind.members}
         else:
@@ -237,7 +221,7 @@ class ValueCodec:
             raise fail(where, "one of " + ", ".join(names), item)
         return names[item]
 
-    def _option(self, item: Json, inner: Type, where: str) -> Value:
+    def _option(self, item: Json, inner: types.Type, where: str) -> Value:
         tag, inside = _variant(item, ("Nothing", "Some", "None"), where)
         if tag != "Some":
             if not without_payload(inside):
@@ -247,12 +231,12 @@ class ValueCodec:
             raise fail(f"{where}, Some", "an array of one element", inside)
         return self.decode(inside[0], inner, where)
 
-    def _record(self, item: Json, kind: RecordType, where: str) -> Value:
+    def _record(self, item: Json, kind: types.RecordType, where: str) -> Value:
         if {name for name, _ in kind.fields} == {"tag", "value"}:
             _, item = _variant(item, (kind.name,), where)
         return self._fields(item, kind, where)
 
-    def _fields(self, item: Json, kind: RecordType, where: str) -> Value:
+    def _fields(self, item: Json, kind: types.RecordType, where: str) -> Value:
         names = [name for name, _ in kind.fields]
         if names == ["value"]:
             item = self._unwrapped(item, kind.fields[0][1], where)
@@ -264,7 +248,7 @@ class ValueCodec:
         values = {name: self.decode(item[name], of, f"{where}.{name}") for name, of in kind.fields}
         return self._universe.maker(kind.name)(*values.values())
 
-    def _unwrapped(self, item: Json, of: Type, where: str) -> Json:
+    def _unwrapped(self, item: Json, of: types.Type, where: str) -> Json:
         """The object of a record with the single field `value`, which may be its value alone.
 
         Both readings never succeed at once: types are finite, so the nesting is fixed.
@@ -277,9 +261,9 @@ class ValueCodec:
             return {"value": item}
         return item
 
-    def _elements(self, item: Json, kind: SetType | SeqType, where: str) -> Value:
+    def _elements(self, item: Json, kind: types.SetType | types.SeqType, where: str) -> Value:
         require_capacity(kind)
-        if isinstance(kind, SetType):
+        if isinstance(kind, types.SetType):
             items = payload(item, "#set", where, 'a set, {"#set": [...]}')
         elif isinstance(item, list):
             items = item
@@ -291,25 +275,25 @@ class ValueCodec:
             self.decode(one, kind.element, f"{where}, element {position}")
             for position, one in enumerate(items)
         ]
-        if isinstance(kind, SeqType):
+        if isinstance(kind, types.SeqType):
             return tuple(values)
         return frozenset(_distinct(values, where))
 
-    def _map(self, item: Json, kind: MapType | DictType, where: str) -> Value:
+    def _map(self, item: Json, kind: types.MapType | types.DictType, where: str) -> Value:
         entries = []
         for key, value in pairs(item, where, 'a map, {"#map": [[key, value], ...]}'):
             decoded = self.decode(key, kind.key, f"{where}, key")
             entries.append((decoded, self.decode(value, kind.value, f"{where}[{show(decoded)}]")))
         _distinct([key for key, _ in entries], where)
-        if isinstance(kind, DictType):
+        if isinstance(kind, types.DictType):
             if exceeds(len(entries), kind.capacity):
                 raise TraceError(f"{where}: at most {kind.capacity} keys, found {len(entries)}")
             return CLASSES[kind.name].of(dict(entries))
-        if len(entries) != (count := cardinality(kind.key)):
+        if len(entries) != (count := types.cardinality(kind.key)):
             raise TraceError(f"{where}: a value for each of {count} keys, found {len(entries)}")
         return FrozenMap(sorted(entries, key=lambda entry: order_key(entry[0])))
 
-    def _bag(self, item: Json, kind: BagType, where: str) -> Value:
+    def _bag(self, item: Json, kind: types.BagType, where: str) -> Value:
         entries = []
         for element, copies in pairs(item, where, 'a bag, {"#map": [[element, copies], ...]}'):
             decoded = self.decode(element, kind.element, f"{where}, element")

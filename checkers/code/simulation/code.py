@@ -8,6 +8,7 @@ that the map has which it reads.
 from __future__ import annotations
 
 from ....language.evaluation.python import PythonWriter
+from ....language.ir import types
 from ....language.ir.nodes import (
     Apply,
     Binder,
@@ -19,18 +20,6 @@ from ....language.ir.nodes import (
     Op,
     Stmt,
     Var,
-)
-from ....language.ir.types import (
-    BagType,
-    DictType,
-    IntType,
-    MapType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
 )
 from ....language.ir.walk import find, locals_read, types_of
 from ....language.values.core import Value
@@ -73,28 +62,28 @@ class PredicateWriter(PythonWriter):
 
     def domain(self, expr: Apply) -> str:
         """A constant with all values of a type."""
-        assert isinstance(expr.type, SetType)
+        assert isinstance(expr.type, types.SetType)
         kind = expr.type.element
-        if any(isinstance(inner, IntType) for inner in types_of(kind)):
+        if any(isinstance(inner, types.IntType) for inner in types_of(kind)):
             raise UntranslatableExpression("it runs over all values of a type with integers")
         return self._values(kind)
 
-    def _values(self, kind: Type) -> str:
+    def _values(self, kind: types.Type) -> str:
         name = self.constant(tuple(values_of(kind, self.universe)))
-        if isinstance(kind, NodeType):
+        if isinstance(kind, types.NodeType):
             self.nodes[name] = kind.sort.name
         return name
 
-    def collected(self, text: str, kind: Type) -> str:
+    def collected(self, text: str, kind: types.Type) -> str:
         """Convert a new map over nodes to a list."""
         return f"list({text}.values())" if _of_nodes(kind) else text
 
     def in_order(self, source: Expr) -> str:
         """Iterate over a sequence, or over a set in the canonical order."""
-        if isinstance(source.type, BagType):
+        if isinstance(source.type, types.BagType):
             raise UntranslatableExpression("it has a loop over a bag")
         text = self.expr(source)
-        return f"sorted({text}, key=order_key)" if isinstance(source.type, SetType) else text
+        return f"sorted({text}, key=order_key)" if isinstance(source.type, types.SetType) else text
 
     def stmt(self, stmt: Stmt) -> None:
         """Translate a binding, a branch or a loop."""
@@ -110,7 +99,7 @@ class PredicateWriter(PythonWriter):
         match binder:
             case _ if _is_over_keys(binder, scope):
                 return self._values(binder.type)
-            case Binder(name, IntType(), Apply(op=Op.DOMAIN)):
+            case Binder(name, types.IntType(), Apply(op=Op.DOMAIN)):
                 for one in find(scope, Apply):
                     match one:
                         case Apply(_, Op.GET, (Var() as found, Local(_, key))) if key == name:
@@ -135,13 +124,13 @@ class PredicateWriter(PythonWriter):
         match expr.op:
             case Op.IS | Op.IS_NONE:
                 args = [f"known({args[0]})"]
-            case Op.EQ if all(isinstance(arg.type, NodeType) for arg in expr.args):
+            case Op.EQ if all(isinstance(arg.type, types.NodeType) for arg in expr.args):
                 args = [f"{arg}.index" for arg in args]
             case Op.GET if _of_nodes(expr.args[0].type):
                 args = [args[0], f"{args[1]}.index"]
             case Op.AT:
                 return f"{args[0]}[{args[1]}]"
-            case Op.EQ if isinstance(expr.args[0].type, SeqType):  # One may be a list.
+            case Op.EQ if isinstance(expr.args[0].type, types.SeqType):  # One may be a list.
                 args = [f"tuple({arg})" for arg in args]
             case Op.FIELD if _is_slots(expr):
                 return self.collected(f"slots({args[0]}, {self._keys(expr.type)})", expr.type)
@@ -150,20 +139,22 @@ class PredicateWriter(PythonWriter):
                 return f"[*{old}[:{at}], {args[2]}, *{old}[{at} + 1 :]]"
             case Op.WITH:
                 return f"{{**{args[0]}, {args[1]}: {args[2]}}}"
-            case Op.RECORD if isinstance(expr.type, DictType) and _of_nodes(expr.args[0].type):
+            case Op.RECORD if isinstance(expr.type, types.DictType) and _of_nodes(
+                expr.args[0].type
+            ):
                 slots = f"dict(zip({self._keys(expr.args[0].type)}, {args[0]}))"
                 return f"{self._class(expr.type.name)}({slots})"
-            case Op.EACH if isinstance(expr.args[0].type, OptionType):  # the slots of `{}`
+            case Op.EACH if isinstance(expr.args[0].type, types.OptionType):  # the slots of `{}`
                 slots = f"dict.fromkeys({self._keys(expr.type)}, {args[0]})"
                 return self.collected(slots, expr.type)
-            case Op.RECORD if isinstance(expr.type, RecordType):
+            case Op.RECORD if isinstance(expr.type, types.RecordType):
                 return f"{self._class(expr.type.name)}({', '.join(args)})"
             case Op.EACH | Op.BAG | Op.COERCE:
                 raise UntranslatableExpression(f"it uses {expr.op.value}")
         return super().operator(expr, args)
 
-    def _keys(self, kind: Type) -> str:
-        assert isinstance(kind, MapType)
+    def _keys(self, kind: types.Type) -> str:
+        assert isinstance(kind, types.MapType)
         return self._values(kind.key)
 
     def _size(self, expr: Expr) -> str:
@@ -213,8 +204,8 @@ class PredicateWriter(PythonWriter):
 def _is_slots(expr: Expr) -> bool:
     """True for the map that encodes a dict with few possible keys."""
     match expr:
-        case Apply(MapType(), Op.FIELD, (whole,)):
-            return isinstance(whole.type, DictType)
+        case Apply(types.MapType(), Op.FIELD, (whole,)):
+            return isinstance(whole.type, types.DictType)
     return False
 
 
@@ -235,5 +226,5 @@ def _slots(whole: Value, keys: tuple[Value, ...]) -> dict[Value, Value]:
     return found
 
 
-def _of_nodes(kind: Type) -> bool:
-    return isinstance(kind, MapType) and isinstance(kind.key, NodeType)
+def _of_nodes(kind: types.Type) -> bool:
+    return isinstance(kind, types.MapType) and isinstance(kind.key, types.NodeType)

@@ -4,21 +4,10 @@ from __future__ import annotations
 
 from ....language.evaluation.expressions import EvaluationFrame, ExpressionEvaluator
 from ....language.evaluation.python import PythonWriter
+from ....language.ir import types
 from ....language.ir.capacity import capacity_of
 from ....language.ir.nodes import Apply, Const, Expr, Op, TrapKind, Var
 from ....language.ir.signatures import max_size
-from ....language.ir.types import (
-    BagType,
-    DictType,
-    IntType,
-    MapType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    cardinality,
-    is_subtype,
-)
 from ....language.ir.unions import family, is_variant
 from ....language.ir.walk import reads_names
 from ....language.values.labels import Trapped
@@ -45,15 +34,15 @@ class ExpressionSourceWriter(PythonWriter):
 
     def domain(self, expr: Apply) -> str:
         """The values of a type, in order; a long list is made anew each time it is needed."""
-        assert isinstance(expr.type, SetType)
+        assert isinstance(expr.type, types.SetType)
         kind = expr.type.element
         if is_listed(expr.type):
             return self.constant(tuple(runtime.domain(kind, self.universe)))
         return f"domain({self.constant(kind)}, {self.constant(self.universe)})"
 
-    def collected(self, text: str, kind: Type) -> str:
+    def collected(self, text: str, kind: types.Type) -> str:
         """Convert a new collection to shared form if it can be large."""
-        return _settled(f"FrozenMap({text})" if isinstance(kind, MapType) else text, kind)
+        return _settled(f"FrozenMap({text})" if isinstance(kind, types.MapType) else text, kind)
 
     def in_order(self, source: Expr) -> str:
         """Iterate over a collection in canonical order."""
@@ -80,12 +69,12 @@ class ExpressionSourceWriter(PythonWriter):
         match expr.op, expr.type:
             case Op.FIELD, _ if is_variant(expr.args[0].type) and family(expr.type):
                 return f"shared({args[0]}.real)"  # A box holds the plain form.
-            case Op.RECORD, DictType(name):
+            case Op.RECORD, types.DictType(name):
                 return f"{self._class(name)}({args[0]})"
-            case Op.RECORD, RecordType(name, fields):
+            case Op.RECORD, types.RecordType(name, fields):
                 items = ", ".join(f"{n!r}: {a}" for (n, _), a in zip(fields, args, strict=True))
                 return f"record({self._class(name)}, {{{items}}})"
-            case Op.EACH, MapType(key):
+            case Op.EACH, types.MapType(key):
                 keys = self.constant(tuple(runtime.domain(key, self.universe)))
                 return _settled(f"each({keys}, {args[0]})", expr.type)
             case Op.WITH, _:
@@ -100,16 +89,20 @@ class ExpressionSourceWriter(PythonWriter):
 
     def _coerced(self, expr: Apply, text: str) -> str:
         source, target = expr.args[0].type, expr.type
-        if is_subtype(source, target):
+        if types.is_subtype(source, target):
             return text
         value = self.held(text)
         slowly = f"coerced({value}, {self.constant(expr)}, {self.constant(self._meaning)})"
         match source, target:
-            case IntType(), IntType(low, high):
+            case types.IntType(), types.IntType(low, high):
                 wrong = f"not {low} <= {value} <= {high}"
-            case (SetType(inner), SetType(wanted, capacity)) if is_subtype(inner, wanted):
+            case (types.SetType(inner), types.SetType(wanted, capacity)) if types.is_subtype(
+                inner, wanted
+            ):
                 wrong = f"len({value}) > {capacity}"
-            case (SeqType(inner), SeqType(wanted, capacity)) if is_subtype(inner, wanted):
+            case (types.SeqType(inner), types.SeqType(wanted, capacity)) if types.is_subtype(
+                inner, wanted
+            ):
                 wrong = f"len({value}) > {capacity}"
             case _:
                 return slowly
@@ -120,21 +113,21 @@ class ExpressionSourceWriter(PythonWriter):
         return value
 
 
-def _settled(text: str, kind: Type) -> str:
+def _settled(text: str, kind: types.Type) -> str:
     return f"settled({text})" if may_be_large(kind) else text
 
 
-def may_be_large(kind: Type) -> bool:
+def may_be_large(kind: types.Type) -> bool:
     """True if a collection of this type can have more than `MANY` elements."""
     match kind:
-        case SetType() | SeqType() | BagType():
+        case types.SetType() | types.SeqType() | types.BagType():
             return max_size(kind) > persistent.MANY
-        case MapType(key):
-            return cardinality(key) > persistent.MANY
+        case types.MapType(key):
+            return types.cardinality(key) > persistent.MANY
     return False
 
 
-def is_listed(kind: Type) -> bool:
+def is_listed(kind: types.Type) -> bool:
     """True if a set's element type is small enough to list once."""
-    assert isinstance(kind, SetType)
-    return cardinality(kind.element) <= LISTED
+    assert isinstance(kind, types.SetType)
+    return types.cardinality(kind.element) <= LISTED

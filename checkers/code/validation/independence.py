@@ -12,22 +12,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from enum import Enum
 
-from ....language.ir.nodes import (
-    Action,
-    Apply,
-    Assign,
-    Bind,
-    Binder,
-    Change,
-    Choose,
-    Expr,
-    Key,
-    Local,
-    Mutate,
-    Op,
-    Path,
-    Var,
-)
+from ....language.ir import nodes
 from ....language.ir.types import RecordType
 from ....language.ir.walk import children, parts_of
 from ....language.values.tuples import field_value
@@ -36,7 +21,7 @@ from .log import CandidateAction, LogEvent, LoggedValue
 from .order import Cut, PerNodeEvents
 from .patterns import ExactPattern, FieldsPattern, Pattern
 
-_PUTS = (Change.ADD, Change.UNITE)
+_PUTS = (nodes.Change.ADD, nodes.Change.UNITE)
 
 
 class _AccessKind(Enum):
@@ -79,7 +64,7 @@ class _VariableAccess:
 
 
 Touches = frozenset[_VariableAccess]
-_Found = tuple[str, _AccessKind, tuple[Expr, ...]]
+_Found = tuple[str, _AccessKind, tuple[nodes.Expr, ...]]
 """A use of a variable, before anything is known of the expressions that say where."""
 
 
@@ -89,7 +74,7 @@ class EventIndependence:
     def __init__(
         self,
         runs: PerNodeEvents,
-        actions: Mapping[str, Action],
+        actions: Mapping[str, nodes.Action],
         universe: Universe,
         growing: Collection[str],
         unlogged: Iterable[CandidateAction],
@@ -176,28 +161,30 @@ class EventIndependence:
                 yield _VariableAccess(touch.variable, _AccessKind.HAS, () if kept else touch.where)
 
 
-def _taken_from(actions: Iterable[Action]) -> Iterator[str]:
+def _taken_from(actions: Iterable[nodes.Action]) -> Iterator[str]:
     """The variables that actions may take elements out of."""
     for part in parts_of(tuple(one.body for one in actions)):
-        if isinstance(part, Mutate) and part.change not in _PUTS:
+        if isinstance(part, nodes.Mutate) and part.change not in _PUTS:
             yield part.place.var
 
 
 class _ActionFootprint:
     """The accesses of an action to the state, for arbitrary parameters."""
 
-    def __init__(self, action: Action, universe: Universe, growing: Collection[str]) -> None:
+    def __init__(self, action: nodes.Action, universe: Universe, growing: Collection[str]) -> None:
         parts = list(parts_of(action.body))
-        bound = [part for part in parts if isinstance(part, Bind | Binder)]
+        bound = [part for part in parts if isinstance(part, nodes.Bind | nodes.Binder)]
         self._names = [one.name for one in action.parameters]
         times = Counter([*self._names, *(one.name for one in bound)])
         self._once = {name for name, count in times.items() if count == 1}
         self._bound = {
-            one.name: one.value for one in bound if isinstance(one, Bind) and one.name in self._once
+            one.name: one.value
+            for one in bound
+            if isinstance(one, nodes.Bind) and one.name in self._once
         }
         self._universe = universe
         self._growing = growing
-        self.chooses = any(isinstance(part, Choose) for part in parts)
+        self.chooses = any(isinstance(part, nodes.Choose) for part in parts)
         self._found = tuple(dict.fromkeys(self._in(action.body)))
 
     def touches(self, told: Iterable[Pattern | None]) -> Iterator[_VariableAccess]:
@@ -213,50 +200,52 @@ class _ActionFootprint:
                 for one in node:
                     yield from self._in(one)
                 return
-            case Var(name=name):
+            case nodes.Var(name=name):
                 yield name, _AccessKind.HAS if name in self._growing else _AccessKind.READS, ()
-            case Apply(op=Op.CONTAINS, args=(Var(name=name), element)) if name in self._growing:
+            case nodes.Apply(op=nodes.Op.CONTAINS, args=(nodes.Var(name=name), element)) if (
+                name in self._growing
+            ):
                 yield name, _AccessKind.HAS, (element,)
                 yield from self._in(element)
                 return
-            case Apply(op=Op.GET):
+            case nodes.Apply(op=nodes.Op.GET):
                 yield from self._place(node)
                 return
-            case Mutate(change, Path(var=name), args) if name in self._growing:
+            case nodes.Mutate(change, nodes.Path(var=name), args) if name in self._growing:
                 puts = change in _PUTS
-                where = () if change is Change.UNITE else args
+                where = () if change is nodes.Change.UNITE else args
                 yield name, _AccessKind.PUTS if puts else _AccessKind.TAKES, where
-                if change is Change.REMOVE:
+                if change is nodes.Change.REMOVE:
                     yield name, _AccessKind.HAS, where
-            case Assign(place) | Mutate(_, place):
+            case nodes.Assign(place) | nodes.Mutate(_, place):
                 yield place.var, _AccessKind.WRITES, tuple(_keys(place))
         for child in children(node):
             yield from self._in(child)
 
-    def _place(self, expr: Expr) -> Iterator[_Found]:
+    def _place(self, expr: nodes.Expr) -> Iterator[_Found]:
         """The accesses of a lookup in a map, or in nested maps."""
-        keys: list[Expr] = []
-        while isinstance(expr, Apply) and expr.op is Op.GET:
+        keys: list[nodes.Expr] = []
+        while isinstance(expr, nodes.Apply) and expr.op is nodes.Op.GET:
             expr, key = expr.args
             keys.insert(0, key)
-        if isinstance(expr, Var):
+        if isinstance(expr, nodes.Var):
             yield expr.name, _AccessKind.READS, tuple(keys)
         else:
             yield from self._in(expr)
         yield from self._in(tuple(keys))
 
-    def _known(self, expr: Expr, given: Mapping[str, Pattern | None]) -> Pattern | None:
+    def _known(self, expr: nodes.Expr, given: Mapping[str, Pattern | None]) -> Pattern | None:
         """The state-independent knowledge about a value."""
         match expr:
-            case Local(name=name) if name in self._bound:
+            case nodes.Local(name=name) if name in self._bound:
                 return self._known(self._bound[name], given)
-            case Local(name=name):
+            case nodes.Local(name=name):
                 return given.get(name)
-            case Apply(op=Op.COERCE | Op.NARROW, args=(inner,)):
+            case nodes.Apply(op=nodes.Op.COERCE | nodes.Op.NARROW, args=(inner,)):
                 return self._known(inner, given)
-            case Apply(op=Op.FIELD, args=(inner,), name=name):
+            case nodes.Apply(op=nodes.Op.FIELD, args=(inner,), name=name):
                 return _field(self._known(inner, given), name)
-            case Apply(type=RecordType(name, fields), op=Op.RECORD, args=args):
+            case nodes.Apply(type=RecordType(name, fields), op=nodes.Op.RECORD, args=args):
                 values = [
                     (n, self._known(a, given)) for (n, _), a in zip(fields, args, strict=True)
                 ]
@@ -265,10 +254,10 @@ class _ActionFootprint:
         return None
 
 
-def _keys(place: Path) -> Iterator[Expr]:
+def _keys(place: nodes.Path) -> Iterator[nodes.Expr]:
     """The keys on the way to a place, up to the first sequence."""
     for step in place.steps:
-        if not isinstance(step, Key):
+        if not isinstance(step, nodes.Key):
             return
         yield step.key
 

@@ -29,26 +29,9 @@ from enum import Flag
 from functools import reduce
 from operator import or_
 
+from ....language.ir import types
 from ....language.ir.capacity import admits
 from ....language.ir.dicts import is_ordered
-from ....language.ir.types import (
-    BagType,
-    BoolType,
-    DictType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-    cardinality,
-    is_string,
-    is_tuple,
-)
 from ....language.ir.unions import INFINITY, content, family, is_variant
 from ....language.schema.recursive_records import require_capacity
 from ....language.values.core import FrozenBag, FrozenMap, Text, Value
@@ -220,7 +203,7 @@ class PatternParser:
         self._nodes = {
             sort: {node.name: node for node in nodes} for sort, nodes in universe.nodes.items()
         }
-        self._plain: dict[tuple[int, int | str], tuple[Pattern, Type]] = {}
+        self._plain: dict[tuple[int, int | str], tuple[Pattern, types.Type]] = {}
         self._members: dict[str, dict[str, Value]] = {}
         self._numbers: dict[str, dict[int, Value]] = {}
         for name, members in universe.enums.items():
@@ -229,7 +212,7 @@ class PatternParser:
             every = members_of(members).values()
             self._numbers[name] = {one.value: one for one in every if type(one.value) is int}
 
-    def read(self, item: Json, kind: Type, where: str) -> Pattern:
+    def read(self, item: Json, kind: types.Type, where: str) -> Pattern:
         """Parse an item as a pattern for this type."""
         if type(item) in (int, str):  # A log repeats the same few names and numbers.
             key = id(kind), item
@@ -238,34 +221,34 @@ class PatternParser:
             return self._plain[key][0]
         return self._read(item, kind, where)
 
-    def _read(self, item: Json, kind: Type, where: str) -> Pattern:
+    def _read(self, item: Json, kind: types.Type, where: str) -> Pattern:
         if isinstance(item, dict) and len(item) == 1 and isinstance(item.get("any_of"), list):
             return OneOfPattern(tuple(self.read(one, kind, where) for one in item["any_of"]))
         match kind:
-            case DictType():
+            case types.DictType():
                 return self._map(item, kind, where)
-            case RecordType():
+            case types.RecordType():
                 return self._record(item, kind, where)
-            case BoolType() | IntType():
+            case types.BoolType() | types.IntType():
                 return ExactPattern(scalar(item, kind, where))
-            case EnumType(name) if type(item) is int and item in self._numbers.get(name, ()):
+            case types.EnumType(name) if type(item) is int and item in self._numbers.get(name, ()):
                 return ExactPattern(self._numbers[name][item])
-            case EnumType("str", members) if isinstance(item, str) and admits(members, item):
+            case types.EnumType("str", members) if isinstance(item, str) and admits(members, item):
                 return ExactPattern(Text(item))
-            case EnumType(name) if (flag := self._flag(item, name)) is not None:
+            case types.EnumType(name) if (flag := self._flag(item, name)) is not None:
                 return ExactPattern(flag)
-            case EnumType() | NodeType():
+            case types.EnumType() | types.NodeType():
                 names = self.names(kind)
                 if not isinstance(item, str) or item not in names:
-                    if hint := isinstance(kind, NodeType) and counted_from_zero(item, names):
+                    if hint := isinstance(kind, types.NodeType) and counted_from_zero(item, names):
                         raise TraceError(f"{where}: no node {item!r}{hint}")
                     raise fail(where, "one of " + ", ".join(names), item)
                 return ExactPattern(names[item])
-            case OptionType(inner):
+            case types.OptionType(inner):
                 return self._option(item, inner, where)
-            case UnionType(variants):
+            case types.UnionType(variants):
                 return self._union(item, variants, where)
-            case MapType():
+            case types.MapType():
                 return self._map(item, kind, where)
         return self._collection(item, kind, where)
 
@@ -279,41 +262,41 @@ class PatternParser:
             return None
         return reduce(or_, (cls[one] for one in parts), cls(0))
 
-    def names(self, kind: EnumType | NodeType) -> dict[str, Value]:
+    def names(self, kind: types.EnumType | types.NodeType) -> dict[str, Value]:
         """The members of an enumeration or the nodes of a sort, by all their names."""
-        if isinstance(kind, NodeType):
+        if isinstance(kind, types.NodeType):
             return self._nodes[kind.sort.name]
-        if is_string(kind):
+        if types.is_string(kind):
             return {text: Text(text) for text in kind.members}
         return self._members[kind.name]
 
-    def receiver(self, kind: Type) -> NodeType | None:
+    def receiver(self, kind: types.Type) -> types.NodeType | None:
         """The type of the node that a message goes `to`: all kinds of it, if there are several."""
         match kind:
-            case RecordType(fields=fields):
+            case types.RecordType(fields=fields):
                 to = dict(fields).get("to")
-                return to if isinstance(to, NodeType) else None
-            case UnionType(variants):
+                return to if isinstance(to, types.NodeType) else None
+            case types.UnionType(variants):
                 found = {self.receiver(one) for one in variants}
                 return found.pop() if len(found) == 1 else None
         return None
 
-    def received(self, kind: Type, node: ExactPattern, told: Pattern | None) -> Pattern:
+    def received(self, kind: types.Type, node: ExactPattern, told: Pattern | None) -> Pattern:
         """The pattern of a received message. Its destination defaults to the node."""
         match told, kind:
             case FieldsPattern(parts, record), _ if record is not None:
                 names = [name for name, _ in parts]
                 return told if "to" in names else FieldsPattern((*parts, ("to", node)), record)
-            case None, UnionType(variants):
+            case None, types.UnionType(variants):
                 return OneOfPattern(tuple(self.received(one, node, None) for one in variants))
-            case None, RecordType(name):
+            case None, types.RecordType(name):
                 return FieldsPattern((("to", node),), self.universe.records[name])
             case OneOfPattern(patterns), _:
                 return OneOfPattern(tuple(self.received(kind, node, one) for one in patterns))
         assert told is not None
         return told
 
-    def _option(self, item: Json, inner: Type, where: str) -> Pattern:
+    def _option(self, item: Json, inner: types.Type, where: str) -> Pattern:
         tagged = isinstance(item, dict) and set(item) == {"tag", "value"}
         if item is None or (tagged and item["tag"] in ("Nothing", "None")):
             return ExactPattern(None)
@@ -324,13 +307,13 @@ class PatternParser:
         told = self.read(item, inner, where)
         return told if isinstance(told, ExactPattern) else NotNonePattern(told)
 
-    def _record(self, item: Json, kind: RecordType, where: str) -> Pattern:
+    def _record(self, item: Json, kind: types.RecordType, where: str) -> Pattern:
         names = dict(kind.fields)
         if issubclass(self.universe.records.get(kind.name, object), tuple):
             item = item.get("#tup", item) if isinstance(item, dict) else item
             if isinstance(item, list) and len(item) == len(names):
                 item = dict(zip(names, item, strict=True))
-            elif is_tuple(kind):
+            elif types.is_tuple(kind):
                 raise fail(where, f"an array of {len(names)}", item)
         if not names and without_payload(item):
             item = {}
@@ -344,7 +327,7 @@ class PatternParser:
             return ExactPattern(record(python, exact))
         return FieldsPattern(tuple(parts.items()), python)
 
-    def _union(self, item: Json, variants: tuple[RecordType, ...], where: str) -> Pattern:
+    def _union(self, item: Json, variants: tuple[types.RecordType, ...], where: str) -> Pattern:
         if INFINITY in variants and item in (math.inf, "inf", "Infinity"):
             return self._record({}, INFINITY, where)
         if INFINITY in variants and isinstance(item, float) and item.is_integer():
@@ -372,7 +355,7 @@ class PatternParser:
             raise fail(where, f'{{"tag": ..., "value": ...}} with one of {names}', item)
         return self._record(item, fitting[0], where)
 
-    def _map(self, item: Json, kind: MapType | DictType, where: str) -> Pattern:
+    def _map(self, item: Json, kind: types.MapType | types.DictType, where: str) -> Pattern:
         if isinstance(item, list) and is_ordered(kind):
             item = {"#map": [one.get("#tup") if isinstance(one, dict) else one for one in item]}
         if isinstance(item, dict) and "#map" not in item:
@@ -387,29 +370,31 @@ class PatternParser:
                 raise fail(place, "a whole key", key)
             parts[told.value] = self.read(value, kind.value, place)
         exact = {key: one.value for key, one in parts.items() if isinstance(one, ExactPattern)}
-        if isinstance(kind, DictType):  # A key that is left out is absent.
+        if isinstance(kind, types.DictType):  # A key that is left out is absent.
             if len(exact) < len(parts):
                 raise fail(where, "a dict with whole values", item)
             return ExactPattern(CLASSES[kind.name].of(exact))
-        if len(exact) == len(parts) == cardinality(kind.key):
+        if len(exact) == len(parts) == types.cardinality(kind.key):
             return ExactPattern(settled(FrozenMap(exact)))
         return FieldsPattern(tuple(parts.items()), None)
 
-    def _key(self, name: str, kind: Type) -> Json:
+    def _key(self, name: str, kind: types.Type) -> Json:
         """The key that the name in an object stands for."""
-        is_unknown = isinstance(kind, EnumType) and name not in self.names(kind)
-        if (isinstance(kind, IntType) or is_unknown) and name.removeprefix("-").isdecimal():
+        is_unknown = isinstance(kind, types.EnumType) and name not in self.names(kind)
+        if (isinstance(kind, types.IntType) or is_unknown) and name.removeprefix("-").isdecimal():
             return int(name)
-        truths = {"true": True, "false": False} if isinstance(kind, BoolType) else {}
+        truths = {"true": True, "false": False} if isinstance(kind, types.BoolType) else {}
         return truths.get(name, name)
 
-    def _collection(self, item: Json, kind: SetType | SeqType | BagType, where: str) -> Pattern:
+    def _collection(
+        self, item: Json, kind: types.SetType | types.SeqType | types.BagType, where: str
+    ) -> Pattern:
         require_capacity(kind)
         if isinstance(item, dict):
             part = self._part(item, kind, where)
             if part is not None:
                 return part
-            if isinstance(kind, BagType) and "#map" in item:
+            if isinstance(kind, types.BagType) and "#map" in item:
                 item = list(_copies(pairs(item, where, "a bag"), kind, where))
             elif len(item) == 1:
                 item = item.get("#set", item.get("#tup", item))
@@ -417,35 +402,35 @@ class PatternParser:
         values = [one.value for one in elements if isinstance(one, ExactPattern)]
         if len(values) < len(elements):
             raise fail(where, 'complete elements; for a subset write {"includes": [...]}', item)
-        if isinstance(kind, SeqType):
+        if isinstance(kind, types.SeqType):
             return ExactPattern(settled(tuple(values)))
-        bag = isinstance(kind, BagType)
+        bag = isinstance(kind, types.BagType)
         return ExactPattern(settled(FrozenBag(Counter(values)) if bag else frozenset(values)))
 
     def _part(
-        self, item: dict[str, Json], kind: SetType | SeqType | BagType, where: str
+        self, item: dict[str, Json], kind: types.SetType | types.SeqType | types.BagType, where: str
     ) -> Pattern | None:
         """The pattern of a partly logged collection, or None if it is logged in full."""
-        if isinstance(kind, SeqType) and item.keys() <= {"length", "last"}:
+        if isinstance(kind, types.SeqType) and item.keys() <= {"length", "last"}:
             length = integer(item["length"], f"{where}, length") if "length" in item else None
             last = None
             if "last" in item:
                 last = self.read(item["last"], kind.element, f"{where}, last")
             return SequenceEndPattern(length, last)
-        if not isinstance(kind, SeqType) and item.keys() in ({"includes"}, {"adds"}):
+        if not isinstance(kind, types.SeqType) and item.keys() in ({"includes"}, {"adds"}):
             ((key, elements),) = item.items()
             told = tuple(self._elements(elements, kind.element, where))
             return SubsetPattern(told, added=key == "adds")
         return None
 
-    def _elements(self, items: Json, kind: Type, where: str) -> Iterator[Pattern]:
+    def _elements(self, items: Json, kind: types.Type, where: str) -> Iterator[Pattern]:
         if not isinstance(items, list):
             raise fail(where, "an array", items)
         for number, one in enumerate(items):
             yield self.read(one, kind, f"{where}, element {number}")
 
 
-def _copies(counted: list[tuple[Json, Json]], kind: BagType, where: str) -> Iterator[Json]:
+def _copies(counted: list[tuple[Json, Json]], kind: types.BagType, where: str) -> Iterator[Json]:
     """The elements of a bag, repeated by their logged counts."""
     for one, copies in counted:
         if not 1 <= integer(copies, where) <= kind.copies:

@@ -13,18 +13,8 @@ from typing import NamedTuple
 
 from ....language.base.diagnostics import SpecErrors
 from ....language.instance import Instance
+from ....language.ir import nodes
 from ....language.ir.capacity import Key, OutOfCapacity
-from ....language.ir.nodes import (
-    Bind,
-    Const,
-    Do,
-    Expr,
-    Local,
-    Property,
-    Require,
-    SourceSpan,
-    SpecIR,
-)
 from ....language.ir.walk import find, parts_of, rewritten
 from ....language.retries import with_capacity
 from ....support.errors import UsageError
@@ -59,7 +49,7 @@ class MutantName(NamedTuple):
     """The name of a mistake, which is the same in all instances."""
 
     kind: str
-    span: SourceSpan
+    span: nodes.SourceSpan
 
 
 Version = MutantName | str
@@ -82,7 +72,7 @@ class BaselineCheck:
     complete: bool = False
     states: int = 0
     taken: Mapping[str, int] = field(default_factory=dict)
-    places: Mapping[str, SourceSpan | None] = field(default_factory=dict)
+    places: Mapping[str, nodes.SourceSpan | None] = field(default_factory=dict)
     mutants: tuple[MutantName, ...] = ()
     cheap: frozenset[MutantName] = frozenset()
     compiled: bool = True
@@ -110,7 +100,7 @@ class InstanceReviewer:
     def _mistakes(self) -> dict[MutantName, SpecMutation]:
         """The mistakes outside the bounds and the environment, which define the instance."""
         ir = self._instance.ir
-        bounds = tuple(one for one in find((ir.start, ir.actions), Require) if one.beyond)
+        bounds = tuple(one for one in find((ir.start, ir.actions), nodes.Require) if one.beyond)
         fixed = {one for node in parts_of(bounds) for one in mutations_at(node)}
         found = [one for one in mutations(ir) if one.span.file not in self._subject.environment]
         return {MutantName(one.kind, one.span): one for one in found if one not in fixed}
@@ -143,7 +133,7 @@ class InstanceReviewer:
             found.setdefault(kind, []).append(name)
         return found
 
-    def _claim(self, name: str) -> Property | None:
+    def _claim(self, name: str) -> nodes.Property | None:
         return next((one for one in self._instance.ir.properties if one.name == name), None)
 
     # The instance itself
@@ -364,33 +354,38 @@ def _same_states(ours: Instance, theirs: Instance, *, symmetry: bool) -> bool:
     return states(ours) == states(theirs)
 
 
-def _premises(ir: SpecIR, claims: Sequence[str]) -> dict[str, Property]:
+def _premises(ir: nodes.SpecIR, claims: Sequence[str]) -> dict[str, nodes.Property]:
     found = {one.name: premise_of(one) for one in ir.properties if one.name in claims}
     return {name: one for name, one in found.items() if one is not None}
 
 
-def _with_premises(ir: SpecIR, claims: Sequence[str]) -> SpecIR:
+def _with_premises(ir: nodes.SpecIR, claims: Sequence[str]) -> nodes.SpecIR:
     return replace(ir, properties=(*ir.properties, *_premises(ir, claims).values()))
 
 
-def _plain(ir: SpecIR) -> SpecIR:
+def _plain(ir: nodes.SpecIR) -> nodes.SpecIR:
     """A spec without the marks of inlining that an override leaves when its flaw is off."""
 
-    def unwrapped(helper: Do) -> Expr:
+    def unwrapped(helper: nodes.Do) -> nodes.Expr:
         match helper:
-            case Do(_, (Bind(name, _, value),), Local(_, result)) if name == result:
+            case nodes.Do(_, (nodes.Bind(name, _, value),), nodes.Local(_, result)) if (
+                name == result
+            ):
                 return value
         return helper
 
-    return replace(rewritten(ir, Do, unwrapped), name="")
+    return replace(rewritten(ir, nodes.Do, unwrapped), name="")
 
 
-def _claims(ir: SpecIR) -> list[object]:
+def _claims(ir: nodes.SpecIR) -> list[object]:
     """The claims of a spec without their types, which change with its bounds."""
     mappings = tuple(one.mapping for one in ir.refinements)
     shown = ("op", "fold", "name", "kind", "fairness")
     parts = [
-        (*(getattr(node, key, None) for key in shown), node.value if type(node) is Const else None)
+        (
+            *(getattr(node, key, None) for key in shown),
+            node.value if type(node) is nodes.Const else None,
+        )
         for node in parts_of((ir.properties, mappings))
     ]
     return [parts, ir.fairness]

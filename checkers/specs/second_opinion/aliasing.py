@@ -14,15 +14,7 @@ from typing import TYPE_CHECKING, Any
 from ....language.declare.computed import parts_of
 from ....language.declare.members import assigned
 from ....language.instance import Instance
-from ....language.ir.types import (
-    DictType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-)
+from ....language.ir import types
 from ....language.ir.unions import is_mixed
 from ....language.schema.shape import computed_attributes
 from ....language.values.labels import Label
@@ -62,36 +54,36 @@ def may_differ(instance: Instance) -> list[str]:
     return [*(name for name in kinds if name in found), *abstract]
 
 
-def _is_object(kind: Type) -> bool:
+def _is_object(kind: types.Type) -> bool:
     """True for a type whose values may be, or hold, a collection or mutable record of Python's."""
     match kind:
-        case OptionType(inner):
+        case types.OptionType(inner):
             return _is_object(inner)
-        case UnionType(variants):
+        case types.UnionType(variants):
             return is_mixed(kind) or any(map(_is_object, variants))
-        case DictType():
+        case types.DictType():
             return True
-        case RecordType(name, fields, spelled):
+        case types.RecordType(name, fields, spelled):
             python = spelled or name == "tuple"
             mutable = spelled in ("mutable", "TypedDict")
             return mutable or bool(python and any(_is_object(f) for _, f in fields))
-        case SetType(spelled=spelled) | SeqType(spelled=spelled):
+        case types.SetType(spelled=spelled) | types.SeqType(spelled=spelled):
             return bool(spelled)
     return False
 
 
-def _inner(kind: Type) -> Iterator[Type]:
+def _inner(kind: types.Type) -> Iterator[types.Type]:
     """The types of the places inside a value that can be shared. Keys and set elements cannot."""
     match kind:
-        case OptionType(inner):
+        case types.OptionType(inner):
             yield from _inner(inner)
-        case UnionType(variants):
+        case types.UnionType(variants):
             yield from (part for one in variants for part in _inner(one))
-        case DictType(value=inner):
+        case types.DictType(value=inner):
             yield inner
-        case SeqType(inner, spelled=spelled) if spelled:
+        case types.SeqType(inner, spelled=spelled) if spelled:
             yield inner
-        case RecordType(_, fields) if _is_object(kind):
+        case types.RecordType(_, fields) if _is_object(kind):
             yield from (one for _, one in fields)
 
 

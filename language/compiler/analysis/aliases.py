@@ -21,24 +21,8 @@ import re
 from dataclasses import replace
 from functools import lru_cache
 
-from ...ir import dicts
+from ...ir import dicts, types
 from ...ir.nodes import Apply, Comprehension, Const, Do, Expr, Local, Op, SourceSpan, Stmt, Var
-from ...ir.types import (
-    BagType,
-    DictType,
-    IntType,
-    MapType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-    has_live_items,
-    is_mutable,
-    is_tuple,
-    per_object,
-)
 from ...ir.walk import inner_types, locals_bound, locals_read, parts_of, state_read
 from ...syntax.scopes import assigned_names, nodes_in
 from ..core.alias_facts import (
@@ -77,26 +61,28 @@ _STEPS = Op.GET, Op.AT, Op.FIELD
 _JOINS = Op.UNION, Op.INTERSECTION, Op.DIFFERENCE, Op.CONCAT, Op.TAKE, Op.DROP
 
 
-@per_object
-def may_be_live(kind: Type) -> bool:
+@types.per_object
+def may_be_live(kind: types.Type) -> bool:
     """True if values of a type can change in place. Fields of frozen records never do."""
-    if isinstance(kind, OptionType):
+    if isinstance(kind, types.OptionType):
         return may_be_live(kind.inner)
-    collection = isinstance(kind, SetType | SeqType | BagType | MapType | DictType)
-    return collection or is_mutable(kind) or has_live_items(kind)
+    collection = isinstance(
+        kind, types.SetType | types.SeqType | types.BagType | types.MapType | types.DictType
+    )
+    return collection or types.is_mutable(kind) or types.has_live_items(kind)
 
 
-@per_object
-def holds_live(kind: Type) -> bool:
+@types.per_object
+def holds_live(kind: types.Type) -> bool:
     """True if a value can be mutable, or refer to something mutable as a tuple does."""
     if may_be_live(kind):
         return True
-    if isinstance(kind, RecordType) and not (kind.spelled or is_tuple(kind)):
+    if isinstance(kind, types.RecordType) and not (kind.spelled or types.is_tuple(kind)):
         return False
     return any(map(holds_live, inner_types(kind)))
 
 
-def is_immutable(kind: Type) -> bool:
+def is_immutable(kind: types.Type) -> bool:
     """True for a collection that is declared as a tuple or a frozenset."""
     return getattr(kind, "spelled", "") in ("tuple", "frozenset")
 
@@ -146,7 +132,7 @@ def is_value(unit: CompileUnit, expr: Expr) -> bool:
         return False
     match expr:
         case _ if mark_of(unit, expr) is not None:
-            return is_immutable(expr.type) or isinstance(expr.type, SetType)
+            return is_immutable(expr.type) or isinstance(expr.type, types.SetType)
         case Local() if expr.name in unit[AliasTable].facts:
             return CHANGEABLE not in unit[AliasTable].facts[expr.name]
         case Do():
@@ -221,7 +207,7 @@ def without(facts: Facts, gone: frozenset[str]) -> Facts:
     return facts.difference(*((fact, fact.local) for fact in held))
 
 
-def declared(kind: Type) -> Facts:
+def declared(kind: types.Type) -> Facts:
     """The facts that a declared type gives."""
     kind = without_none(kind)
     deque = getattr(kind, "spelled", "") == "deque"
@@ -232,8 +218,8 @@ def _of_operator(unit: CompileUnit, expr: Apply) -> Facts:
     op, args = expr.op, expr.args
     if op in (Op.COERCE, Op.NARROW, Op.IF):
         return _NONE.union(*(facts_of(unit, arg) for arg in args))
-    if op is Op.FIELD and isinstance(args[0].type, DictType):  # its keys, or a copy
-        return elements_of(unit, args[0]) if isinstance(expr.type, DictType) else _NONE
+    if op is Op.FIELD and isinstance(args[0].type, types.DictType):  # its keys, or a copy
+        return elements_of(unit, args[0]) if isinstance(expr.type, types.DictType) else _NONE
     if op in _STEPS:
         outer = facts_of(unit, args[0])
         roots: Facts = roots_in(outer)
@@ -271,9 +257,9 @@ def path_of(unit: CompileUnit, expr: Expr) -> Expr | None:
             return one and other and replace(expr, args=(test, one, other))
         case Apply(op=Op.NARROW, args=(inner,)):
             outer = _present(unit, inner)
-            variant = isinstance(inner.type, UnionType)
+            variant = isinstance(inner.type, types.UnionType)
             return outer and replace(expr, args=(outer,)) if variant else outer
-        case Apply(op=Op.FIELD, args=(inner,)) if isinstance(inner.type, DictType):
+        case Apply(op=Op.FIELD, args=(inner,)) if isinstance(inner.type, types.DictType):
             return None
         case Apply(op=op, args=(inner, *keys)) if op in _STEPS:
             outer = path_of(unit, inner)
@@ -285,7 +271,7 @@ def _present(unit: CompileUnit, option: Expr) -> Expr | None:
     path = path_of(unit, option)
     if isinstance(path, Apply) and path.op is Op.IF and isinstance(path.args[2], Const):
         path = path.args[1]
-    if path is None or not isinstance(path.type, OptionType):
+    if path is None or not isinstance(path.type, types.OptionType):
         return path
     return Apply(path.type.inner, Op.NARROW, (path,))
 
@@ -313,7 +299,7 @@ def positions(path: Expr) -> list[Position]:
             return positions(outer)
         case Apply(args=(outer, *_)):
             dotted = path.op is Op.FIELD and getattr(outer.type, "spelled", "") != "TypedDict"
-            dotted = dotted and not is_tuple(outer.type)
+            dotted = dotted and not types.is_tuple(outer.type)
             return [(*at, path.name if dotted else ITEM) for at in positions(outer)]
     return []
 
@@ -407,15 +393,15 @@ def note_alias(unit: CompileUnit, local: str, value: Expr) -> None:
     unit[AliasTable].facts[local] = _renamed(facts, local) | {link}
 
 
-def note_element(unit: CompileUnit, local: str, kind: Type, source: Expr) -> None:
+def note_element(unit: CompileUnit, local: str, kind: types.Type, source: Expr) -> None:
     """Record the aliases of a local that iterates over a collection."""
     note_rebound(unit, local)
     if holds_live(kind):
         ordering.note_element(unit, local, source)
-        frozen = not isinstance(source.type, SeqType) or is_immutable(kind)
+        frozen = not isinstance(source.type, types.SeqType) or is_immutable(kind)
         stored = path_of(unit, source) and not variables_shared(unit, source) - state_read(source)
-        inert = not may_be_live(kind) and (stored or not isinstance(source.type, SeqType))
-        inert = inert or (is_immutable(kind) and isinstance(source.type, SetType))
+        inert = not may_be_live(kind) and (stored or not isinstance(source.type, types.SeqType))
+        inert = inert or (is_immutable(kind) and isinstance(source.type, types.SetType))
         shared = _NONE if inert else elements_of(unit, source)
         unit[AliasTable].facts[local] = shared.union(_FOREIGN, [UNLINKED], [FROZEN] * frozen)
         unit[AliasTable].facts[local] |= _NONE if is_immutable(kind) else {CHANGEABLE}
@@ -469,7 +455,7 @@ def _stored_values(function: ast.FunctionDef, name: str) -> tuple[ast.expr, ...]
     return tuple(values)
 
 
-def routes_in(unit: CompileUnit, kind: Type) -> list[Expr]:
+def routes_in(unit: CompileUnit, kind: types.Type) -> list[Expr]:
     """The possible routes of all addresses in a value."""
     if not unit.routes:
         return []
@@ -477,10 +463,12 @@ def routes_in(unit: CompileUnit, kind: Type) -> list[Expr]:
         return [route for inner in inner_types(kind) for route in routes_in(unit, inner)]
     _, *slots = inner_types(without_none(kind))
     flags = (next(iter(inner_types(slot))) for slot in slots)
-    return [route for route, flag in zip(unit.routes, flags, strict=True) if flag != IntType(0, 0)]
+    return [
+        route for route, flag in zip(unit.routes, flags, strict=True) if flag != types.IntType(0, 0)
+    ]
 
 
-def is_moved(unit: CompileUnit, kind: Type, at: Position) -> bool:
+def is_moved(unit: CompileUnit, kind: types.Type, at: Position) -> bool:
     """True if a change resizes or replaces something on the way to an address in a value."""
     whole = at[:-1] if at[-1] in (GROWS, RESIZES) else at
     places = (place for route in routes_in(unit, kind) for place in positions(route))

@@ -10,20 +10,8 @@ from typing import cast
 
 from ...base.diagnostics import Code
 from ...declare.members import AnnotationError
+from ...ir import types
 from ...ir.nodes import Apply, Const, Expr, Key, Op, Path
-from ...ir.types import (
-    BOOL,
-    INT,
-    EnumType,
-    IntType,
-    NodeType,
-    OptionType,
-    RecordType,
-    Type,
-    UnionType,
-    is_string,
-    is_tuple,
-)
 from ...ir.unions import INFINITY, is_mixed
 from ...schema import union_annotations
 from ...syntax.scopes import assigned_in, attributes_changed, attributes_in, is_none, key_of
@@ -35,16 +23,16 @@ from ..core.typing_rules import describe, typed_dict, without_none
 from . import aliases, effects
 from .effects import ANYWHERE, CHANGING, effects_of, own_effects, record_methods
 
-CONTRADICTION = RecordType("", ())
+CONTRADICTION = types.RecordType("", ())
 """The type of a value for which every variant is excluded. It marks unreachable code."""
 
 
-def contradictory(learnt: dict[str, Type]) -> bool:
+def contradictory(learnt: dict[str, types.Type]) -> bool:
     """True if the code that follows is unreachable."""
     return CONTRADICTION in learnt.values()
 
 
-def learn(body: Builder, test: ast.expr, outcome: bool) -> dict[str, Type]:
+def learn(body: Builder, test: ast.expr, outcome: bool) -> dict[str, types.Type]:
     """The narrowed types of names and paths, given that `test` evaluated to `outcome`."""
     match test:
         case ast.UnaryOp(op=ast.Not(), operand=operand):
@@ -65,8 +53,8 @@ def learn(body: Builder, test: ast.expr, outcome: bool) -> dict[str, Type]:
     return {}
 
 
-def _learn_each(body: Builder, tests: list[ast.expr], outcome: bool) -> dict[str, Type]:
-    learnt: dict[str, Type] = {}
+def _learn_each(body: Builder, tests: list[ast.expr], outcome: bool) -> dict[str, types.Type]:
+    learnt: dict[str, types.Type] = {}
     before = dict(body.narrowed)
     try:
         for test in tests:
@@ -79,7 +67,7 @@ def _learn_each(body: Builder, tests: list[ast.expr], outcome: bool) -> dict[str
     return learnt
 
 
-def _compared(body: Builder, left: ast.expr, right: ast.expr, equal: bool) -> dict[str, Type]:
+def _compared(body: Builder, left: ast.expr, right: ast.expr, equal: bool) -> dict[str, types.Type]:
     """`x is None` came out False, or `x == value` came out True for a value that is not None."""
     if key_of(left) is None and not isinstance(left, ast.Call | ast.Attribute):
         return {}
@@ -93,18 +81,18 @@ def _compared(body: Builder, left: ast.expr, right: ast.expr, equal: bool) -> di
         return {}
     value = body.expression(left)
     kind = value.type
-    if not isinstance(kind, OptionType):
+    if not isinstance(kind, types.OptionType):
         return {}
     if isinstance(right, ast.Constant) and right.value is None:
         return {} if equal else {key: CONTRADICTION if body.unit.is_blank(value) else kind.inner}
-    if equal and not isinstance(body.expression(right).type, OptionType):
+    if equal and not isinstance(body.expression(right).type, types.OptionType):
         return {key: kind.inner}
     return {}
 
 
 def _instance(
     body: Builder, subject: ast.expr, classes: ast.expr, outcome: bool
-) -> dict[str, Type]:
+) -> dict[str, types.Type]:
     key = key_of(subject)
     if key is None:
         return {}
@@ -115,19 +103,19 @@ def _instance(
             return {key: union} if union is not kind else {}
         return {key: CONTRADICTION} if outcome or (decided and union is kind) else {}
     named = {variant.name for variant in classes_of(body, classes)}
-    if isinstance(kind, RecordType) and (kind.name in named) is not outcome:
+    if isinstance(kind, types.RecordType) and (kind.name in named) is not outcome:
         return {key: CONTRADICTION}
-    if not isinstance(union, UnionType):
-        return {key: union} if outcome and isinstance(kind, OptionType) else {}
+    if not isinstance(union, types.UnionType):
+        return {key: union} if outcome and isinstance(kind, types.OptionType) else {}
     kept = tuple(v for v in union.variants if (v.name in named) is outcome)
-    if isinstance(kind, OptionType) and not outcome:
+    if isinstance(kind, types.OptionType) and not outcome:
         return {}
     if not kept:
         return {key: CONTRADICTION}
-    return {key: kept[0] if len(kept) == 1 else UnionType(kept)}
+    return {key: kept[0] if len(kept) == 1 else types.UnionType(kept)}
 
 
-def classes_of(body: Builder, node: ast.expr) -> list[RecordType]:
+def classes_of(body: Builder, node: ast.expr) -> list[types.RecordType]:
     """The records a class expression names: a class, a tuple of classes, or a union of them."""
     if isinstance(node, ast.Tuple):
         return [record for item in node.elts for record in classes_of(body, item)]
@@ -141,21 +129,21 @@ def classes_of(body: Builder, node: ast.expr) -> list[RecordType]:
             kind = body.shape.resolver.resolve(found.value)
         except AnnotationError as error:
             body.fail(Code.TYPE, error.message, node, error.advice)
-        if isinstance(kind, RecordType):
+        if isinstance(kind, types.RecordType):
             return [kind]
-        if isinstance(kind, UnionType) and not is_mixed(kind):
+        if isinstance(kind, types.UnionType) and not is_mixed(kind):
             return list(kind.variants)
     body.fail(Code.TYPE, f"{ast.unparse(node)} is not a record of the spec", node)
 
 
-def _plain_variants(body: Builder, cls: object) -> list[RecordType]:
+def _plain_variants(body: Builder, cls: object) -> list[types.RecordType]:
     """The variants whose values are instances of `int`, `str`, `float` or a class of nodes."""
     resolver = body.shape.resolver
-    kinds: list[Type] = [
-        NodeType(sort) for own, sort in resolver.sorts.items() if cls in own.__mro__[:-1]
+    kinds: list[types.Type] = [
+        types.NodeType(sort) for own, sort in resolver.sorts.items() if cls in own.__mro__[:-1]
     ]
     if cls is int:
-        kinds = [INT, BOOL] if "bool" in resolver.records else [INT]
+        kinds = [types.INT, types.BOOL] if "bool" in resolver.records else [types.INT]
     elif cls is str:
         kinds = [construct.TEXT]
     elif isinstance(cls, EnumMeta):
@@ -174,29 +162,33 @@ def narrowed(body: Builder, node: ast.expr, expr: Expr) -> Expr:
     return narrow_to(body, expr, body.narrowed[key], node)
 
 
-def narrow_to(body: Builder, expr: Expr, target: Type, node: ast.expr) -> Expr:
+def narrow_to(body: Builder, expr: Expr, target: types.Type, node: ast.expr) -> Expr:
     """The value as one of a type that a test has shown it to have."""
     span = body.span(node)
-    if isinstance(expr.type, OptionType) and not isinstance(target, OptionType):
+    if isinstance(expr.type, types.OptionType) and not isinstance(target, types.OptionType):
         expr = Apply(expr.type.inner, Op.NARROW, (expr,), span=span)
-    if isinstance(expr.type, UnionType) and isinstance(target, RecordType):
+    if isinstance(expr.type, types.UnionType) and isinstance(target, types.RecordType):
         expr = construct.unwrapped(Apply(target, Op.NARROW, (expr,), span=span))
-    if isinstance(expr.type, UnionType) and isinstance(target, UnionType) and expr.type != target:
+    if (
+        isinstance(expr.type, types.UnionType)
+        and isinstance(target, types.UnionType)
+        and expr.type != target
+    ):
         expr = Apply(target, Op.COERCE, (expr,), span=span)
     return expr
 
 
-def note_stored(body: Builder, target: ast.expr, kind: Type, value: Expr) -> None:
+def note_stored(body: Builder, target: ast.expr, kind: types.Type, value: Expr) -> None:
     """Narrow a name or path after a store: to not None, or to one record of a union."""
     key = key_of(target)
     while isinstance(value, Apply) and value.op is Op.COERCE:
         value = value.args[0]
-    if key is None or isinstance(value.type, OptionType):
+    if key is None or isinstance(value.type, types.OptionType):
         return
     plain = without_none(kind)
-    if isinstance(plain, UnionType) and isinstance(value.type, RecordType):
+    if isinstance(plain, types.UnionType) and isinstance(value.type, types.RecordType):
         body.narrowed[key] = value.type
-    elif isinstance(kind, OptionType):
+    elif isinstance(kind, types.OptionType):
         body.narrowed[key] = plain
 
 
@@ -213,7 +205,7 @@ def _words(key: str) -> tuple[frozenset[str], frozenset[str]]:
     return names, frozenset(attributes_in(tree))
 
 
-def stable(body: Builder, loop: ast.For) -> dict[str, Type]:
+def stable(body: Builder, loop: ast.For) -> dict[str, types.Type]:
     """The narrowings that survive a loop, because it stores to nothing that they mention."""
     specs = {name for name, found in body.names.items() if isinstance(found, SpecReference)}
     stored = {*assigned_in([loop])}
@@ -253,7 +245,7 @@ def forget_variable(body: Builder, variable: str) -> None:
             del body.narrowed[key]
 
 
-def kept_narrowing(body: Builder, where: Path) -> dict[str, Type]:
+def kept_narrowing(body: Builder, where: Path) -> dict[str, types.Type]:
     """The narrowings that survive a store in or below a field: those that read other fields."""
     keys = [step.key for step in where.steps if isinstance(step, Key) and step.record]
     if not keys or not isinstance(keys[-1], Const):
@@ -300,17 +292,17 @@ def _fields_read(body: Builder, key: str) -> set[object] | None:
     return found
 
 
-def decided_instance(body: Builder, kind: Type, node: ast.expr) -> bool | None:
+def decided_instance(body: Builder, kind: types.Type, node: ast.expr) -> bool | None:
     """`isinstance` of a value other than None, if its type decides. None for unions and records."""
     kind = without_none(kind)
     own: type | None = None
-    if is_tuple(kind) and not aliases.may_be_live(kind):
+    if types.is_tuple(kind) and not aliases.may_be_live(kind):
         own = tuple
-    elif is_string(kind):
+    elif types.is_string(kind):
         own = str
-    elif isinstance(kind, EnumType):
+    elif isinstance(kind, types.EnumType):
         own = symbols.class_of(body, kind)
-    elif isinstance(kind, IntType):
+    elif isinstance(kind, types.IntType):
         own = int
     named = [getattr(body.meaning(one), "value", None) for one in getattr(node, "elts", [node])]
     plain = (int, str, tuple, list, set, frozenset, dict)

@@ -7,18 +7,8 @@ from enum import Enum
 
 from ...base.diagnostics import Code
 from ...declare.computed import CachedProperty
+from ...ir import types
 from ...ir.nodes import Apply, Expr, Op, Var
-from ...ir.types import (
-    BOOL,
-    EnumType,
-    IntType,
-    NodeType,
-    OptionType,
-    RecordType,
-    Type,
-    UnionType,
-    is_string,
-)
 from ...ir.unions import is_mixed
 from ..core import construct, symbols
 from ..core.builder import Builder
@@ -31,7 +21,7 @@ from ..values import eager_operands, members, none_checks
 
 
 @EXPRESSIONS.entry(ast.Attribute)
-def attribute(body: Builder, node: ast.Attribute, _: Type | None) -> Expr:
+def attribute(body: Builder, node: ast.Attribute, _: types.Type | None) -> Expr:
     """Translate `x.name`."""
     if node.attr == "__name__" and (name := hooks.class_name(body, node)):
         return name
@@ -76,7 +66,7 @@ def _spec_attribute(body: Builder, base: SpecReference, node: ast.Attribute) -> 
 def field_of(body: Builder, base: Expr, node: ast.Attribute) -> Expr:
     """A field of a record, or one that every variant of a union has."""
     span = body.span(node)
-    if isinstance(base.type, OptionType):
+    if isinstance(base.type, types.OptionType):
         advice = "guard it: `if x is not None`"
         body.fail(Code.NONE, f"this may be None: it has no field {node.attr!r}", node.value, advice)
     if is_mixed(base.type):
@@ -88,33 +78,33 @@ def field_of(body: Builder, base: Expr, node: ast.Attribute) -> Expr:
             )
     if node.attr == "maxlen" and getattr(base.type, "spelled", "") == "deque":
         most = hooks.deque_limit(body, node.value) or None
-        limit = body.constant(most, node, OptionType(IntType(0, 0)))
+        limit = body.constant(most, node, types.OptionType(types.IntType(0, 0)))
         return eager_operands.after(body, [base], limit)
-    if type(base.type) is RecordType and base.type.spelled != "TypedDict":
+    if type(base.type) is types.RecordType and base.type.spelled != "TypedDict":
         kind = base.type.field(node.attr)
         if kind is not None:
             return Apply(kind, Op.FIELD, (base,), name=node.attr, span=span)
-    own = isinstance(base.type, EnumType) and node.attr not in ("name", "value")
+    own = isinstance(base.type, types.EnumType) and node.attr not in ("name", "value")
     if own and _members_have(body, base.type, node.attr):
         return hooks.member_attribute(body, base, node)
     if (found := members.use(body, base, node)) is not None:
         return found
-    if isinstance(base.type, NodeType) and node.attr in ("index", "name"):
+    if isinstance(base.type, types.NodeType) and node.attr in ("index", "name"):
         return hooks.apply_to_scalars(body, node, lambda one: getattr(one, node.attr), base)
-    if isinstance(base.type, UnionType):
+    if isinstance(base.type, types.UnionType):
         return _union_field(body, base, base.type, node)
-    if isinstance(base.type, EnumType) and not own and not is_string(base.type):
+    if isinstance(base.type, types.EnumType) and not own and not types.is_string(base.type):
         return hooks.member_attribute(body, base, node)
     body.fail(Code.TYPE, f"{describe(base.type)} has no field {node.attr!r}", node)
 
 
-def _members_have(body: Builder, kind: Type, name: str) -> bool:
+def _members_have(body: Builder, kind: types.Type, name: str) -> bool:
     """True for an enumeration whose members all store an attribute."""
     every = getattr(symbols.class_of(body, kind), "__members__", {}).values()
     return bool(every) and all(name in ("name", "value", *vars(one)) for one in every)
 
 
-def _union_field(body: Builder, base: Expr, union: UnionType, node: ast.Attribute) -> Expr:
+def _union_field(body: Builder, base: Expr, union: types.UnionType, node: ast.Attribute) -> Expr:
     with_field = (one for one in union.variants if one.field(node.attr))
     able = [one for one in with_field if one.spelled not in ("plain", "TypedDict")]
     able += [one for one in union.variants if members.defined(body, one, node.attr) is not None]
@@ -123,7 +113,7 @@ def _union_field(body: Builder, base: Expr, union: UnionType, node: ast.Attribut
         return none_checks.by_variant(
             body, base, able, lambda one: field_of(body, one, node), node.value, node.attr
         )
-    common: Type | None = None
+    common: types.Type | None = None
     for variant in union.variants:
         kind = variant.field(node.attr)
         if kind is None:
@@ -142,7 +132,7 @@ def _union_field(body: Builder, base: Expr, union: UnionType, node: ast.Attribut
         assert kind is not None
         value: Expr = Apply(kind, Op.FIELD, (record,), name=node.attr, span=span)
         value = body.coerce(value, common, node)
-        test = Apply(BOOL, Op.IS, (base,), name=variant.name, span=span)
+        test = Apply(types.BOOL, Op.IS, (base,), name=variant.name, span=span)
         result = value if result is None else construct.conditional(test, value, result, span)
     assert result is not None
     return result

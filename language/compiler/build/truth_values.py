@@ -6,25 +6,8 @@ import ast
 from collections.abc import Callable
 
 from ...base.diagnostics import Code
-from ...ir import dicts
+from ...ir import dicts, types
 from ...ir.nodes import Apply, Const, Do, Expr, Local, Op, Stmt, Var
-from ...ir.types import (
-    BOOL,
-    BagType,
-    BoolType,
-    DictType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-    cardinality,
-)
 from ...ir.unions import is_mixed
 from ...syntax.scopes import is_none
 from ..analysis.callees import helper_of
@@ -54,7 +37,7 @@ def condition(body: Builder, node: ast.expr) -> Expr:
 
 def truth_of(body: Builder, value: Expr, node: ast.expr) -> Expr:
     """`bool(value)`."""
-    if isinstance(value.type, BoolType):
+    if isinstance(value.type, types.BoolType):
         return value
     return _with_local(body, value, node, lambda held: _truth(body, held, node))
 
@@ -71,46 +54,46 @@ def _with_local(body: Builder, value: Expr, node: ast.expr, use: Callable[[Expr]
 def _truth(body: Builder, value: Expr, node: ast.expr) -> Expr:
     span, kind = body.span(node), value.type
     match kind:
-        case BoolType():
+        case types.BoolType():
             return value
-        case IntType():
+        case types.IntType():
             pair = body.unify(value, construct.integer(0), node)
             return construct.negation(construct.comparison(Op.EQ, *pair, span), span)
-        case SetType() | SeqType() | BagType():
+        case types.SetType() | types.SeqType() | types.BagType():
             pair = body.unify(construct.integer(0), construct.size(value, span), node)
             return construct.comparison(Op.LT, *pair, span)
-        case DictType():
+        case types.DictType():
             return _truth(body, dicts.size(value, span), node)
-        case MapType():
-            return construct.truth(cardinality(kind.key) > 0, span)
-        case OptionType(inner):
-            present = construct.negation(Apply(BOOL, Op.IS_NONE, (value,), span=span), span)
+        case types.MapType():
+            return construct.truth(types.cardinality(kind.key) > 0, span)
+        case types.OptionType(inner):
+            present = construct.negation(Apply(types.BOOL, Op.IS_NONE, (value,), span=span), span)
             inside = _truth(body, Apply(inner, Op.NARROW, (value,), span=span), node)
             return construct.junction(Op.AND, [present, inside], span)
-        case EnumType():
+        case types.EnumType():
             member = body.shape.universe.member
             false = [Const(kind, name) for name in kind.members if not member(kind.name, name)]
             tests = [construct.comparison(Op.EQ, value, one, span) for one in false]
             return construct.negation(construct.junction(Op.OR, tests, span), span)
-        case NodeType():
+        case types.NodeType():
             return construct.truth(True, span)
-        case RecordType():
+        case types.RecordType():
             if own := hooks.call_special(body, value, "__bool__", node):
-                return body.coerce(own, BOOL, node)
+                return body.coerce(own, types.BOOL, node)
             if own := hooks.special_length(body, value, node):
                 return _truth(body, own, node)
             return construct.truth(_is_true(body, kind, node), span)
-        case UnionType(variants) if is_mixed(kind):
+        case types.UnionType(variants) if is_mixed(kind):
             arms = (construct.opened(value, one) for one in variants)
             tests = [construct.junction(Op.AND, [on, _truth(body, arm, node)]) for on, arm in arms]
             return construct.junction(Op.OR, tests, span)
-        case UnionType(variants):
+        case types.UnionType(variants):
             names = [one.name for one in variants if not _is_true(body, one, node)]
-            tests = [Apply(BOOL, Op.IS, (value,), name=name, span=span) for name in names]
+            tests = [Apply(types.BOOL, Op.IS, (value,), name=name, span=span) for name in names]
             return construct.negation(construct.junction(Op.OR, tests, span), span)
 
 
-def _is_true(body: Builder, kind: RecordType, node: ast.expr) -> bool:
+def _is_true(body: Builder, kind: types.RecordType, node: ast.expr) -> bool:
     """The truth value of all records of a type. Only a tuple without fields is false."""
     if kind.spelled == "TypedDict":
         return bool(kind.fields)
@@ -123,18 +106,18 @@ def _is_true(body: Builder, kind: RecordType, node: ast.expr) -> bool:
 
 
 @EXPRESSIONS.entry(ast.BoolOp)
-def bool_operator(body: Builder, node: ast.BoolOp, expected: Type | None) -> Expr:
+def bool_operator(body: Builder, node: ast.BoolOp, expected: types.Type | None) -> Expr:
     """`a and b` or `a or b` as a value."""
 
     def operand(value: ast.expr, earlier: list[Expr]) -> Expr:
         hint = earlier[-1].type if earlier else expected
         hint = hint and without_none(hint)
         if is_none(value):
-            return construct.none(OptionType(hint or BOOL), body.span(value))
+            return construct.none(types.OptionType(hint or types.BOOL), body.span(value))
         return narrowed(body, value, body.translate(value, hint))
 
     operands = _operands(body, node, operand)
-    if all(isinstance(one.type, BoolType) for one in operands):
+    if all(isinstance(one.type, types.BoolType) for one in operands):
         return construct.junction(_operator(node), operands, body.span(node))
     result = operands.pop()
     for first in reversed(operands):
@@ -149,7 +132,7 @@ def _either(body: Builder, first: Expr, second: Expr, node: ast.BoolOp) -> Expr:
 
     def select(kept: Expr) -> Expr:
         test = _truth(body, kept, node)
-        if isinstance(kept.type, OptionType):
+        if isinstance(kept.type, types.OptionType):
             inner = Apply(kept.type.inner, Op.NARROW, (kept,), span=span)
             if is_or:
                 kept = inner

@@ -8,35 +8,7 @@ from dataclasses import replace
 from ....support.suggestions import suggestion
 from ...base.diagnostics import Code
 from ...evaluation.traps import place_name
-from ...ir import dicts
-from ...ir.nodes import (
-    Apply,
-    Assign,
-    Change,
-    Durability,
-    Expr,
-    If,
-    Index,
-    Key,
-    Local,
-    Mutate,
-    Op,
-    Path,
-    Stmt,
-)
-from ...ir.types import (
-    BagType,
-    DictType,
-    IntType,
-    MapType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    has_live_items,
-)
+from ...ir import dicts, nodes, types
 from ...runtime.frozen import UniformMap
 from ...schema.shape import VariableSchema
 from ...schema.tables import SpecFeature
@@ -54,30 +26,30 @@ from ..values import constants, dict_reads, fields, none_checks
 from ..values.comprehensions import element_type
 from ..variables import revisions
 
-MUTATIONS: dict[type, dict[str, Change]] = {
-    SetType: {
-        "add": Change.ADD,
-        "discard": Change.DISCARD,
-        "remove": Change.REMOVE,
-        "update": Change.UNITE,
-        "clear": Change.CLEAR,
+MUTATIONS: dict[type, dict[str, nodes.Change]] = {
+    types.SetType: {
+        "add": nodes.Change.ADD,
+        "discard": nodes.Change.DISCARD,
+        "remove": nodes.Change.REMOVE,
+        "update": nodes.Change.UNITE,
+        "clear": nodes.Change.CLEAR,
     },
-    BagType: {
-        "add": Change.ADD,
-        "discard": Change.DISCARD,
-        "remove": Change.REMOVE,
-        "clear": Change.CLEAR,
+    types.BagType: {
+        "add": nodes.Change.ADD,
+        "discard": nodes.Change.DISCARD,
+        "remove": nodes.Change.REMOVE,
+        "clear": nodes.Change.CLEAR,
     },
-    SeqType: {
-        "append": Change.APPEND,
-        "pop": Change.POP_LAST,
-        "popleft": Change.POP_FIRST,
-        "clear": Change.CLEAR,
+    types.SeqType: {
+        "append": nodes.Change.APPEND,
+        "pop": nodes.Change.POP_LAST,
+        "popleft": nodes.Change.POP_FIRST,
+        "clear": nodes.Change.CLEAR,
     },
 }
 
 
-def place(body: Builder, target: ast.expr) -> Path:
+def place(body: Builder, target: ast.expr) -> nodes.Path:
     """The place that an assignment or a change is about: a variable, or something inside it."""
     match target:
         case ast.Attribute(value=ast.Name(id=name), attr=attribute):
@@ -89,7 +61,7 @@ def place(body: Builder, target: ast.expr) -> Path:
         case ast.Subscript(value=inner, slice=index):
             if typed_dict((outer := place(body, inner)).type):
                 return fields.place(body, outer, target)
-            if isinstance(outer.type, OptionType):
+            if isinstance(outer.type, types.OptionType):
                 body.shape.resolver.features.add(SpecFeature.DICTS)  # That pass encodes the step.
                 outer = replace(outer, type=body.expression(inner).type)
             return _inner(body, outer, index, target)
@@ -105,7 +77,7 @@ def place(body: Builder, target: ast.expr) -> Path:
     body.fail(Code.EFFECT, "only state variables can be changed", target, advice)
 
 
-def _variable(body: Builder, found: SpecReference, name: str, node: ast.expr) -> Path:
+def _variable(body: Builder, found: SpecReference, name: str, node: ast.expr) -> nodes.Path:
     if found.after or not body.effects:
         body.fail(Code.EFFECT, "the state cannot be changed here, only in an action", node)
     if name not in body.shape.variables:
@@ -118,44 +90,48 @@ def _variable(body: Builder, found: SpecReference, name: str, node: ast.expr) ->
             line = constants.declaration(name, getattr(body.shape.spec, name))
             advice = f"declare it in the spec as `{line}`"
         body.fail(Code.NAME, f"{name!r} is {what}", node, advice)
-    return Path(name, (), body.shape.variables[name].type, body.span(node))
+    return nodes.Path(name, (), body.shape.variables[name].type, body.span(node))
 
 
-def _inner(body: Builder, outer: Path, index: ast.expr, node: ast.expr) -> Path:
+def _inner(body: Builder, outer: nodes.Path, index: ast.expr, node: ast.expr) -> nodes.Path:
     span = body.span(node)
     match outer.type:
-        case DictType() as kind:
+        case types.DictType() as kind:
             at = dict_reads.key_for(body, kind, index)
             if isinstance(getattr(node, "ctx", None), ast.Store):
                 at = none_checks.stored(body, at, kind.key, index, place_name(outer))
                 body.coerce(at, kind.key, index)  # for its errors
-            return Path(outer.var, (*outer.steps, Key(at, partial=True)), kind.value, span)
-        case MapType(key, value):
+            return nodes.Path(
+                outer.var, (*outer.steps, nodes.Key(at, partial=True)), kind.value, span
+            )
+        case types.MapType(key, value):
             at = body.coerce(body.expression(index), key, index, place_name(outer))
-            return Path(outer.var, (*outer.steps, Key(at)), value, span)
-        case SeqType(element, _):
+            return nodes.Path(outer.var, (*outer.steps, nodes.Key(at)), value, span)
+        case types.SeqType(element, _):
             if outer.type.spelled == "tuple" and isinstance(getattr(node, "ctx", None), ast.Store):
                 advice = "build another tuple, or declare it as a list"
                 body.fail(Code.EFFECT, "an item of a tuple cannot be assigned", node, advice)
             at = construct.plain_part(none_checks.operand(body, index))
-            if isinstance(at.type, IntType):
-                return Path(outer.var, (*outer.steps, Index(at)), element, span)
-        case RecordType() if has_live_items(outer.type) and isinstance(index, ast.Constant):
+            if isinstance(at.type, types.IntType):
+                return nodes.Path(outer.var, (*outer.steps, nodes.Index(at)), element, span)
+        case types.RecordType() if types.has_live_items(outer.type) and isinstance(
+            index, ast.Constant
+        ):
             item = outer.type.field(name := f"_{index.value!r}")
             if item is not None and isinstance(getattr(node, "ctx", None), ast.Load):
                 # That pass encodes steps into records.
                 body.shape.resolver.features.add(SpecFeature.DICTS)
-                step = Key(construct.string(name, None), record="tuple")
-                return Path(outer.var, (*outer.steps, step), item, span)
-        case RecordType(fields=items) if has_live_items(outer.type):
+                step = nodes.Key(construct.string(name, None), record="tuple")
+                return nodes.Path(outer.var, (*outer.steps, step), item, span)
+        case types.RecordType(fields=items) if types.has_live_items(outer.type):
             revisions.by_position(body, node, len(items))
-        case OptionType():
+        case types.OptionType():
             advice = "give its key a name first: `key = ...`"
             body.fail(Code.NONE, "this collection may be None", node, advice)
     body.fail(Code.TYPE, f"{describe(outer.type)} has no places inside", node)
 
 
-def assign(body: Builder, where: Path, value: Expr, node: ast.expr) -> Stmt:
+def assign(body: Builder, where: nodes.Path, value: nodes.Expr, node: ast.expr) -> nodes.Stmt:
     """Store a value; what tests have shown of the variable no longer holds."""
     ordering.require_fixed(body, value, node)
     aliases.note_stored(body.unit, value)
@@ -164,10 +140,10 @@ def assign(body: Builder, where: Path, value: Expr, node: ast.expr) -> Stmt:
     at = changed(body, where, node, in_place=bool(where.steps))
     if not stays:
         sharing.note_store(body, at, where.type, value, node)
-    return Assign(where, stored, body.span(node))
+    return nodes.Assign(where, stored, body.span(node))
 
 
-def changed(body: Builder, where: Path, node: ast.AST, *, in_place: bool) -> Position:
+def changed(body: Builder, where: nodes.Path, node: ast.AST, *, in_place: bool) -> Position:
     """Note a change for flow typing and for locals that share collections. Returns its position."""
     kept = narrowing.kept_narrowing(body, where)
     forget_variable(body, where.var)
@@ -182,7 +158,7 @@ def changed(body: Builder, where: Path, node: ast.AST, *, in_place: bool) -> Pos
     return at
 
 
-def mutate(body: Builder, where: Path, method: str, node: ast.expr) -> Mutate:
+def mutate(body: Builder, where: nodes.Path, method: str, node: ast.expr) -> nodes.Mutate:
     """A change by method name; for "update" of an augmented assignment, `node` is the operand."""
     known = MUTATIONS.get(type(where.type), {})
     if method not in known:
@@ -192,117 +168,117 @@ def mutate(body: Builder, where: Path, method: str, node: ast.expr) -> Mutate:
         body.fail(Code.CALL, message, node, f"changes: {allowed}")
     change = known[method]
     given = node.args if isinstance(node, ast.Call) and _calls(node, method) else [node]
-    if change is Change.POP_LAST:
+    if change is nodes.Change.POP_LAST:
         change, given = _pop_end(body, given, node), []
     kind = _argument_type(change, where.type)
     if len(given) != (kind is not None):
         body.fail(Code.CALL, f"{method}() takes {int(kind is not None)} argument(s)", node)
     args = [] if kind is None else [_changed_by(body, given[0], kind, where)]
     changed(body, where, node, in_place=True)
-    return Mutate(change, where, tuple(args), body.span(node))
+    return nodes.Mutate(change, where, tuple(args), body.span(node))
 
 
 def _calls(node: ast.Call, method: str) -> bool:
     return isinstance(node.func, ast.Attribute) and node.func.attr == method
 
 
-def _pop_end(body: Builder, given: list[ast.expr], node: ast.expr) -> Change:
+def _pop_end(body: Builder, given: list[ast.expr], node: ast.expr) -> nodes.Change:
     match given:
         case []:
-            return Change.POP_LAST
+            return nodes.Change.POP_LAST
         case [ast.Constant(value=0)]:
-            return Change.POP_FIRST
+            return nodes.Change.POP_FIRST
     body.fail(Code.CALL, "pop() takes the last element, pop(0) the first", node)
 
 
-def _argument_type(change: Change, kind: Type) -> Type | None:
-    assert isinstance(kind, SetType | SeqType | BagType)
-    if change in (Change.CLEAR, Change.POP_FIRST, Change.POP_LAST):
+def _argument_type(change: nodes.Change, kind: types.Type) -> types.Type | None:
+    assert isinstance(kind, types.SetType | types.SeqType | types.BagType)
+    if change in (nodes.Change.CLEAR, nodes.Change.POP_FIRST, nodes.Change.POP_LAST):
         return None
-    return SetType(kind.element) if change is Change.UNITE else kind.element
+    return types.SetType(kind.element) if change is nodes.Change.UNITE else kind.element
 
 
-def _changed_by(body: Builder, node: ast.expr, kind: Type, where: Path) -> Expr:
+def _changed_by(body: Builder, node: ast.expr, kind: types.Type, where: nodes.Path) -> nodes.Expr:
     value = body.expression_stored(node, kind, place_name(where))
     ordering.require_fixed(body, value, node)
-    if isinstance(where.type, SetType) and where.type.spelled:
+    if isinstance(where.type, types.SetType) and where.type.spelled:
         hashed = class_uses.hashed if kind == where.type.element else class_uses.all_hashed
         hashed(body, value, node)
-    if isinstance(where.type, SeqType):
+    if isinstance(where.type, types.SeqType):
         aliases.note_stored(body.unit, value)
         at = body.unit[AliasTable].writing[:-1] or (where.var,)
         sharing.note_store(body, (*at, ITEM), kind, value, node)
-    if isinstance(value.type, SetType) and isinstance(kind, SetType):
-        kind = SetType(kind.element, value.type.capacity)
+    if isinstance(value.type, types.SetType) and isinstance(kind, types.SetType):
+        kind = types.SetType(kind.element, value.type.capacity)
     return body.coerce(value, kind, node, place_name(where))
 
 
-def require_mutable(body: Builder, collection: Expr, node: ast.expr) -> None:
+def require_mutable(body: Builder, collection: nodes.Expr, node: ast.expr) -> None:
     """Refuse a change of a tuple or a frozenset."""
     if aliases.is_immutable(collection.type) and not isinstance(node, ast.Name):
-        text, sign = ast.unparse(node), "|" if isinstance(collection.type, SetType) else "+"
+        text, sign = ast.unparse(node), "|" if isinstance(collection.type, types.SetType) else "+"
         message = f"a {getattr(collection.type, 'spelled', '')} cannot be changed in place"
         body.fail(Code.EFFECT, message, node, f"write `{text} = {text} {sign} ...`")
 
 
-def lose_volatile(body: Builder, node: ast.Call) -> list[Stmt]:
+def lose_volatile(body: Builder, node: ast.Call) -> list[nodes.Stmt]:
     """The stores that `Spec.lose_volatile` makes."""
     if len(node.args) > 1 or node.keywords:
         body.fail(Code.CALL, "lose_volatile() or lose_volatile(node)", node)
     key = body.expression(node.args[0]) if node.args else None
-    if key is not None and not isinstance(key.type, NodeType):
+    if key is not None and not isinstance(key.type, types.NodeType):
         body.fail(Code.TYPE, "lose_volatile() takes a node", node)
-    found: list[Stmt] = []
-    if key is not None and not isinstance(key, Local):  # The stores may change what it reads.
+    found: list[nodes.Stmt] = []
+    if key is not None and not isinstance(key, nodes.Local):  # The stores may change what it reads.
         key = body.bind_local("node", key, found, node)
     for variable in body.shape.variables.values():
-        if variable.durability is not Durability.VOLATILE:
+        if variable.durability is not nodes.Durability.VOLATILE:
             continue
         kind, sort = variable.type, _sort_of(variable)
         if key is None and sort is None:
-            path = Path(variable.name, (), kind, body.span(node))
-            found.append(Assign(path, body.plain_value(variable.initial, kind, node)))
-        elif key is not None and isinstance(kind, MapType) and sort == key.type:
+            path = nodes.Path(variable.name, (), kind, body.span(node))
+            found.append(nodes.Assign(path, body.plain_value(variable.initial, kind, node)))
+        elif key is not None and isinstance(kind, types.MapType) and sort == key.type:
             whole = body.plain_value(variable.initial, kind, node)
-            path = Path(variable.name, (Key(key),), kind.value, body.span(node))
-            found.append(Assign(path, value_at(whole, kind, key)))
-        elif key is not None and isinstance(kind, DictType) and sort == key.type:
-            path = Path(variable.name, (Key(key),), kind.value, body.span(node))
+            path = nodes.Path(variable.name, (nodes.Key(key),), kind.value, body.span(node))
+            found.append(nodes.Assign(path, value_at(whole, kind, key)))
+        elif key is not None and isinstance(kind, types.DictType) and sort == key.type:
+            path = nodes.Path(variable.name, (nodes.Key(key),), kind.value, body.span(node))
             value = dicts.absent(kind.value)  # Only each(...) can give a node an initial value.
             if isinstance(variable.initial, UniformMap):
                 value = body.plain_value(variable.initial.value, kind.value, node)
-            found.append(Assign(path, value))
+            found.append(nodes.Assign(path, value))
         else:
             continue
         changed(body, path, node, in_place=True)
     return found
 
 
-def _sort_of(variable: VariableSchema) -> NodeType | None:
+def _sort_of(variable: VariableSchema) -> types.NodeType | None:
     key = getattr(variable.type, "key", None)
-    return key if isinstance(key, NodeType) else None
+    return key if isinstance(key, types.NodeType) else None
 
 
-def value_at(whole: Expr, kind: MapType, key: Expr) -> Expr:
+def value_at(whole: nodes.Expr, kind: types.MapType, key: nodes.Expr) -> nodes.Expr:
     """The value of a map at a key; of a map with one value everywhere, that value."""
-    if isinstance(whole, Apply) and whole.op is Op.EACH:
+    if isinstance(whole, nodes.Apply) and whole.op is nodes.Op.EACH:
         return whole.args[0]
-    return Apply(kind.value, Op.GET, (whole, key))
+    return nodes.Apply(kind.value, nodes.Op.GET, (whole, key))
 
 
-def popped(body: Builder, value: ast.expr) -> tuple[list[Stmt], Expr] | None:
+def popped(body: Builder, value: ast.expr) -> tuple[list[nodes.Stmt], nodes.Expr] | None:
     """Translate `self.queue.pop(0)`. Returns the statements, and the local with the element."""
     match value:
         case ast.Call(func=ast.Attribute(value=inner, attr="pop" | "popleft" as method)):
             where = place(body, inner)
             base = body.expression(inner)
             change = mutate(body, where, method, value)
-            index = 0 if change.change is Change.POP_FIRST else -1
+            index = 0 if change.change is nodes.Change.POP_FIRST else -1
             at = (base, construct.integer(index))
-            element = Apply(element_type(base), Op.AT, at, label=place_name(where))
-            empty = construct.comparison(Op.EQ, construct.size(base), construct.integer(0))
+            element = nodes.Apply(element_type(base), nodes.Op.AT, at, label=place_name(where))
+            empty = construct.comparison(nodes.Op.EQ, construct.size(base), construct.integer(0))
             # Of an empty sequence the change says what is missing, not the index.
-            out: list[Stmt] = [If(empty, (change,), span=change.span)]
+            out: list[nodes.Stmt] = [nodes.If(empty, (change,), span=change.span)]
             taken = aliases.bind_removed(body, element, out, value)
             sharing.note_taken(body.unit, taken, base)
             return [*out, change], taken

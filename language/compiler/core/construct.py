@@ -8,30 +8,18 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from ...evaluation.traps import may_be_unbound
+from ...ir import types
 from ...ir.dicts import is_needed
 from ...ir.nodes import Apply, Binder, Const, Expr, Op, SourceSpan
-from ...ir.types import (
-    BOOL,
-    INT,
-    IntType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SetType,
-    Type,
-    is_subtype,
-    strings,
-    tuple_of,
-)
 from ...ir.unions import BOOLS, INFINITY, NUMBERS, content, is_variant, variant_for
 from .typing_rules import most_elements
 
-LIMIT = INT.high
+LIMIT = types.INT.high
 
 
 def integer(value: int, span: SourceSpan | None = None) -> Const:
     """An int literal."""
-    return Const(IntType(value, value), value, span)
+    return Const(types.IntType(value, value), value, span)
 
 
 def opaque(expr: Expr) -> Expr:
@@ -41,7 +29,7 @@ def opaque(expr: Expr) -> Expr:
 
 def truth(value: bool, span: SourceSpan | None = None) -> Const:
     """A bool literal."""
-    return Const(BOOL, value, span)
+    return Const(types.BOOL, value, span)
 
 
 def is_true(expr: Expr) -> bool:
@@ -60,7 +48,7 @@ def negation(expr: Expr, span: SourceSpan | None = None) -> Expr:
         return truth(not expr.value, span)
     if isinstance(expr, Apply) and expr.op is Op.NOT:
         return expr.args[0]
-    return Apply(BOOL, Op.NOT, (expr,), span=span)
+    return Apply(types.BOOL, Op.NOT, (expr,), span=span)
 
 
 def junction(op: Op, args: Sequence[Expr], span: SourceSpan | None = None) -> Expr:
@@ -81,7 +69,7 @@ def junction(op: Op, args: Sequence[Expr], span: SourceSpan | None = None) -> Ex
         return truth(not neutral, span)
     if not kept:
         return truth(neutral, span)
-    return kept[0] if len(kept) == 1 else Apply(BOOL, op, tuple(kept), span=span)
+    return kept[0] if len(kept) == 1 else Apply(types.BOOL, op, tuple(kept), span=span)
 
 
 def may_trap(expr: Expr) -> bool:
@@ -89,7 +77,7 @@ def may_trap(expr: Expr) -> bool:
     if isinstance(expr, Apply):
         checked = expr.op in (Op.AT, Op.CHECK, Op.FLOORDIV, Op.MOD)  # NARROW follows a test
         checked = checked or may_be_unbound(expr)
-        coerced = expr.op is Op.COERCE and not is_subtype(expr.args[0].type, expr.type)
+        coerced = expr.op is Op.COERCE and not types.is_subtype(expr.args[0].type, expr.type)
         return checked or coerced or is_needed(expr) or any(map(may_trap, expr.args))
     return not isinstance(expr, Const) and hasattr(expr, "body")
 
@@ -100,18 +88,18 @@ def arithmetic(op: Op, args: Sequence[Expr], span: SourceSpan | None = None) -> 
         folded = _folded(op, [arg.value for arg in args if isinstance(arg, Const)])
         if folded is not None and abs(folded) <= LIMIT:
             return integer(folded, span)
-    ranges = [(arg.type.low, arg.type.high) for arg in args if isinstance(arg.type, IntType)]
+    ranges = [(arg.type.low, arg.type.high) for arg in args if isinstance(arg.type, types.IntType)]
     low, high = _interval(op, ranges)
-    return checked(Apply(IntType(low, high), op, tuple(args), span=span))
+    return checked(Apply(types.IntType(low, high), op, tuple(args), span=span))
 
 
 def checked(expr: Expr) -> Expr:
     """An int operation or a sum, with a run-time check if its result may leave 64 bits."""
-    assert isinstance(expr.type, IntType)
-    if is_subtype(expr.type, INT):
+    assert isinstance(expr.type, types.IntType)
+    if types.is_subtype(expr.type, types.INT):
         return expr
     low, high = (max(-LIMIT, min(LIMIT, end)) for end in (expr.type.low, expr.type.high))
-    return Apply(IntType(low, high), Op.COERCE, (expr,), span=expr.span)
+    return Apply(types.IntType(low, high), Op.COERCE, (expr,), span=expr.span)
 
 
 def _folded(op: Op, values: Sequence[object]) -> int | None:
@@ -167,7 +155,7 @@ def comparison(op: Op, left: Expr, right: Expr, span: SourceSpan | None = None) 
             return truth(a == b, span)
         if isinstance(a, int) and isinstance(b, int):
             return truth(a < b if op is Op.LT else a <= b, span)
-    return Apply(BOOL, op, (left, right), span=span)
+    return Apply(types.BOOL, op, (left, right), span=span)
 
 
 def conditional(condition: Expr, then: Expr, orelse: Expr, span: SourceSpan | None = None) -> Expr:
@@ -182,12 +170,12 @@ def size(collection: Expr, span: SourceSpan | None = None) -> Expr:
     most = most_elements(collection.type)
     if isinstance(collection, Apply) and collection.op is Op.DOMAIN:
         return integer(most, span)
-    return Apply(IntType(0, most), Op.SIZE, (collection,), span=span)
+    return Apply(types.IntType(0, most), Op.SIZE, (collection,), span=span)
 
 
-def domain(element: Type, span: SourceSpan | None = None) -> Apply:
+def domain(element: types.Type, span: SourceSpan | None = None) -> Apply:
     """All values of a type."""
-    return Apply(SetType(element), Op.DOMAIN, span=span)
+    return Apply(types.SetType(element), Op.DOMAIN, span=span)
 
 
 def is_node_domain(expr: Expr) -> bool:
@@ -195,32 +183,32 @@ def is_node_domain(expr: Expr) -> bool:
     return (
         isinstance(expr, Apply)
         and expr.op is Op.DOMAIN
-        and isinstance(expr.type, SetType)
-        and isinstance(expr.type.element, NodeType)
+        and isinstance(expr.type, types.SetType)
+        and isinstance(expr.type.element, types.NodeType)
     )
 
 
-def none(kind: OptionType, span: SourceSpan | None = None) -> Const:
+def none(kind: types.OptionType, span: SourceSpan | None = None) -> Const:
     """None, as a value of an option type."""
     return Const(kind, None, span)
 
 
 def tuple_display(items: Sequence[Expr], span: SourceSpan | None = None) -> Expr:
     """The tuple of some values."""
-    return Apply(tuple_of(item.type for item in items), Op.RECORD, tuple(items), span=span)
+    return Apply(types.tuple_of(item.type for item in items), Op.RECORD, tuple(items), span=span)
 
 
 def fields_of(whole: Expr) -> list[Expr]:
     """The fields of a tuple or record. Each of them traps if the whole does."""
-    assert isinstance(whole.type, RecordType)
+    assert isinstance(whole.type, types.RecordType)
     if isinstance(whole, Apply) and whole.op is Op.RECORD and not may_trap(whole):
         return list(whole.args)
     return [Apply(k, Op.FIELD, (whole,), name=n, span=whole.span) for n, k in whole.type.fields]
 
 
-def bounds(number: Expr) -> IntType:
+def bounds(number: Expr) -> types.IntType:
     """The type of an int."""
-    assert isinstance(number.type, IntType)
+    assert isinstance(number.type, types.IntType)
     return number.type
 
 
@@ -245,7 +233,7 @@ def rounds_of(binders: Sequence[Binder]) -> int:
 
 def ends(number: Expr) -> tuple[int, int]:
     """The least and the greatest value of an int expression."""
-    assert isinstance(number.type, IntType)
+    assert isinstance(number.type, types.IntType)
     if isinstance(number, Const) and isinstance(number.value, int):
         return number.value, number.value
     return number.type.low, number.type.high
@@ -253,27 +241,27 @@ def ends(number: Expr) -> tuple[int, int]:
 
 def string(text: str, span: SourceSpan | None) -> Const:
     """A string literal."""
-    return Const(strings([str(text)]), str(text), span)
+    return Const(types.strings([str(text)]), str(text), span)
 
 
-TEXT = strings([])
+TEXT = types.strings([])
 
 
 def unwrapped(value: Expr) -> Expr:
     """The plain value in a variant. Any other value stays as it is."""
-    if not (isinstance(value.type, RecordType) and is_variant(value.type)):
+    if not (isinstance(value.type, types.RecordType) and is_variant(value.type)):
         return value
     inner = Apply(value.type.fields[0][1], Op.FIELD, (value,), name="real", span=value.span)
     return comparison(Op.LT, integer(0), inner) if value.type == BOOLS else inner
 
 
-def opened(value: Expr, variant: RecordType) -> tuple[Expr, Expr]:
+def opened(value: Expr, variant: types.RecordType) -> tuple[Expr, Expr]:
     """The test that a union holds a variant, and its content then."""
-    test = Apply(BOOL, Op.IS, (value,), name=variant.name, span=value.span)
+    test = Apply(types.BOOL, Op.IS, (value,), name=variant.name, span=value.span)
     return test, unwrapped(Apply(variant, Op.NARROW, (value,), span=value.span))
 
 
-def plain_part(value: Expr, like: Type = INT) -> Expr:
+def plain_part(value: Expr, like: types.Type = types.INT) -> Expr:
     """A mixed value for a use that needs one of its types. Any other value stays as it is."""
     variant = variant_for(value.type, like)
     return Apply(content(variant), Op.COERCE, (value,), span=value.span) if variant else value

@@ -10,26 +10,12 @@ from dataclasses import replace
 
 from ...base.diagnostics import Code
 from ...declare.declarations import require
-from ...ir import dicts
+from ...ir import dicts, types
 from ...ir.analysis.definedness import KnownFacts, defined
 from ...ir.analysis.guarded_parameters import drawn_from, to_try
 from ...ir.capacity import is_open, parts
 from ...ir.nodes import Action, Apply, Const, Expr, Op, Parameter, Require, Stmt
 from ...ir.signatures import comparable, element_type
-from ...ir.types import (
-    BOOL,
-    INT,
-    BagType,
-    DictType,
-    IntType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    is_subtype,
-    is_tuple,
-)
 from ...ir.walk import locals_read
 from ...schema.annotations import sparse_literal_ints
 from ...syntax.imports import global_named
@@ -43,10 +29,12 @@ from ..core.typing_rules import join
 MOST_TRIED = 2**20
 """Values of an action's parameters that engines run through in each state, at most."""
 
-_BARE: dict[str, Callable[[Type], bool]] = {
-    "tuple": is_tuple,
-    "frozenset": lambda kind: isinstance(kind, SetType),
-    "dict": lambda kind: isinstance(kind, DictType) or getattr(kind, "spelled", "") == "TypedDict",
+_BARE: dict[str, Callable[[types.Type], bool]] = {
+    "tuple": types.is_tuple,
+    "frozenset": lambda kind: isinstance(kind, types.SetType),
+    "dict": lambda kind: (
+        isinstance(kind, types.DictType) or getattr(kind, "spelled", "") == "TypedDict"
+    ),
 }
 
 
@@ -64,10 +52,10 @@ def drawing_keys(action: Action) -> Action:
                 if get.op is Op.GET and names & locals_read(key := get.args[1]):
                     keys = dicts.keys(get.args[0])
                     if comparable(element_type(keys.type), key.type):
-                        return Apply(BOOL, Op.CONTAINS, (keys, key), span=test.span)
+                        return Apply(types.BOOL, Op.CONTAINS, (keys, key), span=test.span)
             case Apply(op=Op.EQ, args=(Apply(op=Op.IF, args=(has, _, Const(value=None))), other)):
                 if _is_present(other) and (drawn := drawing(has)) is not has:
-                    return Apply(BOOL, Op.AND, (drawn, test), span=test.span)
+                    return Apply(types.BOOL, Op.AND, (drawn, test), span=test.span)
         return test
 
     def guard(one: Stmt) -> Stmt:
@@ -79,7 +67,7 @@ def drawing_keys(action: Action) -> Action:
 def _is_present(value: Expr) -> bool:
     """True for an optional value that is never None, and never fails."""
     match value:
-        case Apply(op=Op.COERCE, args=(inner,)) if not isinstance(inner.type, OptionType):
+        case Apply(op=Op.COERCE, args=(inner,)) if not isinstance(inner.type, types.OptionType):
             return defined(value, KnownFacts())
     return isinstance(value, Const) and value.value is not None
 
@@ -117,12 +105,12 @@ def _require_wrapped_type(body: Builder, argument: ast.arg) -> None:
         body.fail(Code.TYPE, message, argument, advice)
 
 
-def parameter_type(body: Builder, argument: ast.arg, *, gaps: bool) -> Type:
+def parameter_type(body: Builder, argument: ast.arg, *, gaps: bool) -> types.Type:
     """The type in a parameter's annotation. If that is missing or bare, a guard may give it."""
     written = argument.annotation
     _require_wrapped_type(body, argument)
     if gaps and (values := _listed(body, written)):
-        return IntType(min(values), max(values))
+        return types.IntType(min(values), max(values))
     bare = getattr(written, "id", "")
     if written is None or bare in _BARE:
         for test in _guards(body):
@@ -154,20 +142,25 @@ def _guards(body: Builder) -> Iterator[ast.expr]:
                 return
 
 
-def _guarded(body: Builder, name: str, test: ast.expr) -> Type | None:
+def _guarded(body: Builder, name: str, test: ast.expr) -> types.Type | None:
     """The type of the values that `name in ...` or `0 <= name < ...` admits."""
     later = {one.arg for one in body.node.args.args} - body.names.keys()
     match test:
         case ast.Compare(ast.Constant(int()), [ast.Lt() | ast.LtE(), _], [ast.Name(found), _]):
-            return INT if found == name else None
+            return types.INT if found == name else None
         case ast.Compare(ast.Name(found), [ast.In()], [source]) if found == name:
             if any(getattr(one, "id", "") in later for one in ast.walk(source)):
                 return None
             match body.peek(source).type:
-                case SetType(kind) | SeqType(kind) | BagType(kind) | DictType(key=kind):
-                    return INT if isinstance(kind, IntType) and is_open(kind) else kind
-                case RecordType("tuple", ((_, first), *rest)):
-                    common: Type | None = first
+                case (
+                    types.SetType(kind)
+                    | types.SeqType(kind)
+                    | types.BagType(kind)
+                    | types.DictType(key=kind)
+                ):
+                    return types.INT if isinstance(kind, types.IntType) and is_open(kind) else kind
+                case types.RecordType("tuple", ((_, first), *rest)):
+                    common: types.Type | None = first
                     for _, item in rest:
                         common = common and join(common, item)
                     return common
@@ -179,9 +172,9 @@ def _require_all_shapes(body: Builder, annotation: ast.expr) -> None:
     if not body.shape.resolver.tagged:
         return
     resolver = copy.copy(body.shape.resolver.within(body.owner))
-    every, resolver.tagged = frozenset[Type]().union(*resolver.tagged), []
+    every, resolver.tagged = frozenset[types.Type]().union(*resolver.tagged), []
     resolver.resolve(body.written(annotation))
-    if any(one != every and BOOL not in one for one in resolver.tagged):
+    if any(one != every and types.BOOL not in one for one in resolver.tagged):
         advice = "annotate it as `tuple`, and test its tag: `require(m[0] in (...))`"
         message = "a parameter cannot select among the shapes of tuples"
         body.fail(Code.TYPE, message, annotation, advice)
@@ -208,7 +201,7 @@ def require_few_values(body: Builder, action: Action) -> None:
 def _advice(body: Builder, parameter: Parameter) -> str:
     name = parameter.name
     order = f"list the other parameters that the guard reads before {name!r}"
-    if parameter.type == INT:
+    if parameter.type == types.INT:
         return (
             f"begin with `require(0 <= {name} <= 3)` or `require({name} in self....)`, "
             f"or write `{name}: Annotated[int, between(0, 3)]`; {order}"
@@ -216,7 +209,7 @@ def _advice(body: Builder, parameter: Parameter) -> str:
     holders = (
         one.name
         for one in body.shape.variables.values()
-        if isinstance(one.type, SetType | SeqType | BagType)
-        and is_subtype(parameter.type, one.type.element)
+        if isinstance(one.type, types.SetType | types.SeqType | types.BagType)
+        and types.is_subtype(parameter.type, one.type.element)
     )
     return f"begin with `require({name} in self.{next(holders, '...')})`; {order}"

@@ -11,18 +11,8 @@ from collections.abc import Callable, Sequence
 from enum import Flag
 from typing import Any, NamedTuple
 
+from ...ir import types
 from ...ir.nodes import Expr, Stmt
-from ...ir.types import (
-    BagType,
-    BoolType,
-    DictType,
-    IntType,
-    MapType,
-    SeqType,
-    SetType,
-    Type,
-    is_string,
-)
 from ...runtime.collections import Bag
 from ..core import construct, symbols
 from ..core.alias_facts import Facts
@@ -32,7 +22,7 @@ from ..core.typing_rules import is_positional
 from . import blocks
 from .registry import HandlerTable
 
-Function = Callable[[Builder, ast.Call, Type | None], Expr | None]
+Function = Callable[[Builder, ast.Call, types.Type | None], Expr | None]
 Method = Callable[[Builder, Expr, str, ast.Call], Expr | None]
 Operator = Callable[[Builder, Any, Expr, Expr, ast.expr], Expr | None]
 Sign = Callable[[Builder, Expr, ast.UnaryOp], Expr]
@@ -59,7 +49,7 @@ class MutatingMethod(NamedTuple):
     of_deques: bool = False
 
 
-EXPRESSIONS: HandlerTable[type, Callable[[Builder, Any, Type | None], Expr]] = HandlerTable()
+EXPRESSIONS: HandlerTable[type, Callable[[Builder, Any, types.Type | None], Expr]] = HandlerTable()
 """By the class of the node. The last argument is the type that the context expects."""
 STATEMENTS: HandlerTable[type, Callable[[Builder, Any], list[Stmt]]] = HandlerTable()
 """By the class of the node, for a statement that does not jump."""
@@ -85,20 +75,20 @@ PATTERNS: HandlerTable[type, Pattern] = HandlerTable()
 """By the class of the pattern. They get the subject and its syntax."""
 
 _CLASSES: dict[type, type] = {
-    IntType: int,
-    SeqType: list,
-    SetType: set,
-    BagType: Bag,
-    MapType: dict,
+    types.IntType: int,
+    types.SeqType: list,
+    types.SetType: set,
+    types.BagType: Bag,
+    types.MapType: dict,
 }
 _FAMILIES: dict[str, type] = {one.__name__: one for one in (Counter, OrderedDict, defaultdict)}
 
 
-def python_class(kind: Type) -> type:
+def python_class(kind: types.Type) -> type:
     """The class under which the methods of a type are listed; `object` if it has none there."""
-    if isinstance(kind, DictType):
+    if isinstance(kind, types.DictType):
         return _FAMILIES.get(kind.family, dict)
-    if is_string(kind):
+    if types.is_string(kind):
         return str
     return tuple if is_positional(kind) else _CLASSES.get(type(kind), object)
 
@@ -109,7 +99,7 @@ def operand_class(body: Builder, value: Expr) -> type:
         return float
     if symbols.is_flag(body, value):
         return Flag
-    return int if isinstance(value.type, BoolType) else python_class(value.type)
+    return int if isinstance(value.type, types.BoolType) else python_class(value.type)
 
 
 def operate(body: Builder, sign: ast.AST, left: Expr, right: Expr, node: ast.expr) -> Expr | None:

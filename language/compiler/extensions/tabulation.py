@@ -15,20 +15,9 @@ from typing import Any, NamedTuple
 
 from ...base.diagnostics import Code
 from ...evaluation.traps import OTHER_TYPE
+from ...ir import types
 from ...ir.capacity import Capacity, StringFact, parts
 from ...ir.nodes import Apply, Const, Expr, If, Op
-from ...ir.types import (
-    BOOL,
-    BoolType,
-    EnumType,
-    IntType,
-    NodeType,
-    OptionType,
-    Type,
-    UnionType,
-    is_string,
-    strings,
-)
 from ...ir.unions import is_variant
 from ..core import construct
 from ..core.builder import Builder
@@ -71,7 +60,7 @@ def tabulated(
     block = blocks.PureBlock(body, node)
     operands = [_operand(block, block.let(value)) for value in values]
     count = math.prod(len(one.values) for one in operands)
-    if function is operator.add and all(is_string(one.type) for one in values):
+    if function is operator.add and all(types.is_string(one.type) for one in values):
         capacities = body.shape.resolver.capacities
         capacities.used.add(StringFact.JOINED)
         if MANY < count <= MOST * FEW and StringFact.JOINED not in capacities.sizes:
@@ -83,11 +72,11 @@ def tabulated(
     results = [_result(block, function, row) for row in rows]
     good = [one for one in results if one is not _FAILS] or [0 if function is int else ""]
     kind = hooks.type_of_constants(body, good, node)
-    if any(map(is_string, parts(kind))):
+    if any(map(types.is_string, parts(kind))):
         resolver = body.shape.resolver
         resolver.capacities.learn(StringFact.BUILT)
         texts = [set(one.values) for one in operands if isinstance(one.values[-1], str)]
-        if is_string(kind) and not any(one >= resolver.texts() for one in texts):
+        if types.is_string(kind) and not any(one >= resolver.texts() for one in texts):
             usual = (all(type(one) is not int or one >= 0 for one in row) for row in rows)
             if len(made := set(itertools.compress(results, usual)) - {_FAILS}) <= FEW:
                 resolver.capacities.related.add(frozenset(made))
@@ -102,16 +91,16 @@ def _joined(block: blocks.PureBlock, operands: list[_TabulatedOperand]) -> Expr:
     known = {text[a:b] for text, ends in texts for a in ends for b in ends[a:]}
     sums = (a + b for a, b in itertools.product(*(one.values for one in operands)))
     results = [one if one in known else None for one in sums]
-    kind = strings(one or "" for one in results)
-    found = block.let(_DecisionTree(block, OptionType(kind), None).of(operands, results))
-    missing = block.body.require_int(Apply(BOOL, Op.IS_NONE, (found,)), block.node)
-    allowed = IntType(0, Capacity(0, StringFact.JOINED))
+    kind = types.strings(one or "" for one in results)
+    found = block.let(_DecisionTree(block, types.OptionType(kind), None).of(operands, results))
+    missing = block.body.require_int(Apply(types.BOOL, Op.IS_NONE, (found,)), block.node)
+    allowed = types.IntType(0, Capacity(0, StringFact.JOINED))
     block.local(Apply(allowed, Op.COERCE, (missing,), span=block.span))
     return Apply(kind, Op.NARROW, (found,), span=block.span)
 
 
 @hooks.constant_at.register
-def selected(block: blocks.PureBlock, index: Expr, values: list[Any], kind: Type) -> Expr:
+def selected(block: blocks.PureBlock, index: Expr, values: list[Any], kind: types.Type) -> Expr:
     """The constant at an index that is known to be valid."""
     operand = _TabulatedOperand(values, lambda at: construct.calculated(Op.LT, index, at))
     return _DecisionTree(block, kind, values[0]).of([operand], values)
@@ -131,34 +120,36 @@ def _operand(block: blocks.PureBlock, value: Expr) -> _TabulatedOperand:
     body, kind, calculated = block.body, value.type, construct.calculated
     universe = body.shape.universe
     match kind:
-        case BoolType():
+        case types.BoolType():
             return _TabulatedOperand([False, True], lambda _: construct.negation(value))
-        case IntType(low, high):
+        case types.IntType(low, high):
             if high - low >= FEW:
                 capacity = body.shape.resolver.capacities.of("a tabulated int")
                 size = calculated(Op.MAX, value, calculated(Op.NEG, value))
                 label = "the table of an operation on an int"
-                block.local(body.coerce(size, IntType(0, capacity), block.node, label))
+                block.local(body.coerce(size, types.IntType(0, capacity), block.node, label))
                 low, high = max(low, -capacity), min(high, +capacity)
             numbers = range(low, max(low, high) + 1)
             return _TabulatedOperand(numbers, lambda at: calculated(Op.LT, value, numbers[at]))
-        case EnumType(name, names):
+        case types.EnumType(name, names):
             names = (str(value.value),) if isinstance(value, Const) else names
-            found = names if is_string(kind) else [universe.member(name, one) for one in names]
-            return _TabulatedOperand(
-                found, lambda at: Apply(BOOL, Op.LT, (value, Const(kind, names[at])))
+            found = (
+                names if types.is_string(kind) else [universe.member(name, one) for one in names]
             )
-        case NodeType(sort):
+            return _TabulatedOperand(
+                found, lambda at: Apply(types.BOOL, Op.LT, (value, Const(kind, names[at])))
+            )
+        case types.NodeType(sort):
             nodes, rank = universe.nodes[sort.name], node_order.rank
             return _TabulatedOperand(nodes, lambda at: calculated(Op.LT, rank(block, value), at))
-        case UnionType(variants) if all(map(is_variant, variants)):
+        case types.UnionType(variants) if all(map(is_variant, variants)):
             printable = hooks.printable_variants(body, kind, block.node)
             cases = [construct.opened(value, one) for one in printable]
             if len(cases) < len(variants):
                 block.require(construct.junction(Op.OR, [test for test, _ in cases]), OTHER_TYPE)
             return _either(block, cases)
-        case OptionType(inner):
-            absent = Apply(BOOL, Op.IS_NONE, (value,))
+        case types.OptionType(inner):
+            absent = Apply(types.BOOL, Op.IS_NONE, (value,))
             guarded = blocks.PureBlock(block.body, block.node)
             rest = _operand(guarded, Apply(inner, Op.NARROW, (value,), span=block.span))
             if guarded.out:
@@ -193,7 +184,7 @@ class _DecisionTree(NamedTuple):
     """Builds the decisions. `sample` is any value of the type `kind`."""
 
     block: blocks.PureBlock
-    kind: Type
+    kind: types.Type
     sample: Any
 
     def of(self, operands: Sequence[_TabulatedOperand], results: list[Any], first: int = 0) -> Expr:

@@ -5,21 +5,8 @@ from __future__ import annotations
 import ast
 
 from ...base.diagnostics import Code
-from ...ir import dicts
+from ...ir import dicts, types
 from ...ir.nodes import Expr, Fold, Op
-from ...ir.types import (
-    BOOL,
-    BagType,
-    DictType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeType,
-    SeqType,
-    SetType,
-    Type,
-    is_string,
-)
 from ...ir.unions import INFINITY, content, family
 from ...syntax.templates import edited
 from ..analysis import aliases, callees
@@ -39,7 +26,7 @@ def _length(body: Builder, collection: Expr, node: ast.Call) -> Expr:
         return own
     variants = getattr(collection.type, "variants", ())
     if any(family(content(one)) for one in variants):
-        able = [one for one in variants if family(content(one)) or is_string(content(one))]
+        able = [one for one in variants if family(content(one)) or types.is_string(content(one))]
         return hooks.by_mixed_variant(
             body, collection, able, lambda one: _length(body, one, node), node
         )
@@ -47,13 +34,13 @@ def _length(body: Builder, collection: Expr, node: ast.Call) -> Expr:
     if is_positional(collection.type):
         count = construct.integer(len(construct.fields_of(collection)))
         return eager_operands.after(body, [collection], count)
-    if is_string(collection.type) or symbols.is_flag(body, collection):
+    if types.is_string(collection.type) or symbols.is_flag(body, collection):
         return hooks.apply_to_scalars(body, node, len, collection)
-    if isinstance(collection.type, DictType):
+    if isinstance(collection.type, types.DictType):
         return dicts.size(collection, body.span(node))
-    if isinstance(collection.type, MapType):
+    if isinstance(collection.type, types.MapType):
         collection = construct.domain(collection.type.key)
-    if not isinstance(collection.type, SetType | SeqType | BagType):
+    if not isinstance(collection.type, types.SetType | types.SeqType | types.BagType):
         advice = "`len` takes a collection or a string"
         body.fail(Code.TYPE, f"{describe(collection.type)} has no length", argument, advice)
     size = construct.size(collection, body.span(node))
@@ -78,7 +65,7 @@ def _generator(body: Builder, node: ast.Call) -> ast.GeneratorExp:
 
 def _plain_int(body: Builder, value: Expr, node: ast.expr) -> Expr:
     """An operand of `min` or `max`, which return a bool as it is."""
-    if value.type == BOOL:
+    if value.type == types.BOOL:
         advice = f"write `int({ast.unparse(node)})`"
         body.fail(Code.TYPE, "the result would be either bool or int", node, advice)
     return body.require_int(value, node)
@@ -98,10 +85,10 @@ def _extreme_member(body: Builder, op: Op, first: Expr, node: ast.Call) -> Expr:
 def _sum_from(body: Builder, node: ast.Call) -> Expr:
     found = arguments.given(body, node, "iterable", "start=")
     start = body.expression(found["start"])
-    if isinstance(start.type, SeqType):
+    if isinstance(start.type, types.SeqType):
         block = blocks.PureBlock(body, node)
         rows = body.stream(found["iterable"])
-        if isinstance(rows.value.type, SetType | DictType):
+        if isinstance(rows.value.type, types.SetType | types.DictType):
             message = f"Python does not join a list and a {describe(rows.value.type)}"
             body.fail(Code.TYPE, message, node, "write `sorted(...)` of each")
         class_uses.joined(body, start, rows.value, node)
@@ -113,14 +100,14 @@ def _sum_from(body: Builder, node: ast.Call) -> Expr:
         return aliases.marked(body, made, node, facts)  # The sum of nothing is `start` itself.
     if is_counter(start) and aliases.is_new(body.unit, start):
         return hooks.sum_of_counters(body, start, found["iterable"], node)
-    if not isinstance(start.type, IntType):
+    if not isinstance(start.type, types.IntType):
         start = body.require_int(start, found["start"])
     total = body.expression(edited(node, args=node.args[:1], keywords=[]))
     return body.binary(ast.Add(), start, total, node)
 
 
 @FUNCTIONS.entry(len)
-def _len(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+def _len(body: Builder, node: ast.Call, expected: types.Type | None) -> Expr:
     if len(node.args) == 1 and isinstance(node.args[0], ast.ListComp):
         return blocks.PureBlock(body, node).count(streams.evaluated(body, node.args[0]).binders)
     arguments.refuse_keywords(body, node)
@@ -129,7 +116,7 @@ def _len(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
 
 
 @without_keywords(any, all)
-def _search(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+def _search(body: Builder, node: ast.Call, expected: types.Type | None) -> Expr:
     stop = body.called(node) is any
     match node.args:
         case [ast.GeneratorExp(_, [first, *_])]:
@@ -139,7 +126,7 @@ def _search(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
 
 
 @FUNCTIONS.entry(sum)
-def _sum(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+def _sum(body: Builder, node: ast.Call, expected: types.Type | None) -> Expr:
     if len(node.args) + len(node.keywords) == 2:
         return _sum_from(body, node)
     arguments.refuse_keywords(body, node)
@@ -147,12 +134,12 @@ def _sum(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
 
 
 @FUNCTIONS.entry(next)
-def _next(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+def _next(body: Builder, node: ast.Call, expected: types.Type | None) -> Expr:
     return selection.first(body, node)
 
 
 @FUNCTIONS.entry(min, max)
-def _extreme(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+def _extreme(body: Builder, node: ast.Call, expected: types.Type | None) -> Expr:
     largest = body.called(node) is max
     if selected := selection.extreme(body, node, largest=largest):
         return selected
@@ -167,7 +154,7 @@ def _extreme(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     endless = INFINITY.name in body.shape.resolver.records and any(
         construct.may_be_infinite(body.expression(one)) for one in node.args
     )
-    if endless or isinstance(result.type, EnumType | NodeType):
+    if endless or isinstance(result.type, types.EnumType | types.NodeType):
         return _extreme_member(body, op, result, node)
     result = _plain_int(body, result, node.args[0])
     for argument in node.args[1:]:

@@ -7,20 +7,8 @@ import contextlib
 from collections.abc import Iterator
 
 from ...base.diagnostics import Code
+from ...ir import types
 from ...ir.nodes import Apply, Binder, Comprehension, Const, Do, Expr, Fold, Local, Op, Stmt
-from ...ir.types import (
-    BOOL,
-    BagType,
-    DictType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeType,
-    SeqType,
-    SetType,
-    Type,
-    is_string,
-)
 from ...ir.unions import NUMBERS
 from ...syntax import scopes
 from ..analysis import aliases, narrowing, ordering
@@ -50,13 +38,13 @@ def source_of(body: Builder, node: ast.expr) -> Expr:
         whole = hooks.mixed_collection(body, none_checks.iterable(body, node), node)
         expr = tuples.as_sequence(body, whole, node)
     expr = hooks.call_special(body, expr, "__iter__", node) or expr
-    if isinstance(expr.type, DictType):
+    if isinstance(expr.type, types.DictType):
         return key_orders.keys(body, expr, node)
-    if isinstance(expr.type, MapType):
+    if isinstance(expr.type, types.MapType):
         return construct.domain(expr.type.key, body.span(node))
-    if isinstance(expr.type, SetType | SeqType | BagType):
+    if isinstance(expr.type, types.SetType | types.SeqType | types.BagType):
         return expr
-    if is_string(expr.type) or symbols.is_flag(body, expr):
+    if types.is_string(expr.type) or symbols.is_flag(body, expr):
         return hooks.apply_to_scalars(body, node, list, expr)
     hooks.refuse_mixed(body, expr, node)
     body.fail(Code.TYPE, f"{describe(expr.type)} is not a collection to run over", node)
@@ -67,18 +55,20 @@ def as_set(body: Builder, node: ast.expr) -> Expr:
     if isinstance(node, ast.ListComp) or body.is_lazy(node):
         return blocks.PureBlock(body, node).gathered(*body.stream(node))
     source = source_of(body, node)
-    if isinstance(source.type, SetType):
+    if isinstance(source.type, types.SetType):
         return source
     if is_blank(source.type) and not construct.may_trap(source):
         return Apply(BLANK_SET, Op.SET, span=source.span)
     local = Local(element_type(source), body.unit.fresh("element"))
     binder = Binder(local.name, local.type, source)
-    return Comprehension(SetType(local.type), Fold.SET, (binder,), local, span=body.span(node))
+    return Comprehension(
+        types.SetType(local.type), Fold.SET, (binder,), local, span=body.span(node)
+    )
 
 
-def element_type(source: Expr) -> Type:
+def element_type(source: Expr) -> types.Type:
     """The type of the elements of a collection."""
-    assert isinstance(source.type, SetType | SeqType | BagType)
+    assert isinstance(source.type, types.SetType | types.SeqType | types.BagType)
     return source.type.element
 
 
@@ -127,7 +117,7 @@ def _unpacking(body: Builder, target: ast.expr, value: Expr, binder: Binder) -> 
     targets.bind(body, target, value, checks)
     if not checks:
         return binder
-    return construct.where(binder, Do(BOOL, tuple(checks), construct.truth(True)))
+    return construct.where(binder, Do(types.BOOL, tuple(checks), construct.truth(True)))
 
 
 def _filtered(body: Builder, generator: ast.comprehension, binder: Binder) -> Binder:
@@ -145,7 +135,7 @@ def _map_view(body: Builder, generator: ast.comprehension) -> tuple[Expr, tuple[
     match generator.iter:
         case ast.Call(ast.Attribute(inner, method), []) if method in VIEWS:
             base = None if symbols.constant_named(body, inner) else body.expression(inner)
-            if base and isinstance(base.type, MapType | DictType):
+            if base and isinstance(base.type, types.MapType | types.DictType):
                 return key_orders.keys(body, base, inner), (method, base)
     return None
 
@@ -172,7 +162,7 @@ def fold_bool(body: Builder, fold: Fold, node: ast.GeneratorExp) -> Expr:
     if decided and not any(map(_may_trap, binders)):
         return construct.truth(fold is Fold.ALL, span)
     ordering.note_search(body.unit, binders)
-    return Comprehension(BOOL, fold, binders, test, span=span)
+    return Comprehension(types.BOOL, fold, binders, test, span=span)
 
 
 def _may_trap(binder: Binder) -> bool:
@@ -183,7 +173,7 @@ def fold_int(body: Builder, fold: Fold, node: ast.GeneratorExp, default: ast.exp
     """sum(...), min(...), max(...)."""
     with binders_of(body, node.generators) as binders:
         value = body.expression(node.elt)
-        if fold is not Fold.SUM and isinstance(value.type, EnumType | NodeType):
+        if fold is not Fold.SUM and isinstance(value.type, types.EnumType | types.NodeType):
             sign = "<=" if fold is Fold.MIN else ">="
             message = f"{fold.value}() of a collection is for ints, this is {describe(value.type)}"
             advice = f"it is the x of which `all(x {sign} y for y in ...)` is true"
@@ -204,28 +194,28 @@ def folded(
     default: ast.expr | None,
 ) -> Expr:
     """The same for a generator of ints that has been translated."""
-    assert isinstance(value.type, IntType)
+    assert isinstance(value.type, types.IntType)
     span = body.span(node)
     if fold is Fold.SUM:
         count = construct.rounds_of(binders)
-        kind = IntType(min(0, value.type.low * count), max(0, value.type.high * count))
+        kind = types.IntType(min(0, value.type.low * count), max(0, value.type.high * count))
         return construct.checked(Comprehension(kind, fold, binders, value, span=span))
     if default is None:
         return Comprehension(value.type, fold, binders, value, span=span)
     other = body.require_int(body.expression(default), default)
-    assert isinstance(other.type, IntType)
-    kind = IntType(min(value.type.low, other.type.low), max(value.type.high, other.type.high))
+    assert isinstance(other.type, types.IntType)
+    kind = types.IntType(min(value.type.low, other.type.low), max(value.type.high, other.type.high))
     value, other = body.coerce(value, kind, node.elt), body.coerce(other, kind, default)
     made = Comprehension(kind, fold, binders, value, other, span=span)
     return eager_operands.after(body, [other], made)
 
 
 def set_comprehension(
-    body: Builder, node: ast.SetComp | ast.GeneratorExp, expected: Type | None
+    body: Builder, node: ast.SetComp | ast.GeneratorExp, expected: types.Type | None
 ) -> Expr:
     """{f(x) for x in s if p(x)}."""
-    hint = expected.element if isinstance(expected, SetType) else None
+    hint = expected.element if isinstance(expected, types.SetType) else None
     with binders_of(body, node.generators) as binders:
         value = body.expression_hinted(node.elt, hint)
     ordering.require_fixed(body, value, node.elt)
-    return Comprehension(SetType(value.type), Fold.SET, binders, value, span=body.span(node))
+    return Comprehension(types.SetType(value.type), Fold.SET, binders, value, span=body.span(node))

@@ -7,19 +7,8 @@ from dataclasses import replace
 from typing import Any
 
 from ...base.diagnostics import Code
-from ...ir import dicts
+from ...ir import dicts, types
 from ...ir.nodes import Apply, Const, Do, Expr, Local, Op, Stmt, Var
-from ...ir.types import (
-    DictType,
-    IntType,
-    MapType,
-    OptionType,
-    RecordType,
-    SeqType,
-    Type,
-    is_subtype,
-    is_tuple,
-)
 from ...schema.dict_annotations import unbounded_dict
 from ...schema.tables import SpecFeature
 from ...syntax import scopes
@@ -40,29 +29,33 @@ PRESENT = SyntaxFact[bool]()
 def as_dict(body: Builder, whole: Expr, node: ast.expr) -> Expr:
     """A dict as it is, and a map as the dict that has every key."""
     body.shape.resolver.features.add(SpecFeature.DICTS)
-    if isinstance(whole.type, MapType):
+    if isinstance(whole.type, types.MapType):
         kind = dicts.dict_of(whole.type.key, whole.type.value)
         return Apply(kind, Op.COERCE, (whole,), span=whole.span)
-    if not isinstance(whole.type, DictType):
+    if not isinstance(whole.type, types.DictType):
         body.fail(Code.TYPE, f"a dict is needed, this is {describe(whole.type)}", node)
     return whole
 
 
-def key_for(body: Builder, kind: DictType | MapType, node: ast.expr) -> Expr:
+def key_for(body: Builder, kind: types.DictType | types.MapType, node: ast.expr) -> Expr:
     """Translate a key to look up. It may be None or out of bounds, and is absent then."""
     if scopes.is_none(node):
         return construct.none(with_none(kind.key))
     hint = None if is_blank_dict(kind) else kind.key
     key = narrowing.narrowed(body, node, body.translate(node, hint))
-    if isinstance(key.type, DictType):
+    if isinstance(key.type, types.DictType):
         advice = "write `tuple(...)` of a list, or `frozenset(...)` of a set"
         body.fail(Code.TYPE, "a list, set or dict cannot be a key", node, advice)
-    if isinstance(kind, DictType):
+    if isinstance(kind, types.DictType):
         class_uses.hashed(body, key, node)
     if hint is not None and join(key.type, hint) is None:
-        if isinstance(key.type, SeqType) and isinstance(hint, RecordType) and is_tuple(hint):
+        if (
+            isinstance(key.type, types.SeqType)
+            and isinstance(hint, types.RecordType)
+            and types.is_tuple(hint)
+        ):
             items = [item for _, item in hint.fields]
-            if all(isinstance(one, IntType) for one in (*items, key.type.element)):
+            if all(isinstance(one, types.IntType) for one in (*items, key.type.element)):
                 return _of_length(body, key, len(items), node)
         return body.settled(key, hint, node)
     return key
@@ -94,16 +87,16 @@ def item(body: Builder, whole: Expr, node: ast.Subscript) -> Expr:
 
 def contains(body: Builder, whole: Expr, node: ast.expr) -> Expr:
     """`k in d`."""
-    assert isinstance(whole.type, DictType | MapType)
+    assert isinstance(whole.type, types.DictType | types.MapType)
     key = key_for(body, whole.type, node)
-    if isinstance(whole.type, MapType) and is_subtype(key.type, whole.type.key):
+    if isinstance(whole.type, types.MapType) and types.is_subtype(key.type, whole.type.key):
         return eager_operands.after(body, [key, whole], construct.truth(True))
     return dicts.has(as_dict(body, whole, node), key, body.span(node))
 
 
 def keys_of(body: Builder, whole: Expr) -> Expr:
     """The keys of a dict or a map."""
-    if isinstance(whole.type, MapType):
+    if isinstance(whole.type, types.MapType):
         return construct.domain(whole.type.key)
     return dicts.keys(whole)
 
@@ -115,7 +108,7 @@ def unordered(whole: Expr) -> Expr:
 
 def value_at(whole: Expr, key: Expr) -> Expr:
     """The value of a dict or a map at one of its keys."""
-    if isinstance(whole.type, MapType):
+    if isinstance(whole.type, types.MapType):
         return Apply(whole.type.value, Op.GET, (whole, key))
     return dicts.known(whole, key)
 
@@ -143,20 +136,22 @@ def comparable(body: Builder, left: Expr, right: Expr, node: ast.expr) -> tuple[
 def of_family(whole: Expr, family: str, default: Any = None) -> Expr:
     """A dict with the same items in another family. Other values stay as they are."""
     kind = whole.type
-    if not isinstance(kind, DictType) or (kind.family, kind.default) == (family, default):
+    if not isinstance(kind, types.DictType) or (kind.family, kind.default) == (family, default):
         return whole
     other = dicts.dict_of(kind.key, kind.value, kind.capacity, family, default)
     return Apply(other, Op.COERCE, (whole,), span=whole.span)
 
 
-def widened(body: Builder, kind: DictType, key: Type, value: Type, node: ast.expr) -> DictType:
+def widened(
+    body: Builder, kind: types.DictType, key: types.Type, value: types.Type, node: ast.expr
+) -> types.DictType:
     """The type of a dict outside the state that has room for one more item."""
     more = unbounded_dict(body.shape.resolver, key, value)
     found = join(kind, replace(more, family=kind.family, default=kind.default))
-    if not isinstance(found, DictType):
+    if not isinstance(found, types.DictType):
         message = f"{describe(kind)} cannot hold {describe(key)}: {describe(value)}"
         advice = "values of several types belong in a dataclass or a TypedDict"
-        if isinstance(kind.value, OptionType) or isinstance(value, OptionType):
+        if isinstance(kind.value, types.OptionType) or isinstance(value, types.OptionType):
             advice = "say its type where it is first set: `d: dict[Node, int | None] = {}`"
         body.fail(Code.TYPE, message, node, advice)
     more = unbounded_dict(body.shape.resolver, found.key, found.value)

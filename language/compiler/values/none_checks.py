@@ -8,21 +8,9 @@ from dataclasses import replace
 from typing import NoReturn
 
 from ...base.diagnostics import Code
+from ...ir import types
 from ...ir.capacity import parts
 from ...ir.nodes import UNTESTED, Apply, Const, Expr, Local, Op, Stmt
-from ...ir.types import (
-    BOOL,
-    DictType,
-    MapType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-    is_tuple,
-    per_object,
-)
 from ...ir.unions import is_mixed
 from ...ir.walk import find
 from ...schema.tables import SpecFeature
@@ -40,7 +28,7 @@ def _label(body: Builder, node: ast.expr, complaint: str) -> str:
 
 def present(body: Builder, value: Expr, node: ast.expr, complaint: str = "{} is None") -> Expr:
     """A value for a use in which None raises."""
-    if not isinstance(value.type, OptionType) or _is_bare_none(body, value):
+    if not isinstance(value.type, types.OptionType) or _is_bare_none(body, value):
         return value
     if getattr(value.type.inner, "family", "") == "defaultdict":  # Reading it changes it.
         refuse(body, node)
@@ -49,7 +37,7 @@ def present(body: Builder, value: Expr, node: ast.expr, complaint: str = "{} is 
 
 
 def _is_bare_none(body: Builder, value: Expr) -> bool:
-    untyped = isinstance(value, Const) and value.type == OptionType(BOOL)
+    untyped = isinstance(value, Const) and value.type == types.OptionType(types.BOOL)
     return untyped or body.unit.is_blank(value)
 
 
@@ -61,7 +49,9 @@ def operand(body: Builder, node: ast.expr) -> Expr:
 def iterable(body: Builder, node: ast.expr) -> Expr:
     """Like `operand`, for a loop or a view. The checks of loops over dicts need a visible test."""
     value = body.expression(node)
-    if isinstance(value.type, OptionType) and isinstance(value.type.inner, DictType | MapType):
+    if isinstance(value.type, types.OptionType) and isinstance(
+        value.type.inner, types.DictType | types.MapType
+    ):
         refuse(body, node)
     return present(body, value, node)
 
@@ -99,7 +89,7 @@ def before_effects(body: Builder, path: ast.expr, method: str = "") -> list[Stmt
         return []
     value = body.peek(edited(path, ctx=ast.Load()))
     value = present(body, value, path) if method else value
-    for one in value.type.variants if method and isinstance(value.type, UnionType) else ():
+    for one in value.type.variants if method and isinstance(value.type, types.UnionType) else ():
         if not hasattr(symbols.class_of(body, one), method):
             advice = "compute the arguments on a line of their own"
             body.fail(Code.NONE, f"{one.name} has no method {method!r}", path, advice)
@@ -124,52 +114,52 @@ def _has_option(body: Builder, path: ast.expr) -> bool:
     return _has_optional_part(kind)
 
 
-@per_object
-def _has_optional_part(kind: Type) -> bool:
-    return any(isinstance(one, OptionType) for one in parts(kind))
+@types.per_object
+def _has_optional_part(kind: types.Type) -> bool:
+    return any(isinstance(one, types.OptionType) for one in parts(kind))
 
 
 def by_variant(
     body: Builder,
     value: Expr,
-    able: Sequence[RecordType],
+    able: Sequence[types.RecordType],
     use: Callable[[Expr], Expr],
     node: ast.expr,
     member: str,
 ) -> Expr:
     """Apply `use` to the variant that a union holds. Those that are not `able` trap."""
-    assert isinstance(value.type, UnionType)
+    assert isinstance(value.type, types.UnionType)
     span = body.span(node)
     arms = [use(Apply(one, Op.NARROW, (value,), span=span)) for one in able]
     if len(able) < len(value.type.variants):
         kind = without_none(arms[0].type)
         label = _label(body, node, f"{{}} has no {member!r}")
-        nothing = construct.none(OptionType(kind))
+        nothing = construct.none(types.OptionType(kind))
         arms.append(Apply(kind, Op.NARROW, (nothing,), label=label, span=span))
     result = arms.pop()
     for variant, arm in zip(able, arms, strict=False):
-        test = Apply(BOOL, Op.IS, (value,), name=variant.name, span=span)
+        test = Apply(types.BOOL, Op.IS, (value,), name=variant.name, span=span)
         result = construct.conditional(test, *body.unify(arm, result, node), span)
     return eager_operands.after(body, [value], result) if isinstance(result, Const) else result
 
 
-def _without_none(source: Type, target: Type) -> Type:
+def _without_none(source: types.Type, target: types.Type) -> types.Type:
     """The source type, optional only where the target is."""
     match source, target:
-        case OptionType(a), OptionType(b):
-            return OptionType(_without_none(a, b))
-        case OptionType(a), _:
+        case types.OptionType(a), types.OptionType(b):
+            return types.OptionType(_without_none(a, b))
+        case types.OptionType(a), _:
             return _without_none(a, target)
-        case _, OptionType(b):
+        case _, types.OptionType(b):
             return _without_none(source, b)
-        case (SetType(a) | SeqType(a)) as whole, SetType(b) | SeqType(b):
+        case (types.SetType(a) | types.SeqType(a)) as whole, types.SetType(b) | types.SeqType(b):
             return replace(whole, element=_without_none(a, b))
-        case DictType() as one, DictType() as other if (
+        case types.DictType() as one, types.DictType() as other if (
             one.family == other.family and one.default == other.default
         ):
             if may_fit(one.key, other.key) and may_fit(one.value, other.value):
                 return target
-        case RecordType(_, own) as row, RecordType(_, wanted) if is_tuple(row):
+        case types.RecordType(_, own) as row, types.RecordType(_, wanted) if types.is_tuple(row):
             if len(own) == len(wanted):
                 pairs = zip(own, wanted, strict=True)
                 fields = tuple((name, _without_none(a, b)) for (name, a), (_, b) in pairs)
@@ -177,24 +167,24 @@ def _without_none(source: Type, target: Type) -> Type:
     return source
 
 
-def may_fit(source: Type, target: Type) -> bool:
+def may_fit(source: types.Type, target: types.Type) -> bool:
     """True if the values without a None in them fit the target."""
     return fits(_without_none(source, target), target)
 
 
-def exceeds_hint(value: Expr, hint: Type) -> bool:
+def exceeds_hint(value: Expr, hint: types.Type) -> bool:
     """True if a value fits an annotation but for None, or for other variants of its union."""
     kind = without_none(value.type)
-    if isinstance(kind, UnionType) and not is_mixed(kind):
-        return fits(hint, OptionType(kind)) or may_fit(kind, hint)
+    if isinstance(kind, types.UnionType) and not is_mixed(kind):
+        return fits(hint, types.OptionType(kind)) or may_fit(kind, hint)
     return not isinstance(value, Const) and may_fit(value.type, hint)
 
 
-def stored(body: Builder, value: Expr, target: Type, node: ast.expr, place: str) -> Expr:
+def stored(body: Builder, value: Expr, target: types.Type, node: ast.expr, place: str) -> Expr:
     """A value for a place whose type excludes None. That is checked like a bound."""
     if isinstance(value, Const) or fits(value.type, target) or not may_fit(value.type, target):
         return value
-    if not isinstance(target, OptionType):
+    if not isinstance(target, types.OptionType):
         value = present(body, value, node, f"{place} cannot take None from {{}}")
     if fits(value.type, target) or _is_bare_none(body, value):
         return value

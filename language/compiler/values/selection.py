@@ -12,19 +12,8 @@ from dataclasses import replace
 
 from ...base.diagnostics import Code
 from ...evaluation.traps import TIE
-from ...ir import dicts
+from ...ir import dicts, types
 from ...ir.nodes import Apply, Bind, Binder, Comprehension, Expr, Fold, If, Local, Op
-from ...ir.types import (
-    BOOL,
-    BoolType,
-    DictType,
-    IntType,
-    MapType,
-    OptionType,
-    RecordType,
-    SeqType,
-    is_tuple,
-)
 from ...ir.walk import find
 from ...schema.tables import SpecFeature
 from ...symmetry.order_dependence import symmetric_sorts
@@ -49,7 +38,7 @@ def _key(
             computed = among and _computed_key(body, value, among, at)
             return computed or hooks.sort_key(body, value, Op.LT, at)
         found = hooks.sort_key(body, arguments.applied(body, node, value), Op.LT, at)
-        if isinstance(found.type, OptionType) and getattr(node, "attr", "") == "get":
+        if isinstance(found.type, types.OptionType) and getattr(node, "attr", "") == "get":
             return Apply(found.type.inner, Op.NARROW, (found,), span=body.span(node))
         return found
 
@@ -64,7 +53,7 @@ def _computed_key(body: Builder, value: Expr, among: LazyIterable, at: ast.expr)
         return None
     block, zero = blocks.PureBlock(body, at), construct.integer(0)
     several = construct.calculated(Op.LT, 1, construct.size(among.binders[0].source))
-    if not is_tuple(key.type):
+    if not types.is_tuple(key.type):
         return block.either(several, key, zero)
     zeros = construct.tuple_display([zero] * len(construct.fields_of(key)))
     return block.either(several, key, zeros)
@@ -75,9 +64,9 @@ def _item_key(body: Builder, source: ast.expr, item: Expr) -> Callable[[Expr], E
     match source:
         case ast.Call(ast.Attribute(whole, "items"), [], []) if (
             is_positional(item.type)
-            and not isinstance(construct.fields_of(item)[-1].type, IntType)
+            and not isinstance(construct.fields_of(item)[-1].type, types.IntType)
             and isinstance(body.meaning(whole), Expr | None)
-            and isinstance(body.peek(whole).type, DictType | MapType)
+            and isinstance(body.peek(whole).type, types.DictType | types.MapType)
         ):
             return lambda pair: _key(body, None, source)(construct.fields_of(pair)[0])
     return None
@@ -94,7 +83,7 @@ def _less(block: blocks.PureBlock, left: Expr, right: Expr) -> Expr:
 def _numbered(block: blocks.PureBlock, key: Expr) -> Expr:
     if is_positional(key.type):
         return construct.tuple_display([_numbered(block, one) for one in construct.fields_of(key)])
-    if isinstance(key.type, BoolType):
+    if isinstance(key.type, types.BoolType):
         return block.body.require_int(key, block.node)
     return key
 
@@ -107,7 +96,7 @@ def _has_no_first(body: Builder, elements: LazyIterable) -> bool:
         whole = isinstance(source, Apply) and source.op in (Op.RANGE, Op.DOMAIN)
         counted = whole or ordering.is_counted(body.unit, source)
         in_order = counted and not symmetric_sorts(binder.type)
-        return not (isinstance(source.type, SeqType) or in_order)
+        return not (isinstance(source.type, types.SeqType) or in_order)
 
     binders = elements.binders
     return ordering.any_loose(body.unit, binders) or any(map(unordered, binders))
@@ -130,7 +119,7 @@ def in_order(block: blocks.PureBlock, elements: LazyIterable, node: ast.Call) ->
         down = block.let(body.condition(given["reverse"]))
     most = blocks.capacity_for(body, construct.rounds_of(elements.binders))
     unordered = _has_no_first(body, elements)
-    if "key" not in given and isinstance(elements.value.type, IntType) and unordered:
+    if "key" not in given and isinstance(elements.value.type, types.IntType) and unordered:
         rising = _counted(block, elements, most)
         if construct.is_false(down):
             return rising
@@ -152,7 +141,7 @@ def in_order(block: blocks.PureBlock, elements: LazyIterable, node: ast.Call) ->
             apart = [_less(inner, key(other), own), _less(inner, own, key(other))]
             same = construct.negation(construct.junction(Op.OR, apart))
         tie = [same, construct.negation(inner.equal(other, item))]
-        tied = Comprehension(BOOL, Fold.ANY, (binder,), construct.junction(Op.AND, tie))
+        tied = Comprehension(types.BOOL, Fold.ANY, (binder,), construct.junction(Op.AND, tie))
         inner.require(construct.negation(tied), f"{TIE}sorted")
     at = inner.let(inner.count([construct.where(binder, construct.negation(before))]))
     longer = inner.joined(inner.take(made, at), inner.listed(item), inner.drop(made, at))
@@ -185,14 +174,16 @@ def extreme(body: Builder, node: ast.Call, *, largest: bool) -> Expr | None:
     given = arguments.given(body, call, "iterable", "*", "key=", *["default="] * (not several))
     if several and "key" not in given and not any(isinstance(a, ast.Starred) for a in node.args):
         kind = body.expression(node.args[0]).type
-        truths = kind == BOOL and all(body.expression(one).type == BOOL for one in node.args[1:])
+        truths = kind == types.BOOL and all(
+            body.expression(one).type == types.BOOL for one in node.args[1:]
+        )
         body.unit.names = names
-        if not truths and not isinstance(kind, RecordType | SeqType):
+        if not truths and not isinstance(kind, types.RecordType | types.SeqType):
             return None
     block, elements = blocks.PureBlock(body, node), body.stream(given["iterable"])
     taken = dict(body.unit.names)
     default = _default(block, given.get("default"), elements.value)
-    numbers = all(isinstance(one.type, IntType) for one in (elements.value, default) if one)
+    numbers = all(isinstance(one.type, types.IntType) for one in (elements.value, default) if one)
     if numbers and "key" not in given and not several:
         if isinstance(source := given["iterable"], ast.GeneratorExp):
             body.unit.names, fold = taken, Fold.MAX if largest else Fold.MIN
@@ -212,7 +203,7 @@ def extreme(body: Builder, node: ast.Call, *, largest: bool) -> Expr | None:
     if _has_no_first(body, elements):
         values = block.let(block.gathered(*elements))
         (binder, item), (rivals, rival) = block.each(values), block.each(values)
-        beaten = Comprehension(BOOL, Fold.ANY, (rivals,), beats(key(rival), key(item)))
+        beaten = Comprehension(types.BOOL, Fold.ANY, (rivals,), beats(key(rival), key(item)))
         best = block.gathered([construct.where(binder, construct.negation(beaten))], item)
         found = _only(block, best, "max" if largest else "min", tried=_is_of_dict(elements))
     else:
@@ -283,7 +274,7 @@ def _only(
     candidates = block.let(candidates)
     binder, item = block.each(candidates)
     seen = candidates
-    if isinstance(item.type, RecordType):
+    if isinstance(item.type, types.RecordType):
         fields = dict(zip(dict(item.type.fields), construct.fields_of(item), strict=True))
         read = _fields_read(block.body.node, block.node)
         if read and read <= fields.keys():

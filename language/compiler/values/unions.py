@@ -9,18 +9,8 @@ import ast
 from collections.abc import Sequence
 from dataclasses import replace
 
+from ...ir import types
 from ...ir.nodes import Apply, Const, Expr, Op
-from ...ir.types import (
-    BOOL,
-    INT,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-    is_string,
-)
 from ...ir.unions import BOOLS, is_mixed, is_variant, variant_for
 from ...schema.tables import SpecFeature
 from ..core import construct
@@ -29,10 +19,10 @@ from ..core.typing_rules import is_blank, join, with_none, without_none
 from ..dispatch import hooks
 
 
-def wrapped(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
+def wrapped(body: Builder, value: Expr, target: types.Type, node: ast.expr) -> Expr:
     """A plain value as a variant of the target, if that has one for it."""
     target = without_none(target)
-    if type(target) is not UnionType:
+    if type(target) is not types.UnionType:
         return value
     if is_mixed(target):
         value = hooks.enter_mixed(body, value, target, node)
@@ -45,28 +35,30 @@ def wrapped(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
     return Apply(target, Op.COERCE, (made,), span=value.span)
 
 
-def testable(body: Builder, value: Expr, named: Sequence[RecordType], node: ast.expr) -> Expr:
+def testable(body: Builder, value: Expr, named: Sequence[types.RecordType], node: ast.expr) -> Expr:
     """A plain value in a union with the classes that it is tested for."""
     mixing = SpecFeature.MIXED in body.shape.resolver.features
-    if not mixing or isinstance(value.type, RecordType | UnionType):
+    if not mixing or isinstance(value.type, types.RecordType | types.UnionType):
         return value
-    kind = hooks.mixed_type(body, [value.type, *named, INT], node)
+    kind = hooks.mixed_type(body, [value.type, *named, types.INT], node)
     kind = kind or hooks.mixed_type(body, [value.type, construct.TEXT], node)
     return wrapped(body, value, kind or value.type, node)
 
 
 def operands(left: Expr, right: Expr) -> tuple[Expr, Expr]:
     """The operands of an operator. A mixed one is a string beside a string, and else an int."""
-    like = construct.TEXT if is_string(left.type) or is_string(right.type) else INT
+    like = (
+        construct.TEXT if types.is_string(left.type) or types.is_string(right.type) else types.INT
+    )
     return construct.plain_part(left, like), construct.plain_part(right, like)
 
 
 def opened_option(body: Builder, subject: Expr, node: ast.AST) -> tuple[list[Expr], Expr]:
     """For a pattern on the inside of an option: the test that there is a value, and the value."""
-    if not isinstance(subject.type, OptionType):
+    if not isinstance(subject.type, types.OptionType):
         return [], subject
     span = body.span(node)
-    absent = Apply(BOOL, Op.IS_NONE, (subject,), span=span)
+    absent = Apply(types.BOOL, Op.IS_NONE, (subject,), span=span)
     inner = Apply(subject.type.inner, Op.NARROW, (subject,), span=span)
     return [construct.negation(absent)], inner
 
@@ -85,7 +77,7 @@ def with_typed_none(parts: list[Expr]) -> list[Expr]:
     kind = with_none(element)
     typed = list(parts)
     for at, part in bare.items():
-        assert isinstance(part.type, SeqType | SetType)
+        assert isinstance(part.type, types.SeqType | types.SetType)
         if join(part.type.element, kind) is None:
             args = tuple(construct.none(kind, one.span) for one in part.args)
             typed[at] = replace(part, type=replace(part.type, element=kind), args=args)

@@ -10,18 +10,8 @@ import ast
 from typing import cast
 
 from ...base.diagnostics import Code
+from ...ir import types
 from ...ir.nodes import Apply, Comprehension, Expr, Fold, Local, Op
-from ...ir.types import (
-    BOOL,
-    DictType,
-    MapType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    is_tuple,
-)
 from ..analysis import aliases, class_flow
 from ..core import construct
 from ..core.builder import Builder
@@ -34,7 +24,7 @@ class ElementTypes(PersistentAnalysis):
     """The types that later stores have shown, by the place of the empty collection."""
 
     def __init__(self) -> None:
-        self.known: dict[object, Type] = {}
+        self.known: dict[object, types.Type] = {}
 
 
 class UntypedEmptyLocals:
@@ -44,7 +34,7 @@ class UntypedEmptyLocals:
         self.locals: dict[str, list[object]] = {}
 
 
-def converted(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
+def converted(body: Builder, value: Expr, target: types.Type, node: ast.expr) -> Expr:
     """A value with blanks in it, with the element types of the target in their place."""
     if isinstance(value, Local):
         _learn(body, value.name, without_none(target))
@@ -69,38 +59,40 @@ def typed(body: Builder, local: str, value: Expr, node: ast.AST) -> Expr:
     return blocks.PureBlock(body, cast(ast.expr, node)).fitted(value, kind)
 
 
-def _learn(body: Builder, local: str, kind: Type) -> None:
+def _learn(body: Builder, local: str, kind: types.Type) -> None:
     unit = body.unit
     if local in unit[UntypedEmptyLocals].locals and not has_blank(kind):
         unit[ElementTypes].known |= dict.fromkeys(unit[UntypedEmptyLocals].locals[local], kind)
         raise Retranslate
 
 
-def _converted(block: blocks.PureBlock, value: Expr, target: Type) -> Expr:
+def _converted(block: blocks.PureBlock, value: Expr, target: types.Type) -> Expr:
     span = block.span
     match value.type, target:
-        case OptionType(inner), OptionType():
+        case types.OptionType(inner), types.OptionType():
             present = block.fitted(Apply(inner, Op.NARROW, (value,)), target)
-            return block.either(Apply(BOOL, Op.IS_NONE, (value,)), construct.none(target), present)
-        case _, OptionType(inner):
+            return block.either(
+                Apply(types.BOOL, Op.IS_NONE, (value,)), construct.none(target), present
+            )
+        case _, types.OptionType(inner):
             return _converted(block, value, inner)
         case _ if is_blank(value.type):
             if construct.may_trap(value):
                 block.local(value)
-            return Apply(target, Op.SEQ if isinstance(target, SeqType) else Op.SET, span=span)
-        case _, DictType():
+            return Apply(target, Op.SEQ if isinstance(target, types.SeqType) else Op.SET, span=span)
+        case _, types.DictType():
             return Apply(target, Op.COERCE, (value,), span=span)
-        case SeqType(_, capacity), SeqType(element):
+        case types.SeqType(_, capacity), types.SeqType(element):
             binder, item = block.each(value)
             return block.collected([binder], block.fitted(item, element), capacity)
-        case SetType(), SetType(element):
+        case types.SetType(), types.SetType(element):
             binder, item = block.each(value)
             return block.gathered([binder], block.fitted(item, element))
-        case MapType(key, old), MapType(_, new):
+        case types.MapType(key, old), types.MapType(_, new):
             binder, item = block.each(construct.domain(key))
             entry = block.fitted(Apply(old, Op.GET, (block.let(value), item)), new)
             return Comprehension(target, Fold.MAP, (binder,), entry, span=span)
-        case RecordType(), RecordType(_, fields) if is_tuple(target):
+        case types.RecordType(), types.RecordType(_, fields) if types.is_tuple(target):
             pairs = zip(construct.fields_of(block.let(value)), fields, strict=True)
             items = [block.fitted(item, kind) for item, (_, kind) in pairs]
             return construct.tuple_display(items, span)

@@ -12,6 +12,7 @@ from functools import partial
 from typing import Any, TypeVar
 from urllib.parse import unquote
 
+from .. import types
 from ..dicts import dict_of
 from ..nodes import (
     Action,
@@ -50,31 +51,12 @@ from ..nodes import (
 from ..sexpr import IRSyntaxError, Node, SexprAtom, SexprList, error, read, unquoted
 from ..signatures import IllTypedError, element_type, natural_fold_type, natural_type
 from ..type_text import PrintedDefault
-from ..types import (
-    BOOL,
-    BagType,
-    DictType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeSort,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-    is_string,
-    strings,
-    tuple_of,
-)
 
 __all__ = ["IRSyntaxError", "parse_ir"]
 
 _E = TypeVar("_E", bound=Enum)
 
-Scope = dict[str, Type]
+Scope = dict[str, types.Type]
 
 DIGITS = 4000
 """Digits of a number, at most: Python reads no more than 4,300."""
@@ -146,8 +128,8 @@ class _SpecParser:
 
     def __init__(self) -> None:
         self.name = ""
-        self.sorts: dict[str, NodeSort] = {}
-        self.types: dict[str, EnumType | RecordType] = {}
+        self.sorts: dict[str, types.NodeSort] = {}
+        self.types: dict[str, types.EnumType | types.RecordType] = {}
         self.variables: dict[str, Variable] = {}
         self.start: tuple[Stmt, ...] = ()
         self.actions: list[Action] = []
@@ -199,22 +181,22 @@ class _SpecParser:
         if ordered and _name(parts[2]) != "ordered":
             raise error("only 'ordered' may follow the size", parts[2])
         _new(name, self.sorts, parts[0])
-        self.sorts[name] = NodeSort(name, _number(parts[1]), ordered)
+        self.sorts[name] = types.NodeSort(name, _number(parts[1]), ordered)
 
     def _enum(self, node: Node, parts: Sequence[Node]) -> None:
         _exactly(node, parts, 2, len(parts) + 2)
         name = _name(parts[0])
         _new(name, self.types, parts[0])
-        self.types[name] = EnumType(name, tuple(_name(part) for part in parts[1:]))
+        self.types[name] = types.EnumType(name, tuple(_name(part) for part in parts[1:]))
 
     def _record(self, node: Node, parts: Sequence[Node]) -> None:
         _exactly(node, parts, 1, len(parts) + 1)
         name = _name(parts[0])
         _new(name, self.types, parts[0])
         fields = tuple(self._typed(part) for part in parts[1:])
-        self.types[name] = RecordType(name, fields)
+        self.types[name] = types.RecordType(name, fields)
 
-    def _typed(self, node: Node) -> tuple[str, Type]:
+    def _typed(self, node: Node) -> tuple[str, types.Type]:
         items = _items(node, "(NAME TYPE)")
         if len(items) != 2:
             raise error("(NAME TYPE) is needed here", node)
@@ -288,53 +270,53 @@ class _SpecParser:
 
     # --- Types ---
 
-    def type(self, node: Node) -> Type:
+    def type(self, node: Node) -> types.Type:
         """The type that a node stands for."""
         if isinstance(node, SexprAtom):
-            return BOOL if node.text == "bool" else self._known(node, _name(node))
+            return types.BOOL if node.text == "bool" else self._known(node, _name(node))
         word, parts = _head(node, "a type")
         match word, len(parts):
             case "int", 2:
-                return IntType(_number(parts[0]), _number(parts[1]))
+                return types.IntType(_number(parts[0]), _number(parts[1]))
             case "variant", 1:
                 return self._known(node, _name(parts[0]))
             case "node", 1:
                 name = _name(parts[0])
                 if name not in self.sorts:
                     raise error(f"no sort is called {name!r}", parts[0])
-                return NodeType(self.sorts[name])
+                return types.NodeType(self.sorts[name])
             case "option", 1:
-                return OptionType(self.type(parts[0]))
+                return types.OptionType(self.type(parts[0]))
             case "dict", 2 | 3:
                 return dict_of(self.type(parts[0]), self.type(parts[1]), _capacity(parts[2:]))
-            case "family", 3 if isinstance(plain := self.type(parts[2]), DictType):
+            case "family", 3 if isinstance(plain := self.type(parts[2]), types.DictType):
                 family, default = (unquote(_name(part)) for part in parts[:2])
                 printed = PrintedDefault(default)
                 return dict_of(plain.key, plain.value, plain.capacity, family, printed)
             case "tuple", _:
-                return tuple_of(map(self.type, parts))
+                return types.tuple_of(map(self.type, parts))
             case "str", _:
-                return strings(unquote(_name(part)) for part in parts)
+                return types.strings(unquote(_name(part)) for part in parts)
             case "union", _:
-                return UnionType(tuple(self._variant(part) for part in parts))
+                return types.UnionType(tuple(self._variant(part) for part in parts))
             case "set", (1 | 2):
-                return SetType(self.type(parts[0]), _capacity(parts[1:]))
+                return types.SetType(self.type(parts[0]), _capacity(parts[1:]))
             case "map", 2:
-                return MapType(self.type(parts[0]), self.type(parts[1]))
+                return types.MapType(self.type(parts[0]), self.type(parts[1]))
             case "seq", 2:
-                return SeqType(self.type(parts[0]), _number(parts[1]))
+                return types.SeqType(self.type(parts[0]), _number(parts[1]))
             case "bag", (2 | 3):
-                return BagType(self.type(parts[0]), _number(parts[1]), _capacity(parts[2:]))
+                return types.BagType(self.type(parts[0]), _number(parts[1]), _capacity(parts[2:]))
         raise error(f"not a type: {word!r} with {len(parts)} parts", node)
 
-    def _known(self, node: Node, name: str) -> EnumType | RecordType:
+    def _known(self, node: Node, name: str) -> types.EnumType | types.RecordType:
         if name not in self.types:
             raise error(f"no type is called {name!r}", node)
         return self.types[name]
 
-    def _variant(self, node: Node) -> RecordType:
+    def _variant(self, node: Node) -> types.RecordType:
         kind = self._known(node, _name(node))
-        if isinstance(kind, EnumType):
+        if isinstance(kind, types.EnumType):
             raise error(f"a variant is a record, and {kind.name!r} is not", node)
         return kind
 
@@ -342,7 +324,7 @@ class _SpecParser:
         """`Vote::YES`."""
         name, _, member = node.text.partition("::")
         kind = self._known(node, name)
-        if isinstance(kind, RecordType) or member not in kind.members:
+        if isinstance(kind, types.RecordType) or member not in kind.members:
             raise error(f"{name!r} has no member {member!r}", node)
         return Const(kind, member)
 
@@ -373,7 +355,7 @@ class _BodyParser:
         if word == "const":
             _exactly(node, parts, 2)
             of = self.spec.type(parts[1])
-            return Const(of, unquote(_name(parts[0])) if is_string(of) else _number(parts[0]))
+            return Const(of, unquote(_name(parts[0])) if types.is_string(of) else _number(parts[0]))
         if word == "none":
             _exactly(node, parts, 1)
             return Const(self.spec.type(parts[0]), None)
@@ -386,9 +368,9 @@ class _BodyParser:
     def _atom(self, node: SexprAtom, scope: Scope) -> Expr:
         text = node.text
         if text in ("#true", "#false"):
-            return Const(BOOL, text == "#true")
+            return Const(types.BOOL, text == "#true")
         if _is_number(text):
-            return Const(IntType(int(text), int(text)), int(text))
+            return Const(types.IntType(int(text), int(text)), int(text))
         if "::" in text:
             return self.spec.constant(node)
         if text.startswith(("self.", "after.")):
@@ -405,7 +387,7 @@ class _BodyParser:
             raise error(f"no variable is called {word!r}", node)
         return self.spec.variables[name]
 
-    def _annotation(self, parts: Sequence[Node]) -> tuple[Type | None, Sequence[Node]]:
+    def _annotation(self, parts: Sequence[Node]) -> tuple[types.Type | None, Sequence[Node]]:
         """The type in front of the arguments, if there is one, and the rest."""
         match parts:
             case [SexprAtom(":"), kind, *rest]:
@@ -524,10 +506,10 @@ class _BodyParser:
             _exactly(part, args, 1)
             where = self.expr(args[0], scope)
             match step, kind:
-                case "key", MapType(_, value):
+                case "key", types.MapType(_, value):
                     steps.append(Key(where))
                     kind = value
-                case "index", SeqType(element):
+                case "index", types.SeqType(element):
                     steps.append(Index(where))
                     kind = element
                 case _:
@@ -535,7 +517,9 @@ class _BodyParser:
         return Path(variable.name, tuple(steps), kind)
 
 
-def _known_type(node: Node, declared: Type | None, natural: Callable[[], Type | None]) -> Type:
+def _known_type(
+    node: Node, declared: types.Type | None, natural: Callable[[], types.Type | None]
+) -> types.Type:
     """The declared type, or else the natural one."""
     try:
         kind = declared or natural()

@@ -30,33 +30,7 @@ import dataclasses
 from collections.abc import Iterable
 from typing import assert_never
 
-from ..nodes import (
-    Action,
-    Apply,
-    Assign,
-    Bind,
-    Binder,
-    Choose,
-    Comprehension,
-    Const,
-    Do,
-    Durability,
-    Expr,
-    Fairness,
-    For,
-    If,
-    Key,
-    Local,
-    Mutate,
-    Path,
-    Property,
-    Refinement,
-    Require,
-    SpecIR,
-    Stmt,
-    Var,
-    Variable,
-)
+from .. import nodes
 from ..sexpr import Node, SexprAtom, SexprList, form, quoted, write
 from ..signatures import natural_fold_type, natural_type
 from ..type_text import string_word, type_node
@@ -64,7 +38,7 @@ from ..types import STRUCTURAL, BoolType, EnumType, IntType, NodeType, RecordTyp
 from ..walk import types_of
 
 
-def print_ir(spec: SpecIR) -> str:
+def print_ir(spec: nodes.SpecIR) -> str:
     """The canonical text of a spec, ending in a newline."""
     return write(_spec(spec)) + "\n"
 
@@ -72,7 +46,7 @@ def print_ir(spec: SpecIR) -> str:
 # --- Declarations --------------------------------------------------------------------------------
 
 
-def _spec(spec: SpecIR) -> SexprList:
+def _spec(spec: nodes.SpecIR) -> SexprList:
     items: list[Node] = []
     for sort in spec.sorts:
         order = ["ordered"] if sort.ordered else []
@@ -90,7 +64,7 @@ def _spec(spec: SpecIR) -> SexprList:
     return form("spec", quoted(spec.name), *items)
 
 
-def _definitions(spec: SpecIR) -> list[EnumType | RecordType]:
+def _definitions(spec: nodes.SpecIR) -> list[EnumType | RecordType]:
     """The named types that a spec itself uses: enumerations, then records, inner ones first."""
     own = dataclasses.replace(spec, refinements=()), *(one.mapping for one in spec.refinements)
     found = (k for k in types_of(own, inner_first=True) if isinstance(k, EnumType | RecordType))
@@ -105,20 +79,20 @@ def _definition(kind: EnumType | RecordType) -> SexprList:
     return form("record", quoted(kind.name), *fields)
 
 
-def _variable(variable: Variable) -> SexprList:
-    plain = variable.durability is Durability.PLAIN
+def _variable(variable: nodes.Variable) -> SexprList:
+    plain = variable.durability is nodes.Durability.PLAIN
     durability = [] if plain else [variable.durability.value]
     value = _expr(variable.initial)
     return form("variable", quoted(variable.name), type_node(variable.type), *durability, value)
 
 
-def _action(action: Action) -> SexprList:
+def _action(action: nodes.Action) -> SexprList:
     parameters = [form(quoted(item.name), type_node(item.type)) for item in action.parameters]
     body = _statements(action.body)
     return form("action", quoted(action.name), action.kind.value, form(*parameters), *body)
 
 
-def _property(item: Property) -> SexprList:
+def _property(item: nodes.Property) -> SexprList:
     by = [form("by", *map(quoted, item.by))] if item.by else []
     when = [form("when", _expr(item.when))] if item.when is not None else []
     parameters = [form(quoted(one.name), type_node(one.type)) for one in item.parameters]
@@ -131,13 +105,13 @@ def _property(item: Property) -> SexprList:
     return form("property", quoted(item.name), item.kind.value, *options, _expr(item.predicate))
 
 
-def _fairness(item: Fairness) -> SexprList:
+def _fairness(item: nodes.Fairness) -> SexprList:
     per = "each" if item.per is None else form(*map(quoted, item.per))
     word = "strong_fairness" if item.strong else "weak_fairness"
     return form(word, quoted(item.name), per, *map(quoted, item.actions))
 
 
-def _refinement(item: Refinement) -> SexprList:
+def _refinement(item: nodes.Refinement) -> SexprList:
     mapping = [_expr(expr) for expr in item.mapping]
     return form("refinement", quoted(item.name), _spec(item.abstract), *mapping)
 
@@ -145,24 +119,24 @@ def _refinement(item: Refinement) -> SexprList:
 # --- Expressions ---------------------------------------------------------------------------------
 
 
-def _expr(expr: Expr) -> Node:
+def _expr(expr: nodes.Expr) -> Node:
     match expr:
-        case Const():
+        case nodes.Const():
             return _constant(expr)
-        case Local(_, name):
+        case nodes.Local(_, name):
             return SexprAtom(quoted(name))
-        case Var(_, name, after):
+        case nodes.Var(_, name, after):
             return SexprAtom(f"{'after' if after else 'self'}.{name}")
-        case Apply():
+        case nodes.Apply():
             kinds = [arg.type for arg in expr.args]
             natural = natural_type(expr.op, kinds, expr.name)
             notes = _annotation(expr.type, natural)
             notes += [SexprAtom(f"@{quoted(expr.label)}")] if expr.label else []
             notes += [SexprAtom(quoted(expr.name))] if expr.name else []
             return form(expr.op.value, *notes, *map(_expr, expr.args))
-        case Comprehension():
+        case nodes.Comprehension():
             return _comprehension(expr)
-        case Do():
+        case nodes.Do():
             notes = _annotation(expr.type, expr.result.type)
             return form("do", *notes, form(*_statements(expr.body)), _expr(expr.result))
     assert_never(expr)
@@ -176,7 +150,7 @@ def _annotation(declared: Type, natural: Type | None) -> list[Node]:
     return [SexprAtom(f":{kind.text}")] if isinstance(kind, SexprAtom) else [SexprAtom(":"), kind]
 
 
-def _constant(expr: Const) -> Node:
+def _constant(expr: nodes.Const) -> Node:
     match expr.type, expr.value:
         case BoolType(), value:
             return SexprAtom("#true" if value else "#false")
@@ -191,7 +165,7 @@ def _constant(expr: Const) -> Node:
     return form("none", type_node(expr.type))
 
 
-def _comprehension(expr: Comprehension) -> SexprList:
+def _comprehension(expr: nodes.Comprehension) -> SexprList:
     sources = [binder.source.type for binder in expr.binders]
     default = None if expr.default is None else expr.default.type
     natural = natural_fold_type(expr.fold, sources, expr.body.type, default)
@@ -201,7 +175,7 @@ def _comprehension(expr: Comprehension) -> SexprList:
     return form(f"fold.{expr.fold.value}", *notes, binders, _expr(expr.body), *ending)
 
 
-def _binder(binder: Binder) -> SexprList:
+def _binder(binder: nodes.Binder) -> SexprList:
     condition = [] if binder.condition is None else [_expr(binder.condition)]
     return form(quoted(binder.name), _expr(binder.source), *condition)
 
@@ -209,40 +183,42 @@ def _binder(binder: Binder) -> SexprList:
 # --- Statements ----------------------------------------------------------------------------------
 
 
-def _statements(body: Iterable[Stmt]) -> list[Node]:
+def _statements(body: Iterable[nodes.Stmt]) -> list[Node]:
     return [_statement(stmt) for stmt in body]
 
 
-def _statement(stmt: Stmt) -> SexprList:
+def _statement(stmt: nodes.Stmt) -> SexprList:
     match stmt:
-        case Assign(place, value):
+        case nodes.Assign(place, value):
             return form("assign", _place(place), _expr(value))
-        case Mutate(change, place, args):
+        case nodes.Mutate(change, place, args):
             return form(f"{change.value}!", _place(place), *map(_expr, args))
-        case Bind(name, kind, value):
+        case nodes.Bind(name, kind, value):
             notes = _annotation(kind, value.type)
             return form("bind", quoted(name), *notes, _expr(value))
-        case Require(condition, beyond=beyond):
+        case nodes.Require(condition, beyond=beyond):
             notes = [SexprAtom(quoted(beyond))] if beyond else []
             return form("require", _expr(condition), *notes)
-        case If(condition, then, orelse):
+        case nodes.If(condition, then, orelse):
             arms = [form("then", *_statements(then))]
             if orelse:
                 arms.append(form("else", *_statements(orelse)))
             return form("if", _expr(condition), *arms)
-        case For(binder, body):
+        case nodes.For(binder, body):
             return form("for", _binder(binder), *_statements(body))
-        case Choose(binder):
+        case nodes.Choose(binder):
             return form("choose", _binder(binder))
     assert_never(stmt)
 
 
-def _place(place: Path) -> Node:
+def _place(place: nodes.Path) -> Node:
     variable = f"self.{place.var}"
     if not place.steps:
         return SexprAtom(variable)
     steps = [
-        form("key", _expr(step.key)) if isinstance(step, Key) else form("index", _expr(step.index))
+        form("key", _expr(step.key))
+        if isinstance(step, nodes.Key)
+        else form("index", _expr(step.index))
         for step in place.steps
     ]
     return form("place", variable, *steps)

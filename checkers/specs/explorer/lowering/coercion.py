@@ -2,17 +2,7 @@
 
 from __future__ import annotations
 
-from .....language.ir.types import (
-    BagType,
-    EnumType,
-    IntType,
-    MapType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    UnionType,
-)
+from .....language.ir import types
 from ..states.layout import ArrayLayout, BitLayout, ValueLayout, layout_of
 from . import collections, shapes
 from .access import (
@@ -35,18 +25,18 @@ def coerce(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refus
     if value.layout == layout:
         return value
     match value.layout.kind, layout.kind:
-        case IntType(), IntType():
+        case types.IntType(), types.IntType():
             inside, _ = collections.fitted(fn, value, layout)
             fn.when(fn.negated(inside), bound)
             return LlvmValue(layout, value.raw)
-        case OptionType(), OptionType():
+        case types.OptionType(), types.OptionType():
             return _option(fn, value, layout, bound)
-        case _, OptionType(inner):
+        case _, types.OptionType(inner):
             return shapes.present(fn, layout, coerce(fn, value, layout_of(inner), bound))
-        case RecordType(), RecordType(_, fields):
+        case types.RecordType(), types.RecordType(_, fields):
             items = [coerce(fn, part_named(fn, value, n), layout_of(k), bound) for n, k in fields]
             return shapes.record(fn, layout, items)
-        case EnumType(_, ours), EnumType(_, theirs):
+        case types.EnumType(_, ours), types.EnumType(_, theirs):
             position: Word = -1
             for at, member in enumerate(ours):
                 if member in theirs:
@@ -55,17 +45,17 @@ def coerce(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refus
             if not set(ours) <= set(theirs):
                 fn.when(fn.compare("eq", position, -1), bound)
             return LlvmValue(layout, position)
-        case RecordType(), UnionType():
+        case types.RecordType(), types.UnionType():
             return shapes.tagged(fn, layout, value)
-        case UnionType(), UnionType():
+        case types.UnionType(), types.UnionType():
             return _union(fn, value, layout, bound)
-        case SetType(), SetType():
+        case types.SetType(), types.SetType():
             return _set(fn, value, layout, bound)
-        case BagType(), BagType():
+        case types.BagType(), types.BagType():
             return _bag(fn, value, layout, bound)
-        case SeqType(), SeqType():
+        case types.SeqType(), types.SeqType():
             return _sequence(fn, value, layout, bound)
-        case MapType(), MapType():
+        case types.MapType(), types.MapType():
             return _items(fn, value, layout, _count(layout), bound)
     raise AssertionError(f"no coercion from {value.layout.kind} to {layout.kind}")
 
@@ -76,7 +66,7 @@ def _count(layout: ValueLayout) -> int:
 
 
 def _option(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
-    assert isinstance(layout.kind, OptionType)
+    assert isinstance(layout.kind, types.OptionType)
     inner = layout_of(layout.kind.inner)
     result = temporary(fn, layout)
 
@@ -90,8 +80,8 @@ def _option(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refu
 
 def _union(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
     source, target = value.layout.kind, layout.kind
-    assert isinstance(source, UnionType)
-    assert isinstance(target, UnionType)
+    assert isinstance(source, types.UnionType)
+    assert isinstance(target, types.UnionType)
     for name, known in value.known.items():
         if target.tag(name) is not None:
             return shapes.tagged(fn, layout, known)
@@ -109,7 +99,7 @@ def _union(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refus
 
 
 def _set(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
-    assert isinstance(layout.kind, SetType)
+    assert isinstance(layout.kind, types.SetType)
     target = collections.element_layout(layout)
     source = value.layout
     if isinstance(source, BitLayout) and isinstance(layout, BitLayout) and source.element == target:

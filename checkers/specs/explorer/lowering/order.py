@@ -4,16 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from .....language.ir.types import (
-    BagType,
-    MapType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    UnionType,
-    cardinality,
-)
+from .....language.ir import types
 from ..states.layout import (
     TAG,
     VALUE,
@@ -46,32 +37,32 @@ def ordinal(fn: LlvmFunction, value: LlvmValue) -> Word:
     match layout:
         case ScalarLayout() | NullableLayout() | BitLayout():
             return code(fn, value)
-        case StructLayout(kind=RecordType(_, fields)):
+        case StructLayout(kind=types.RecordType(_, fields)):
             total: Word = 0
             for name, kind in fields:
                 digit = ordinal(fn, part_named(fn, value, name))
-                total = fn.add(fn.mul(total, cardinality(kind)), digit)
+                total = fn.add(fn.mul(total, types.cardinality(kind)), digit)
             return total
-        case StructLayout(kind=UnionType()):
+        case StructLayout(kind=types.UnionType()):
             return _union_ordinal(fn, value)
-        case StructLayout(kind=OptionType()):
+        case StructLayout(kind=types.OptionType()):
             flag = fn.compare("ne", part_named(fn, value, TAG).raw, 0)
             inner = fn.add(ordinal(fn, part_named(fn, value, VALUE)), 1)
             return fn.select(flag, inner, 0)
-        case ArrayLayout(kind=MapType(_, kind)):
+        case ArrayLayout(kind=types.MapType(_, kind)):
             total = 0
             for index in range(layout.count):
                 digit = ordinal(fn, item_of(fn, value, index))
-                total = fn.add(fn.mul(total, cardinality(kind)), digit)
+                total = fn.add(fn.mul(total, types.cardinality(kind)), digit)
             return total
-        case ArrayLayout(kind=SeqType(element)):
-            return _sequence_ordinal(fn, value, layout, cardinality(element))
+        case ArrayLayout(kind=types.SeqType(element)):
+            return _sequence_ordinal(fn, value, layout, types.cardinality(element))
     raise AssertionError(f"no ordinals for {layout.kind}")
 
 
 def _union_ordinal(fn: LlvmFunction, value: LlvmValue) -> Word:
     kind = value.layout.kind
-    assert isinstance(kind, UnionType)
+    assert isinstance(kind, types.UnionType)
     base, result = 0, None
     tag = part_named(fn, value, TAG).raw
     for position, variant in enumerate(kind.variants):
@@ -82,7 +73,7 @@ def _union_ordinal(fn: LlvmFunction, value: LlvmValue) -> Word:
             result = here
         else:
             result = fn.select(fn.compare("eq", tag, position), here, result)
-        base += cardinality(variant)
+        base += types.cardinality(variant)
     assert result is not None
     return result
 
@@ -107,35 +98,35 @@ def from_ordinal(fn: LlvmFunction, layout: ValueLayout, position: Word) -> LlvmV
     match layout:
         case ScalarLayout() | NullableLayout() | BitLayout():
             return decoded(fn, layout, position)
-        case StructLayout(kind=RecordType(_, fields)):
+        case StructLayout(kind=types.RecordType(_, fields)):
             rest = position
             known: dict[str, LlvmValue] = {}
             total: Word = 0
             for place, (name, kind) in reversed(list(enumerate(fields))):
-                radix = cardinality(kind)
+                radix = types.cardinality(kind)
                 digit = fn.op("urem", rest, radix) if place else rest
                 rest = fn.op("udiv", rest, radix)
                 part = layout.parts[name]
                 known[name] = from_ordinal(fn, part.layout, digit)
                 total = fn.either(total, fn.left(code(fn, known[name]), part.shift))
             return LlvmValue(layout, total, known)
-        case StructLayout(kind=UnionType()):
+        case StructLayout(kind=types.UnionType()):
             return _union_at(fn, layout, position)
-        case StructLayout(kind=OptionType()):
+        case StructLayout(kind=types.OptionType()):
             inner = layout.parts[VALUE].layout
             bits_of = code(fn, from_ordinal(fn, inner, fn.sub(position, 1)))
             present = fn.either(bits_of, fn.left(1, layout.parts[TAG].shift))
             return LlvmValue(layout, fn.select(fn.compare("eq", position, 0), 0, present))
-        case ArrayLayout(kind=MapType()):
+        case ArrayLayout(kind=types.MapType()):
             return _items_at(fn, layout, position, layout.count)
-        case ArrayLayout(kind=SeqType(element)):
-            return _sequence_at(fn, layout, position, cardinality(element))
+        case ArrayLayout(kind=types.SeqType(element)):
+            return _sequence_at(fn, layout, position, types.cardinality(element))
     raise AssertionError(f"no ordinals for {layout.kind}")
 
 
 def _union_at(fn: LlvmFunction, layout: StructLayout, position: Word) -> LlvmValue:
     kind = layout.kind
-    assert isinstance(kind, UnionType)
+    assert isinstance(kind, types.UnionType)
     base = 0
     result: Word = 0
     for tag, variant in enumerate(kind.variants):
@@ -143,7 +134,7 @@ def _union_at(fn: LlvmFunction, layout: StructLayout, position: Word) -> LlvmVal
         bits = code(fn, from_ordinal(fn, inner, fn.sub(position, base)))
         here = fn.either(bits, fn.left(tag, layout.parts[TAG].shift))
         result = fn.select(fn.compare("sle", base, position), here, result)
-        base += cardinality(variant)
+        base += types.cardinality(variant)
     return LlvmValue(layout, result)
 
 
@@ -151,7 +142,7 @@ def _items_at(fn: LlvmFunction, layout: ArrayLayout, position: Word, count: int)
     """An array whose first `count` items are the digits of a number, the last the lowest."""
     rest = position
     result: Word = 0
-    radix = cardinality(layout.item.kind)
+    radix = types.cardinality(layout.item.kind)
     for index in reversed(range(count)):
         digit = fn.op("urem", rest, radix)
         rest = fn.op("udiv", rest, radix)
@@ -204,7 +195,7 @@ def monotone(layout: ValueLayout) -> bool:
         case StructLayout(parts=parts):
             return layout.small and all(monotone(part.layout) for part in parts.values())
         case ArrayLayout(kind=kind, item=item):
-            sparse = isinstance(kind, SetType | BagType) and layout.header is not None
+            sparse = isinstance(kind, types.SetType | types.BagType) and layout.header is not None
             return layout.small and not sparse and monotone(item)
     return layout.small
 
@@ -246,7 +237,7 @@ def _settle_by(fn: LlvmFunction, order: Word) -> None:
 
 def _fill_compare(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> None:
     match a.layout:
-        case StructLayout(kind=RecordType(_, fields), parts=parts):
+        case StructLayout(kind=types.RecordType(_, fields), parts=parts):
             for name, _ in fields:
                 _settle_part(fn, a, b, parts[name])
         case StructLayout(parts=parts):
@@ -274,7 +265,7 @@ def constant_word(fn: LlvmFunction, value: LlvmValue, index: Word) -> Word:
 def _alternatives(layout: ValueLayout) -> list[tuple[int, str]]:
     """Tags of a union or option with the parts they stand for."""
     match layout.kind:
-        case UnionType(variants):
+        case types.UnionType(variants):
             return [(tag, variant.name) for tag, variant in enumerate(variants)]
     return [(1, VALUE)]
 
@@ -285,7 +276,7 @@ def _compare_arrays(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> None:
     assert isinstance(array, ArrayLayout)
     if array.header is None:
         last = array.count - 1
-        backwards = isinstance(array.kind, BagType)
+        backwards = isinstance(array.kind, types.BagType)
 
         def entry(index: Word, _after: str) -> None:
             at = fn.sub(last, index) if backwards else index
@@ -296,7 +287,7 @@ def _compare_arrays(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> None:
     left, right = length_of(fn, a), length_of(fn, b)
     header = array.header.layout
     lengths = _compare(fn, LlvmValue(header, left), LlvmValue(header, right))
-    if isinstance(array.kind, SeqType):
+    if isinstance(array.kind, types.SeqType):
         _settle_by(fn, lengths)
         fn.count(0, left, lambda i, _: _settle(fn, item_of(fn, a, i), item_of(fn, b, i)))
         return

@@ -6,34 +6,10 @@ after `isinstance(m, Promise) and`, `m` is a Promise; after `x is not None and`,
 
 from __future__ import annotations
 
-from .....language.ir.nodes import (
-    Apply,
-    Bind,
-    Binder,
-    Comprehension,
-    Const,
-    Do,
-    Expr,
-    Fold,
-    Local,
-    Op,
-    Var,
-)
-from .....language.ir.types import (
-    BagType,
-    Collection,
-    MapType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-    is_subtype,
-)
+from .....language.ir import nodes, types
 from ..states.layout import ArrayLayout, BitLayout, LayoutError, layout_of
 
-Fact = tuple[Expr, str]
+Fact = tuple[nodes.Expr, str]
 """A union and the name of the record that it is; an option and '': it is not None."""
 
 Facts = frozenset[Fact]
@@ -41,29 +17,31 @@ Facts = frozenset[Fact]
 NOTHING: Facts = frozenset()
 
 
-def cannot_trap(expr: Expr, facts: Facts = NOTHING) -> bool:
+def cannot_trap(expr: nodes.Expr, facts: Facts = NOTHING) -> bool:
     """True if the expression cannot trap, given the facts."""
     match expr:
-        case Const() | Local() | Var():
+        case nodes.Const() | nodes.Local() | nodes.Var():
             return True
-        case Apply(op=Op.AND | Op.OR as op, args=args):
-            return _in_turn(args, facts, op is Op.AND)
-        case Apply(op=Op.IF, args=(test, then, orelse)):
+        case nodes.Apply(op=nodes.Op.AND | nodes.Op.OR as op, args=args):
+            return _in_turn(args, facts, op is nodes.Op.AND)
+        case nodes.Apply(op=nodes.Op.IF, args=(test, then, orelse)):
             return (
                 cannot_trap(test, facts)
                 and cannot_trap(then, facts | _established(test, True))
                 and cannot_trap(orelse, facts | _established(test, False))
             )
-        case Apply(args=args):
+        case nodes.Apply(args=args):
             return all(cannot_trap(arg, facts) for arg in args) and _defined(expr, facts)
-        case Comprehension(binders=binders):
+        case nodes.Comprehension(binders=binders):
             return _fold_safe(expr, binders, facts)
-        case Do(_, body, result):
-            plain = all(isinstance(stmt, Bind) and cannot_trap(stmt.value, facts) for stmt in body)
+        case nodes.Do(_, body, result):
+            plain = all(
+                isinstance(stmt, nodes.Bind) and cannot_trap(stmt.value, facts) for stmt in body
+            )
             return plain and cannot_trap(result, facts)
 
 
-def _in_turn(args: tuple[Expr, ...], facts: Facts, truth: bool) -> bool:
+def _in_turn(args: tuple[nodes.Expr, ...], facts: Facts, truth: bool) -> bool:
     for arg in args:
         if not cannot_trap(arg, facts):
             return False
@@ -71,62 +49,64 @@ def _in_turn(args: tuple[Expr, ...], facts: Facts, truth: bool) -> bool:
     return True
 
 
-def _established(test: Expr, truth: bool) -> Facts:
+def _established(test: nodes.Expr, truth: bool) -> Facts:
     """The facts that follow from the outcome of a test."""
     match test:
-        case Apply(op=Op.NOT, args=(inner,)):
+        case nodes.Apply(op=nodes.Op.NOT, args=(inner,)):
             return _established(inner, not truth)
-        case Apply(op=Op.AND | Op.OR as op, args=args) if (op is Op.AND) == truth:
+        case nodes.Apply(op=nodes.Op.AND | nodes.Op.OR as op, args=args) if (
+            op is nodes.Op.AND
+        ) == truth:
             return frozenset().union(*(_established(arg, truth) for arg in args))
-        case Apply(op=Op.IS, args=(union,), name=name) if truth:
+        case nodes.Apply(op=nodes.Op.IS, args=(union,), name=name) if truth:
             return frozenset({(union, name)})
-        case Apply(op=Op.IS_NONE, args=(option,)) if not truth:
+        case nodes.Apply(op=nodes.Op.IS_NONE, args=(option,)) if not truth:
             return frozenset({(option, "")})
     return NOTHING
 
 
-def _defined(expr: Apply, facts: Facts) -> bool:
+def _defined(expr: nodes.Apply, facts: Facts) -> bool:
     """True if the operator itself cannot trap, given defined operands."""
     match expr.op:
-        case Op.NARROW:
-            name = expr.type.name if isinstance(expr.type, RecordType) else ""
+        case nodes.Op.NARROW:
+            name = expr.type.name if isinstance(expr.type, types.RecordType) else ""
             source = expr.args[0]
-            union = isinstance(source.type, UnionType)
+            union = isinstance(source.type, types.UnionType)
             return (source, name if union else "") in facts
-        case Op.FLOORDIV | Op.MOD:
+        case nodes.Op.FLOORDIV | nodes.Op.MOD:
             divisor = expr.args[1]
-            return isinstance(divisor, Const) and divisor.value != 0
-        case Op.COERCE:
+            return isinstance(divisor, nodes.Const) and divisor.value != 0
+        case nodes.Op.COERCE:
             source = expr.args[0]
-            inner = expr.type.inner if isinstance(expr.type, OptionType) else expr.type
+            inner = expr.type.inner if isinstance(expr.type, types.OptionType) else expr.type
             # A collection that is converted is built anew, and its layout may run out of room.
-            rebuilt = isinstance(inner, Collection | MapType) and inner != source.type
-            return is_subtype(source.type, expr.type) and not rebuilt
-        case Op.AT | Op.CHECK:
+            rebuilt = isinstance(inner, types.Collection | types.MapType) and inner != source.type
+            return types.is_subtype(source.type, expr.type) and not rebuilt
+        case nodes.Op.AT | nodes.Op.CHECK:
             return False
     return _cannot_overflow(expr.type)
 
 
-def _cannot_overflow(kind: Type) -> bool:
+def _cannot_overflow(kind: types.Type) -> bool:
     """True if building a collection of this type cannot overflow."""
     match kind:
-        case SetType(_, capacity):
+        case types.SetType(_, capacity):
             return capacity is None and _dense(kind)
-        case BagType():
+        case types.BagType():
             return False
-        case SeqType():
+        case types.SeqType():
             return True  # the type of an operator's result has room for what it can give
     return True
 
 
-def _dense(kind: Type) -> bool:
+def _dense(kind: types.Type) -> bool:
     try:
         return isinstance(layout_of(kind), BitLayout | ArrayLayout)
     except LayoutError:
         return False
 
 
-def _fold_safe(expr: Comprehension, binders: tuple[Binder, ...], facts: Facts) -> bool:
+def _fold_safe(expr: nodes.Comprehension, binders: tuple[nodes.Binder, ...], facts: Facts) -> bool:
     for binder in binders:
         if not cannot_trap(binder.source, facts):
             return False
@@ -134,7 +114,7 @@ def _fold_safe(expr: Comprehension, binders: tuple[Binder, ...], facts: Facts) -
             if not cannot_trap(binder.condition, facts):
                 return False
             facts |= _established(binder.condition, True)
-    if expr.fold in (Fold.MIN, Fold.MAX) and expr.default is None:
+    if expr.fold in (nodes.Fold.MIN, nodes.Fold.MAX) and expr.default is None:
         return False
     given = expr.default is None or cannot_trap(expr.default, facts)
     return given and cannot_trap(expr.body, facts) and _cannot_overflow(expr.type)

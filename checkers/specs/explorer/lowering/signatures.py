@@ -11,17 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
-from .....language.ir.types import (
-    BagType,
-    MapType,
-    NodeSort,
-    NodeType,
-    OptionType,
-    RecordType,
-    SetType,
-    Type,
-    UnionType,
-)
+from .....language.ir import types
 from ..states.layout import (
     ArrayLayout,
     BitLayout,
@@ -63,7 +53,7 @@ class NodeSignatureBits:
 
 
 def unary_facts(
-    layout: StateLayout, sort: NodeSort, renaming: NodeRenamingEmitter
+    layout: StateLayout, sort: types.NodeSort, renaming: NodeRenamingEmitter
 ) -> list[NodeSignatureBits] | None:
     """Everything a state says about a node of the sort; None where it is not that simple.
 
@@ -81,24 +71,26 @@ def unary_facts(
 
 
 def _facts_in(
-    layout: ValueLayout, sort: NodeSort, renaming: NodeRenamingEmitter
+    layout: ValueLayout, sort: types.NodeSort, renaming: NodeRenamingEmitter
 ) -> list[tuple[int, Extract]] | None:
     match layout:
-        case ScalarLayout(kind=NodeType()):
+        case ScalarLayout(kind=types.NodeType()):
             return [(1, lambda fn, value, node: fn.word(fn.compare("eq", value.raw, node)))]
-        case NullableLayout(kind=OptionType(NodeType())):
+        case NullableLayout(kind=types.OptionType(types.NodeType())):
             return [(1, lambda fn, v, node: fn.word(fn.compare("eq", v.raw, fn.add(node, 1))))]
-        case ArrayLayout(header=None, kind=MapType(NodeType(own), value)) if own == sort:
+        case ArrayLayout(header=None, kind=types.MapType(types.NodeType(own), value)) if (
+            own == sort
+        ):
             if mentions(value) or not layout.item.small:
                 return None
             return [(layout.item.width, lambda fn, v, node: code(fn, item_of(fn, v, node)))]
-        case BitLayout(kind=SetType(element)):
+        case BitLayout(kind=types.SetType(element)):
             return _element_facts(layout, element, sort, renaming)
     return None
 
 
 def _element_facts(
-    layout: BitLayout, element: Type, sort: NodeSort, renaming: NodeRenamingEmitter
+    layout: BitLayout, element: types.Type, sort: types.NodeSort, renaming: NodeRenamingEmitter
 ) -> list[tuple[int, Extract]] | None:
     """A bit for each group of elements that differ in one node only."""
     images = renaming.images(element)
@@ -158,7 +150,7 @@ class SymmetricHashEmitter:
         match layout:
             case _ if not mentions(layout.kind):
                 return self._plain(fn, value)
-            case ScalarLayout(kind=NodeType(sort)):
+            case ScalarLayout(kind=types.NodeType(sort)):
                 index = fn.add(value.raw, self.starts[sort.name])
                 return fn.load(fn.offset("%colours", index))
 
@@ -181,7 +173,7 @@ class SymmetricHashEmitter:
     def _composite(self, fn: LlvmFunction, value: LlvmValue) -> Word:
         layout = value.layout
         match layout:
-            case StructLayout(kind=RecordType(_, fields)):
+            case StructLayout(kind=types.RecordType(_, fields)):
                 total: Word = len(fields)
                 for name, _ in fields:
                     hashed = self._hash(fn, part_named(fn, value, name))
@@ -189,11 +181,11 @@ class SymmetricHashEmitter:
                 return total
             case StructLayout() | NullableLayout():
                 return self._alternative(fn, value)
-            case ArrayLayout(kind=MapType(key), header=None):
+            case ArrayLayout(kind=types.MapType(key), header=None):
                 return self._map(fn, value, layout_of(key), layout.count)
-            case ArrayLayout(kind=BagType()):
+            case ArrayLayout(kind=types.BagType()):
                 return self._bag(fn, value)
-            case ArrayLayout(kind=SetType()) | BitLayout():
+            case ArrayLayout(kind=types.SetType()) | BitLayout():
                 return self._set(fn, value)
         return self._sequence(fn, value)
 
@@ -207,7 +199,7 @@ class SymmetricHashEmitter:
             hashed(number, shapes.variant(fn, value, name))
 
         kind = value.layout.kind
-        if isinstance(kind, UnionType):
+        if isinstance(kind, types.UnionType):
             for tag, record in enumerate(kind.variants):
                 here = shapes.has_variant(fn, value, record.name)
                 fn.when(here, partial(variant, tag, record.name))

@@ -11,22 +11,7 @@ from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from functools import partial
 
-from .....language.ir.nodes import (
-    Apply,
-    Assign,
-    Bind,
-    Binder,
-    Change,
-    Choose,
-    For,
-    If,
-    Key,
-    Mutate,
-    Op,
-    Require,
-    Stmt,
-    TrapKind,
-)
+from .....language.ir import nodes
 from .....language.ir.types import BagType, MapType, SetType
 from .....language.ir.walk import has_choice
 from ..states.layout import BitLayout, LayoutError, StateLayout, layout_of
@@ -146,7 +131,7 @@ def _runs(words: list[int]) -> list[tuple[int, int]]:
     return runs
 
 
-def write_guard(cx: LoweringContext, stmt: Require, following: str) -> None:
+def write_guard(cx: LoweringContext, stmt: nodes.Require, following: str) -> None:
     """Go on where the condition holds, else to `following`; what a bound leaves out is counted."""
     fn = cx.fn
     enabled = fn.block()
@@ -170,12 +155,12 @@ class StatementEmitter:
     cx: LoweringContext
     working: WorkingState
 
-    def run(self, body: tuple[Stmt, ...], following: str, then: Then) -> None:
+    def run(self, body: tuple[nodes.Stmt, ...], following: str, then: Then) -> None:
         """The statements, then `then`; see the module."""
         for position, stmt in enumerate(body):
             rest = body[position + 1 :]
             self.cx.step_ends_at(following)
-            if isinstance(stmt, Choose):
+            if isinstance(stmt, nodes.Choose):
                 self._choose(stmt.binder, rest, following, then)
                 return
             if has_choice((stmt,)):
@@ -184,33 +169,35 @@ class StatementEmitter:
             self._simple(stmt, following)
         then(following)
 
-    def _simple(self, stmt: Stmt, following: str) -> None:
+    def _simple(self, stmt: nodes.Stmt, following: str) -> None:
         """A statement without choices inside."""
         match stmt:
-            case Require():
+            case nodes.Require():
                 write_guard(self.cx, stmt, following)
-            case Assign():
+            case nodes.Assign():
                 self._assign(stmt)
-            case Mutate():
+            case nodes.Mutate():
                 self._mutate(stmt)
-            case Bind():
+            case nodes.Bind():
                 bind(self.cx, stmt)
-            case If(test, yes, no):
+            case nodes.If(test, yes, no):
                 arms = (partial(self._all, arm, following) for arm in (yes, no))
                 branches(self.cx, test, *arms)
-            case For(binder, inner):
+            case nodes.For(binder, inner):
                 for_each(self.cx, binder, lambda: self._all(inner, following))
 
-    def _all(self, body: tuple[Stmt, ...], following: str) -> None:
+    def _all(self, body: tuple[nodes.Stmt, ...], following: str) -> None:
         for stmt in body:
             self._simple(stmt, following)
 
     # Choices
 
-    def _choose(self, binder: Binder, rest: tuple[Stmt, ...], following: str, then: Then) -> None:
+    def _choose(
+        self, binder: nodes.Binder, rest: tuple[nodes.Stmt, ...], following: str, then: Then
+    ) -> None:
         cx, fn = self.cx, self.cx.fn
         source = binder.source
-        lazy = isinstance(source, Apply) and source.op in (Op.DOMAIN, Op.RANGE)
+        lazy = isinstance(source, nodes.Apply) and source.op in (nodes.Op.DOMAIN, nodes.Op.RANGE)
         elements = None if lazy else snapshot(cx, lower(cx, source))
         restore = self._saved()
         target = local_slot(cx, binder.name, binder.type, lambda: most_elements(source))
@@ -250,14 +237,14 @@ class StatementEmitter:
 
         return restore
 
-    def _with_choices(self, stmt: Stmt, following: str, then: Then) -> None:
+    def _with_choices(self, stmt: nodes.Stmt, following: str, then: Then) -> None:
         match stmt:
-            case If():
+            case nodes.If():
                 self._fork(stmt, following, then)
-            case For(binder, inner):
+            case nodes.For(binder, inner):
                 self._rounds(binder, inner, following, then)
 
-    def _fork(self, stmt: If, following: str, then: Then) -> None:
+    def _fork(self, stmt: nodes.If, following: str, then: Then) -> None:
         """Two arms with choices inside."""
         fn = self.cx.fn
 
@@ -286,7 +273,9 @@ class StatementEmitter:
 
         arms(join)
 
-    def _rounds(self, binder: Binder, inner: tuple[Stmt, ...], following: str, then: Then) -> None:
+    def _rounds(
+        self, binder: nodes.Binder, inner: tuple[nodes.Stmt, ...], following: str, then: Then
+    ) -> None:
         """A loop with choices inside: its rounds one after the other, each written out."""
         cx, fn = self.cx, self.cx.fn
         most = most_elements(binder.source)
@@ -340,30 +329,30 @@ class StatementEmitter:
 
     # Changes
 
-    def _place(self, stmt: Assign | Mutate) -> MemoryLocation:
+    def _place(self, stmt: nodes.Assign | nodes.Mutate) -> MemoryLocation:
         cx, fn = self.cx, self.cx.fn
         place = cx.variables[stmt.place.var]
         for step in stmt.place.steps:
-            if isinstance(step, Key):
+            if isinstance(step, nodes.Key):
                 kind = place.layout.kind
                 assert isinstance(kind, MapType)
                 index = ordinal(fn, lower_as(cx, step.key, layout_of(kind.key)))
             else:
                 wanted = word_of(cx, step.index)
                 length = length_of(fn, read(fn, place))
-                refuse = cx.refuse(TrapKind.INDEX, stmt)
+                refuse = cx.refuse(nodes.TrapKind.INDEX, stmt)
                 index = sequences.position(fn, length, wanted, refuse)
             place = item_place(fn, place, index)
         return place
 
-    def _assign(self, stmt: Assign) -> None:
+    def _assign(self, stmt: nodes.Assign) -> None:
         value = lower(self.cx, stmt.value)
         place = self._place(stmt)
         write(self.cx.fn, place, adapted(self.cx, value, place.layout))
 
-    def _mutate(self, stmt: Mutate) -> None:
+    def _mutate(self, stmt: nodes.Mutate) -> None:
         place = self._place(stmt)
-        if stmt.change is Change.CLEAR:
+        if stmt.change is nodes.Change.CLEAR:
             clear(self.cx.fn, place)
             return
         args = [lower(self.cx, arg) for arg in stmt.args]
@@ -378,18 +367,18 @@ class StatementEmitter:
     def _element(self, place: MemoryLocation, value: LlvmValue) -> LlvmValue:
         return adapted(self.cx, value, collections.element_layout(place.layout))
 
-    def _change_set(self, stmt: Mutate, place: MemoryLocation, value: LlvmValue) -> None:
+    def _change_set(self, stmt: nodes.Mutate, place: MemoryLocation, value: LlvmValue) -> None:
         cx, fn = self.cx, self.cx.fn
-        full = cx.refuse(TrapKind.BOUND, stmt)
+        full = cx.refuse(nodes.TrapKind.BOUND, stmt)
         match stmt.change:
-            case Change.ADD:
+            case nodes.Change.ADD:
                 collections.insert(fn, place, self._element(place, value), full)
-            case Change.UNITE:
+            case nodes.Change.UNITE:
                 self._unite(place, value, full)
             case _:
                 there = collections.remove(fn, place, self._element(place, value))
-                if stmt.change is Change.REMOVE:
-                    fn.when(fn.negated(there), cx.refuse(TrapKind.MISSING, stmt))
+                if stmt.change is nodes.Change.REMOVE:
+                    fn.when(fn.negated(there), cx.refuse(nodes.TrapKind.MISSING, stmt))
 
     def _unite(self, place: MemoryLocation, value: LlvmValue, full: collections.Refuse) -> None:
         fn, layout = self.cx.fn, place.layout
@@ -403,25 +392,27 @@ class StatementEmitter:
         own = snapshot(self.cx, value)
         collections.iterate(fn, own, lambda e, _: collections.insert(fn, place, e, full))
 
-    def _change_bag(self, stmt: Mutate, place: MemoryLocation, value: LlvmValue) -> None:
+    def _change_bag(self, stmt: nodes.Mutate, place: MemoryLocation, value: LlvmValue) -> None:
         cx, fn = self.cx, self.cx.fn
         element = self._element(place, value)
-        if stmt.change is Change.ADD:
-            full = cx.refuse(TrapKind.BOUND, stmt)
+        if stmt.change is nodes.Change.ADD:
+            full = cx.refuse(nodes.TrapKind.BOUND, stmt)
             collections.add_copies(fn, place, element, 1, full)
             return
         there = collections.remove_copy(fn, place, element)
-        if stmt.change is Change.REMOVE:
-            fn.when(fn.negated(there), cx.refuse(TrapKind.MISSING, stmt))
+        if stmt.change is nodes.Change.REMOVE:
+            fn.when(fn.negated(there), cx.refuse(nodes.TrapKind.MISSING, stmt))
 
-    def _change_sequence(self, stmt: Mutate, place: MemoryLocation, args: list[LlvmValue]) -> None:
+    def _change_sequence(
+        self, stmt: nodes.Mutate, place: MemoryLocation, args: list[LlvmValue]
+    ) -> None:
         cx, fn = self.cx, self.cx.fn
-        missing = cx.refuse(TrapKind.MISSING, stmt)
+        missing = cx.refuse(nodes.TrapKind.MISSING, stmt)
         match stmt.change:
-            case Change.APPEND:
-                full = cx.refuse(TrapKind.BOUND, stmt)
+            case nodes.Change.APPEND:
+                full = cx.refuse(nodes.TrapKind.BOUND, stmt)
                 sequences.append(fn, place, self._element(place, args[0]), full)
-            case Change.POP_FIRST:
+            case nodes.Change.POP_FIRST:
                 sequences.pop_first(fn, place, missing)
             case _:
                 sequences.pop_last(fn, place, missing)

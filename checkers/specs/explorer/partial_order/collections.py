@@ -7,19 +7,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
 
-from .....language.ir.types import (
-    BOOL,
-    BagType,
-    IntType,
-    MapType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-    cardinality,
-)
+from .....language.ir import types
 from .....language.values.core import Value, order_key
 from .formulas import FALSE, TRUE, Formula
 from .places import SIZE, AccessPath, PathStep, Step
@@ -62,7 +50,7 @@ class CollectionTermBuilder(TermBuilder):
             return fixed(False)
         return self.opaque(None, *({shape: TRUE} for shape in shapes))
 
-    def look_up(self, whole: Term, via: PathStep, key: Term, kind: Type | None) -> Term:
+    def look_up(self, whole: Term, via: PathStep, key: Term, kind: types.Type | None) -> Term:
         """The part of a collection at a key that depends on the state."""
 
         def at(shape: Shape) -> Term:
@@ -107,23 +95,25 @@ class CollectionTermBuilder(TermBuilder):
             whole = self.stored(whole, PathStep.MEMBER, element, fixed(member), condition)
         return whole
 
-    def elements(self, whole: Term, kind: Type) -> tuple[Elements, Formula]:
+    def elements(self, whole: Term, kind: types.Type) -> tuple[Elements, Formula]:
         """The possible elements in order, and the condition under which that list is no good."""
         known: Term = {}
         candidates: dict[Value, None] = {}
         for shape, condition in whole.items():
-            found = self._positions(shape) if isinstance(kind, SeqType) else self._members(shape)
+            found = (
+                self._positions(shape) if isinstance(kind, types.SeqType) else self._members(shape)
+            )
             if found is not None:
                 known[shape] = condition
                 candidates |= dict.fromkeys(found)
         vague = self.any(c for shape, c in whole.items() if shape not in known) if known else TRUE
         listed: Elements = []
         for one in sorted(candidates, key=order_key):
-            if isinstance(kind, SeqType):
+            if isinstance(kind, types.SeqType):
                 there = self.where(self.part(known, SIZE), partial(operator.lt, one))
                 listed.append((there, self.part(known, (PathStep.ITEM, one))))
             else:
-                via = PathStep.MEMBER if isinstance(kind, SetType) else PathStep.COPIES
+                via = PathStep.MEMBER if isinstance(kind, types.SetType) else PathStep.COPIES
                 listed.append((self.truth(self.part(known, (via, one))), fixed(one)))
         return [one for one in listed if one[0] is not FALSE], vague
 
@@ -137,23 +127,25 @@ class CollectionTermBuilder(TermBuilder):
         match shape:
             case ConstantTerm(value) if len(value) <= MOST_ELEMENTS:
                 return list(value)
-            case AccessPath(_, SetType(element) | BagType(element)):
-                return self.domain(element) if cardinality(element) <= MOST_ELEMENTS else None
+            case AccessPath(_, types.SetType(element) | types.BagType(element)):
+                return self.domain(element) if types.cardinality(element) <= MOST_ELEMENTS else None
             case UpdateTerm(base, parts) if (found := self._members(base)) is not None:
                 return [*found, *(element for _, element in parts)]
         return None
 
-    def over(self, whole: Term, kind: Type, use: Callable[[Elements], Term], *others: Term) -> Term:
+    def over(
+        self, whole: Term, kind: types.Type, use: Callable[[Elements], Term], *others: Term
+    ) -> Term:
         """A function of a collection's elements and of `others`."""
         elements, vague = self.elements(whole, kind)
         if vague is FALSE:
             return use(elements)
         return self.either(vague, self.opaque(None, whole, *others), use(elements))
 
-    def contains(self, whole: Term, kind: Type, element: Term) -> Formula:
+    def contains(self, whole: Term, kind: types.Type, element: Term) -> Formula:
         """Membership in a set, bag or sequence."""
-        if not isinstance(kind, SeqType):
-            via = PathStep.MEMBER if isinstance(kind, SetType) else PathStep.COPIES
+        if not isinstance(kind, types.SeqType):
+            via = PathStep.MEMBER if isinstance(kind, types.SetType) else PathStep.COPIES
             return self.truth(self.look_up(whole, via, element, None))
 
         def among(items: Elements) -> Term:
@@ -162,7 +154,7 @@ class CollectionTermBuilder(TermBuilder):
 
         return self.truth(self.over(whole, kind, among, element))
 
-    def subset(self, one: Term, other: Term, kind: Type) -> Formula:
+    def subset(self, one: Term, other: Term, kind: types.Type) -> Formula:
         """Inclusion of sets."""
 
         def inside(elements: Elements) -> Term:
@@ -171,15 +163,15 @@ class CollectionTermBuilder(TermBuilder):
 
         return self.truth(self.over(one, kind, inside, other))
 
-    def size(self, whole: Term, kind: Type) -> Term:
+    def size(self, whole: Term, kind: types.Type) -> Term:
         """The number of elements."""
-        if isinstance(kind, SeqType):
+        if isinstance(kind, types.SeqType):
             return self.part(whole, SIZE)
-        if isinstance(kind, BagType):
+        if isinstance(kind, types.BagType):
             return self.opaque(None, whole)
         return self.each(whole, lambda shape: self._set_size(shape, kind))
 
-    def _set_size(self, shape: Shape, kind: Type) -> Term:
+    def _set_size(self, shape: Shape, kind: types.Type) -> Term:
         base, parts = (shape.base, shape.parts) if isinstance(shape, UpdateTerm) else (shape, {})
         members = self._members(base)
         if not isinstance(base, AccessPath) or (members is not None and len(members) <= FEW):
@@ -229,42 +221,42 @@ class CollectionTermBuilder(TermBuilder):
 
         return self.each(whole, cut)
 
-    def equal(self, one: Term, other: Term, kind: Type) -> Formula:
+    def equal(self, one: Term, other: Term, kind: types.Type) -> Formula:
         """Equality, part by part."""
 
-        def at(step: Step, inner: Type) -> Formula:
+        def at(step: Step, inner: types.Type) -> Formula:
             return self.equal(self.part(one, step), self.part(other, step), inner)
 
         def are(name: str) -> Iterator[Formula]:
             return (self.truth(self.part(term, (PathStep.IS, name))) for term in (one, other))
 
-        def case(name: str, inner: Type) -> Formula:
+        def case(name: str, inner: types.Type) -> Formula:
             both = self.all(are(name))
             return both if both is FALSE else self.both(both, at((PathStep.CASE, name), inner))
 
         match kind:
-            case MapType(key, value):
-                if cardinality(key) > MOST_ELEMENTS:
-                    return self.truth(self.opaque(BOOL, one, other))
+            case types.MapType(key, value):
+                if types.cardinality(key) > MOST_ELEMENTS:
+                    return self.truth(self.opaque(types.BOOL, one, other))
                 return self.all(at((PathStep.KEY, k), value) for k in self.domain(key))
             case _ if all(isinstance(shape, ConstantTerm) for shape in (*one, *other)):
                 pass
-            case RecordType(_, fields):
+            case types.RecordType(_, fields):
                 return self.all(at((PathStep.FIELD, name), inner) for name, inner in fields)
-            case UnionType(variants):
+            case types.UnionType(variants):
                 return self.any(case(variant.name, variant) for variant in variants)
-            case OptionType(inner):
+            case types.OptionType(inner):
                 return self.any((self.no(self.any(are(""))), case("", inner)))
-            case SetType():
+            case types.SetType():
                 return self.both(self.subset(one, other, kind), self.subset(other, one, kind))
-            case SeqType(element):
+            case types.SeqType(element):
                 (ours, vague), (theirs, unclear) = (self.elements(t, kind) for t in (one, other))
                 if vague is FALSE and unclear is FALSE:
                     items = [
                         self.any((self.no(there), self.equal(a, b, element)))
                         for (there, a), (_, b) in zip(ours, theirs, strict=False)
                     ]
-                    return self.all((at(SIZE, IntType(0, kind.capacity)), *items))
+                    return self.all((at(SIZE, types.IntType(0, kind.capacity)), *items))
         return self.truth(self.computed(operator.eq, one, other))
 
 
@@ -280,7 +272,7 @@ def ordered(one: Shape, other: Shape) -> bool | None:
         match shape:
             case ConstantTerm(int(number)):
                 ranges.append((number, number))
-            case OpaqueTerm(_, IntType(low, high)):
+            case OpaqueTerm(_, types.IntType(low, high)):
                 ranges.append((low, high))
             case _:
                 return None

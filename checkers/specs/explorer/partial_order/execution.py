@@ -8,29 +8,7 @@ from functools import partial
 from typing import assert_never
 
 from .....language.evaluation.expressions import EvaluationFrame
-from .....language.ir.nodes import (
-    Apply,
-    Assign,
-    Bind,
-    Binder,
-    Change,
-    Choose,
-    Comprehension,
-    Const,
-    Do,
-    Expr,
-    Fold,
-    For,
-    If,
-    Key,
-    Local,
-    Mutate,
-    Op,
-    Require,
-    SpecIR,
-    Stmt,
-    Var,
-)
+from .....language.ir import nodes
 from .....language.ir.types import BagType, MapType, SeqType, SetType
 from .....language.ir.walk import (
     locals_bound,
@@ -57,7 +35,7 @@ class SymbolicExecutor(OperatorTermBuilder):
     A run ends at a guard that asks for an element which is `absent`. That is then `awaited`.
     """
 
-    def __init__(self, spec: SpecIR, universe: Universe) -> None:
+    def __init__(self, spec: nodes.SpecIR, universe: Universe) -> None:
         super().__init__(universe)
         self.places = {
             v.name: AccessPath(((PathStep.VARIABLE, v.name),), v.type) for v in spec.variables
@@ -73,46 +51,46 @@ class SymbolicExecutor(OperatorTermBuilder):
         self.locals, self.awaited = arguments, None
         self.guards, self.traps, self.safe = [assumed], [], []
 
-    def holds(self, expr: Expr | None) -> Formula:
+    def holds(self, expr: nodes.Expr | None) -> Formula:
         """The formula of a condition; true if there is none."""
         return TRUE if expr is None else self.truth(self.value(expr))
 
-    def value(self, expr: Expr) -> Term:
+    def value(self, expr: nodes.Expr) -> Term:
         """The term of an expression."""
         self.spend(2)
         match expr:
-            case Local():
+            case nodes.Local():
                 return self.locals.get(expr.name) or arbitrary()  # unset only in dead branches
-            case Var():
+            case nodes.Var():
                 return self.variables[expr.name]
-            case Const():
+            case nodes.Const():
                 return fixed(self.concrete.value(expr, EvaluationFrame({}, None, {})))
-            case Apply(op=Op.AND | Op.OR):
+            case nodes.Apply(op=nodes.Op.AND | nodes.Op.OR):
                 return self._connected(expr)
-            case Apply(op=Op.IF, args=(test, then, orelse)):
+            case nodes.Apply(op=nodes.Op.IF, args=(test, then, orelse)):
                 arms = partial(self.value, then), partial(self.value, orelse)
                 return self._selected(self.holds(test), *arms)
-            case Apply():
+            case nodes.Apply():
                 return self.applied(expr, list(map(self.value, expr.args)))
-            case Comprehension() | Do():
+            case nodes.Comprehension() | nodes.Do():
                 outer, self.locals = self.locals, dict(self.locals)
-                if isinstance(expr, Do):
+                if isinstance(expr, nodes.Do):
                     self.run(expr.body)
-                result = self.value(expr.result) if isinstance(expr, Do) else self._fold(expr)
+                result = self.value(expr.result) if isinstance(expr, nodes.Do) else self._fold(expr)
                 self.locals = outer
                 return result
         assert_never(expr)
 
-    def _connected(self, expr: Apply) -> Term:
+    def _connected(self, expr: nodes.Apply) -> Term:
         undecided: list[Formula] = []
         for arg in expr.args:
             with self.under(*undecided):
                 found = self.holds(arg)
-            undecided.append(found if expr.op is Op.AND else self.no(found))
+            undecided.append(found if expr.op is nodes.Op.AND else self.no(found))
             if undecided[-1] is FALSE:
                 break
         through = self.all(undecided)
-        return self.boolean(through if expr.op is Op.AND else self.no(through))
+        return self.boolean(through if expr.op is nodes.Op.AND else self.no(through))
 
     def _selected(self, test: Formula, *arms: Callable[[], Term]) -> Term:
         cases = []
@@ -130,7 +108,7 @@ class SymbolicExecutor(OperatorTermBuilder):
 
     # Comprehensions
 
-    def _fold(self, expr: Comprehension) -> Term:
+    def _fold(self, expr: nodes.Comprehension) -> Term:
         first, *others = expr.binders
         source = self.value(first.source)
         outer = dict(self.locals)
@@ -150,7 +128,7 @@ class SymbolicExecutor(OperatorTermBuilder):
 
     def _bodies(
         self,
-        expr: Comprehension,
+        expr: nodes.Comprehension,
         depth: int,
         source: Term,
         outer: Formula,
@@ -164,7 +142,7 @@ class SymbolicExecutor(OperatorTermBuilder):
         binder = expr.binders[depth]
         elements, unlisted = self.elements(source, binder.source.type)
         if unlisted is not FALSE:
-            lazy = expr.fold in (Fold.ANY, Fold.ALL)
+            lazy = expr.fold in (nodes.Fold.ANY, nodes.Fold.ALL)
             decided = self.any(condition for condition, _ in bodies if lazy)
             vague.append(self.all((self.no(decided), outer, unlisted)))
             self.here.append(self.no(self.both(outer, unlisted)))
@@ -181,26 +159,28 @@ class SymbolicExecutor(OperatorTermBuilder):
             if not last:
                 self._bodies(expr, depth + 1, inner, admitted, bodies, vague)
                 continue
-            if expr.fold in (Fold.ANY, Fold.ALL):
+            if expr.fold in (nodes.Fold.ANY, nodes.Fold.ALL):
                 true = self.truth(inner)
-                admitted = self.both(admitted, true if expr.fold is Fold.ANY else self.no(true))
+                admitted = self.both(
+                    admitted, true if expr.fold is nodes.Fold.ANY else self.no(true)
+                )
                 self.here.append(self.no(admitted))
             bodies.append((admitted, inner))
 
-    def _folded(self, expr: Comprehension, bodies: Elements) -> Term:
+    def _folded(self, expr: nodes.Comprehension, bodies: Elements) -> Term:
         some = self.any(condition for condition, _ in bodies)
         match expr.fold:
-            case Fold.ANY | Fold.ALL:  # the conditions are those of a decisive body
-                return self.boolean(some if expr.fold is Fold.ANY else self.no(some))
-            case Fold.SET:
+            case nodes.Fold.ANY | nodes.Fold.ALL:  # the conditions are those of a decisive body
+                return self.boolean(some if expr.fold is nodes.Fold.ANY else self.no(some))
+            case nodes.Fold.SET:
                 return self.set_of(bodies)
-            case Fold.MAP:
+            case nodes.Fold.MAP:
                 assert isinstance(expr.type, MapType)
                 return self.table(expr.type, [body for _, body in bodies])
-            case Fold.SUM:
+            case nodes.Fold.SUM:
                 return self._sum(bodies)
-            case Fold.MIN | Fold.MAX:
-                pick = min if expr.fold is Fold.MIN else max
+            case nodes.Fold.MIN | nodes.Fold.MAX:
+                pick = min if expr.fold is nodes.Fold.MIN else max
                 best, seen = arbitrary(), FALSE
                 for condition, body in bodies:
                     better = self.either(seen, self.computed(pick, best, body), body)
@@ -223,26 +203,26 @@ class SymbolicExecutor(OperatorTermBuilder):
 
     # Statements
 
-    def run(self, body: Sequence[Stmt]) -> None:
+    def run(self, body: Sequence[nodes.Stmt]) -> None:
         """Run statements."""
         for stmt in body:
             if self.guards[-1] is FALSE:
                 return
             match stmt:
-                case Require():
+                case nodes.Require():
                     self._require(self.holds(stmt.condition))
-                case Bind():
+                case nodes.Bind():
                     self.locals[stmt.name] = self.value(stmt.value)
-                case If(test, then, orelse):
+                case nodes.If(test, then, orelse):
                     self._fork(self.holds(test), partial(self.run, then), partial(self.run, orelse))
-                case For(binder):
+                case nodes.For(binder):
                     source = self.value(binder.source)
                     elements, vague = self.elements(source, binder.source.type)
                     rounds = partial(self._rounds, stmt, elements)
                     self._fork(vague, partial(self._blur, stmt, source), rounds)
-                case Choose():
+                case nodes.Choose():
                     self._choose(stmt.binder)
-                case Assign() | Mutate():
+                case nodes.Assign() | nodes.Mutate():
                     self._store(stmt)
                 case _:
                     assert_never(stmt)
@@ -274,7 +254,7 @@ class SymbolicExecutor(OperatorTermBuilder):
                 if theirs.setdefault(name, term) is not term:
                     theirs[name] = self.either(test, term, theirs[name])
 
-    def _rounds(self, loop: For, elements: Elements) -> None:
+    def _rounds(self, loop: nodes.For, elements: Elements) -> None:
         for there, element in elements:
             self.locals[loop.binder.name] = element
             with self.under(there):
@@ -282,18 +262,18 @@ class SymbolicExecutor(OperatorTermBuilder):
             self._fork(admitted, partial(self.run, loop.body))
         self.locals.pop(loop.binder.name, None)
 
-    def _blur(self, loop: For, source: Term) -> None:
+    def _blur(self, loop: nodes.For, source: Term) -> None:
         """Run a loop whose rounds cannot be listed: it may do anything to what it names."""
         written = state_written(loop.body)
         basis = self._inputs(source, (loop.binder.condition, loop.body), written)
         self.trap(self.unknown(basis))
-        if any(isinstance(stmt, Require | Choose) for stmt in statements_of(loop.body)):
+        if any(isinstance(stmt, nodes.Require | nodes.Choose) for stmt in statements_of(loop.body)):
             self._require(self.unknown(basis))
         for scope, names in ((self.variables, written), (self.locals, locals_bound(loop.body))):
             for name in sorted(names):
                 scope[name] = {OpaqueTerm(basis): TRUE}
 
-    def _choose(self, binder: Binder) -> None:
+    def _choose(self, binder: nodes.Binder) -> None:
         source = self.value(binder.source)
         elements, vague = self.elements(source, binder.source.type)
         if vague is FALSE:
@@ -306,19 +286,19 @@ class SymbolicExecutor(OperatorTermBuilder):
             self.locals[binder.name] = {OpaqueTerm(NOTHING, binder.type): TRUE}
         self._require(self.holds(binder.condition))
 
-    def _store(self, stmt: Assign | Mutate) -> None:
+    def _store(self, stmt: nodes.Assign | nodes.Mutate) -> None:
         current = self.variables[stmt.place.var]
         holders = []
         for step in stmt.place.steps:
-            if isinstance(step, Key):
+            if isinstance(step, nodes.Key):
                 via, key = PathStep.KEY, self.value(step.key)
             else:
                 via, key = PathStep.ITEM, self.position(current, self.value(step.index))
             holders.append((current, via, key))
             current = self.look_up(current, via, key, None)
-        if isinstance(stmt, Assign):
+        if isinstance(stmt, nodes.Assign):
             new = self.value(stmt.value)
-        elif stmt.change is Change.CLEAR:
+        elif stmt.change is nodes.Change.CLEAR:
             new = fixed(_CLEARED[type(stmt.place.type)])
         else:
             args = list(map(self.value, stmt.args))

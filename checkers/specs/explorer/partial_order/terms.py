@@ -8,21 +8,8 @@ from itertools import product
 from math import prod
 from typing import NamedTuple
 
+from .....language.ir import types
 from .....language.ir.capacity import OutOfCapacity
-from .....language.ir.types import (
-    BOOL,
-    INT,
-    BagType,
-    IntType,
-    MapType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-    cardinality,
-)
 from .....language.values.core import FrozenMap, Value
 from .....language.values.domains import is_value, values_of
 from .....language.values.universe import Universe
@@ -45,14 +32,14 @@ class OpaqueTerm:
     """Some value, of a type if that is known."""
 
     basis: ReadSet
-    type: Type | None = None
+    type: types.Type | None = None
 
 
 @dataclass(eq=False)
 class RecordTerm:
     """A record that a step has built."""
 
-    type: RecordType
+    type: types.RecordType
     parts: dict[Step, Term]
 
 
@@ -101,28 +88,28 @@ def arbitrary() -> Term:
 YES, NO, EMPTY = constant(True), constant(False), constant(frozenset())
 
 
-def type_at(kind: Type | None, step: Step) -> Type | None:
+def type_at(kind: types.Type | None, step: Step) -> types.Type | None:
     """The type of a part; None if there is no such part."""
     via, which = step
     match kind:
         case _ if via in (PathStep.IS, PathStep.MEMBER):
-            return BOOL
-        case RecordType() if via is PathStep.FIELD:
+            return types.BOOL
+        case types.RecordType() if via is PathStep.FIELD:
             return kind.field(which)
-        case MapType():
+        case types.MapType():
             return kind.value
-        case SeqType(element, capacity):
+        case types.SeqType(element, capacity):
             if via is PathStep.SIZE:
-                return IntType(0, int(capacity))
+                return types.IntType(0, int(capacity))
             return element if which < capacity else None
-        case SetType(element, capacity):
-            most = INT.high if capacity is None else int(capacity)
-            return IntType(0, min(cardinality(element), most))
-        case BagType():
-            return IntType(0, kind.copies)
-        case OptionType():
+        case types.SetType(element, capacity):
+            most = types.INT.high if capacity is None else int(capacity)
+            return types.IntType(0, min(types.cardinality(element), most))
+        case types.BagType():
+            return types.IntType(0, kind.copies)
+        case types.OptionType():
             return kind.inner
-        case UnionType():
+        case types.UnionType():
             return next((one for one in kind.variants if one.name == which), None)
     return None
 
@@ -133,12 +120,12 @@ class TermBuilder(FormulaBuilder):
     def __init__(self, universe: Universe) -> None:
         super().__init__()
         self.universe = universe
-        self._domains: dict[Type, list[Value]] = {}
+        self._domains: dict[types.Type, list[Value]] = {}
         self._parts: dict[tuple[Shape, Step], Term] = {}
         self._merges: dict[object, Term] = {}
         self._read: dict[AccessPath, Term] = {}
 
-    def domain(self, kind: Type) -> list[Value]:
+    def domain(self, kind: types.Type) -> list[Value]:
         """The values of a small type, in canonical order."""
         if kind not in self._domains:
             self._domains[kind] = list(values_of(kind, self.universe))
@@ -165,7 +152,7 @@ class TermBuilder(FormulaBuilder):
 
     def _gather(self, term: Term) -> None:
         """Join edits of one base, and opaque shapes of one type: loops would multiply them."""
-        groups: dict[AccessPath | ConstantTerm | Type | None, list[Shape]] = {}
+        groups: dict[AccessPath | ConstantTerm | types.Type | None, list[Shape]] = {}
         for shape in term:
             if isinstance(shape, UpdateTerm):
                 groups.setdefault(shape.base, [shape.base] * (shape.base in term)).append(shape)
@@ -244,7 +231,7 @@ class TermBuilder(FormulaBuilder):
             case QueueTerm():
                 return self.basis({shape.base or EMPTY: TRUE}, *shape.items)
 
-    def opaque(self, kind: Type | None, *terms: Term) -> Term:
+    def opaque(self, kind: types.Type | None, *terms: Term) -> Term:
         """Some function of terms."""
         return {OpaqueTerm(self.basis(*terms), kind): TRUE}
 
@@ -282,8 +269,8 @@ class TermBuilder(FormulaBuilder):
         kind = type_at(shape.type, step)
         return {} if kind is None else {shape.at(step, kind): TRUE}
 
-    def _admits(self, kind: Type, element: Value) -> bool:
-        assert isinstance(kind, SetType | BagType)
+    def _admits(self, kind: types.Type, element: Value) -> bool:
+        assert isinstance(kind, types.SetType | types.BagType)
         try:
             return is_value(element, kind.element, self.universe)
         except OutOfCapacity:
@@ -349,13 +336,13 @@ class TermBuilder(FormulaBuilder):
             cell = self.cell(place)
             return {one: self.test(cell, 1 << n) for n, one in enumerate(self._classes(place))}
         match kind:
-            case OptionType():
+            case types.OptionType():
                 present = self.truth(self.part(whole, PRESENT))
                 return self.either(present, self.listed(self.part(whole, INNER)), fixed(None))
-            case RecordType(name, fields):
+            case types.RecordType(name, fields):
                 parts = (self.part(whole, (PathStep.FIELD, one)) for one, _ in fields)
                 return self._built(place, parts, self.universe.maker(name))
-            case UnionType(variants) if cardinality(kind) <= MOST_CASES:
+            case types.UnionType(variants) if types.cardinality(kind) <= MOST_CASES:
                 tests = (self.truth(self.part(whole, (PathStep.IS, v.name))) for v in variants)
                 cases = (self.listed(self.part(whole, (PathStep.CASE, v.name))) for v in variants)
                 return self.merged(zip(tests, cases, strict=True))
@@ -363,13 +350,15 @@ class TermBuilder(FormulaBuilder):
 
     def _classes(self, place: AccessPath) -> list[Shape]:
         kind = place.type
-        if not (isinstance(kind, IntType) and place.windowed):
+        if not (isinstance(kind, types.IntType) and place.windowed):
             return list(map(constant, self.domain(kind)))
         basis = self.reading(place.route)
         return [
             constant(n)
             if n in WINDOW
-            else OpaqueTerm(basis, IntType(kind.low, n) if n < 0 else IntType(n, kind.high))
+            else OpaqueTerm(
+                basis, types.IntType(kind.low, n) if n < 0 else types.IntType(n, kind.high)
+            )
             for n in place.classes
         ]
 
@@ -381,8 +370,8 @@ def _applies(
     if isinstance(shape, UpdateTerm | QueueTerm):
         return True
     kind = shape.type
-    if kind is None or isinstance(kind, OptionType):
+    if kind is None or isinstance(kind, types.OptionType):
         return None
-    if isinstance(kind, UnionType) and case:
+    if isinstance(kind, types.UnionType) and case:
         return False if kind.tag(case) is None else None
-    return not case or (isinstance(kind, RecordType) and kind.name == case)
+    return not case or (isinstance(kind, types.RecordType) and kind.name == case)

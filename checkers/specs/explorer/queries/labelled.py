@@ -12,23 +12,8 @@ from collections.abc import Container, Sequence
 from dataclasses import dataclass, field, replace
 
 from .....language.instance import Instance
+from .....language.ir import nodes
 from .....language.ir.analysis.guarded_parameters import leading_guards
-from .....language.ir.nodes import (
-    Action,
-    Apply,
-    Assign,
-    Choose,
-    Const,
-    Expr,
-    For,
-    If,
-    Local,
-    Op,
-    Path,
-    SpecIR,
-    Stmt,
-    Variable,
-)
 from .....language.ir.types import BOOL, OptionType, Type
 from .....language.values.labels import Label
 from ..jit.native import NativeSpec, compile_quickly
@@ -43,58 +28,58 @@ class _ChoiceInLoopError(Exception):
 class _StepLabelVariables:
     """The variables that note the steps of an action."""
 
-    action: Action
-    parameters: list[Variable] = field(default_factory=list)
-    choices: list[tuple[Variable, Variable]] = field(default_factory=list)
+    action: nodes.Action
+    parameters: list[nodes.Variable] = field(default_factory=list)
+    choices: list[tuple[nodes.Variable, nodes.Variable]] = field(default_factory=list)
     """For each choice in the body, in order: a flag that it was made, and the chosen value."""
 
-    def noted(self) -> Action:
+    def noted(self) -> nodes.Action:
         """The action, noting its steps."""
         body = self.action.body
         guards = leading_guards(self.action)
         given = []
         for parameter in self.action.parameters:
             self.parameters.append(self._variable(parameter.name, parameter.type))
-            value = Local(parameter.type, parameter.name)
+            value = nodes.Local(parameter.type, parameter.name)
             given.append(_store(self.parameters[-1], value))
         # Guards come first, as before: compiled code makes its loops of them.
         rest = self._with_choices(body[guards:])
         return replace(self.action, body=(*body[:guards], *given, *rest))
 
-    def _with_choices(self, body: Sequence[Stmt]) -> tuple[Stmt, ...]:
-        changed: list[Stmt] = []
+    def _with_choices(self, body: Sequence[nodes.Stmt]) -> tuple[nodes.Stmt, ...]:
+        changed: list[nodes.Stmt] = []
         for stmt in body:
             match stmt:
-                case If():
+                case nodes.If():
                     then = self._with_choices(stmt.then)
                     orelse = self._with_choices(stmt.orelse)
                     changed.append(replace(stmt, then=then, orelse=orelse))
-                case For() if self._with_choices(stmt.body) != stmt.body:
+                case nodes.For() if self._with_choices(stmt.body) != stmt.body:
                     raise _ChoiceInLoopError
-                case Choose(binder):
+                case nodes.Choose(binder):
                     made = self._variable(f"{len(self.choices)} made", BOOL)
                     what = self._variable(f"{len(self.choices)}", binder.type)
                     self.choices.append((made, what))
-                    value = Local(binder.type, binder.name)
-                    changed += [stmt, _store(made, Const(BOOL, True)), _store(what, value)]
+                    value = nodes.Local(binder.type, binder.name)
+                    changed += [stmt, _store(made, nodes.Const(BOOL, True)), _store(what, value)]
                 case _:
                     changed.append(stmt)
         return tuple(changed)
 
-    def _variable(self, name: str, kind: Type) -> Variable:
+    def _variable(self, name: str, kind: Type) -> nodes.Variable:
         # No spec has a variable with a space in its name.
-        return Variable(f"{self.action.name} {name}", kind, _no_value(kind))
+        return nodes.Variable(f"{self.action.name} {name}", kind, _no_value(kind))
 
 
-def _store(variable: Variable, value: Expr) -> Assign:
-    return Assign(Path(variable.name, (), variable.type), value)
+def _store(variable: nodes.Variable, value: nodes.Expr) -> nodes.Assign:
+    return nodes.Assign(nodes.Path(variable.name, (), variable.type), value)
 
 
-def _no_value(kind: Type) -> Expr:
+def _no_value(kind: Type) -> nodes.Expr:
     """A placeholder initial value. This spec's initial states are never computed."""
     if isinstance(kind, OptionType):
-        return Const(kind, None)
-    return Apply(kind, Op.NARROW, (Const(OptionType(kind), None),))
+        return nodes.Const(kind, None)
+    return nodes.Apply(kind, nodes.Op.NARROW, (nodes.Const(OptionType(kind), None),))
 
 
 @dataclass(frozen=True)
@@ -122,7 +107,7 @@ class LabelledStepper:
         more = [
             variable for one in notes for variable in itertools.chain(one.parameters, *one.choices)
         ]
-        spec = SpecIR(ir.name, ir.sorts, (*ir.variables, *more), actions)
+        spec = nodes.SpecIR(ir.name, ir.sorts, (*ir.variables, *more), actions)
         layout = StateLayout.of(ir.variables).extended(more)
         native = compile_quickly(spec, universe=instance.universe, layout=layout)
         return cls(native, notes)

@@ -12,25 +12,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
+from .....language.ir import nodes
 from .....language.ir.capacity import capacity_of
-from .....language.ir.nodes import (
-    Action,
-    Apply,
-    Bind,
-    Binder,
-    Const,
-    Fairness,
-    Local,
-    Op,
-    Parameter,
-    Path,
-    Property,
-    Refinement,
-    SourceSpan,
-    SpecIR,
-    Var,
-    Variable,
-)
 from .....language.ir.types import EnumType, NodeType, RecordType, UnionType
 from ..jit.fingerprint import FingerprintWriter
 
@@ -48,7 +31,7 @@ class SpecDigests:
     places: str
 
 
-def spec_digests(spec: SpecIR) -> SpecDigests:
+def spec_digests(spec: nodes.SpecIR) -> SpecDigests:
     """Separate a spec into its structure, names and positions."""
     writer = _NamelessFingerprint()
     writer.spec(spec)
@@ -68,9 +51,9 @@ class _NamelessFingerprint(FingerprintWriter):
         self.places: list[str] = []
         self._locals: dict[str, int] = {}
         self._variables: dict[str, int] = {}
-        self._declared: dict[str, Variable] = {}
+        self._declared: dict[str, nodes.Variable] = {}
 
-    def spec(self, spec: SpecIR, mapping: dict[str, Any] | None = None) -> None:
+    def spec(self, spec: nodes.SpecIR, mapping: dict[str, Any] | None = None) -> None:
         """Append a spec. Of an abstract one, `mapping` says what its variables stand for."""
         outer = self._variables, self._declared
         self._variables, self._declared = {}, {item.name: item for item in spec.variables}
@@ -99,7 +82,7 @@ class _NamelessFingerprint(FingerprintWriter):
 
     def write(self, item: object) -> None:
         """Append the text of a node; a refinement's abstract spec is one in itself."""
-        if isinstance(item, Refinement):
+        if isinstance(item, nodes.Refinement):
             self.out.append(repr(item.name))
             names = (variable.name for variable in item.abstract.variables)
             self.spec(item.abstract, dict(zip(names, item.mapping, strict=True)))
@@ -110,18 +93,18 @@ class _NamelessFingerprint(FingerprintWriter):
         """Append a field of a node, numbers for names."""
         value = getattr(item, name)
         match item, name:
-            case (Parameter(), "name"):
+            case (nodes.Parameter(), "name"):
                 self.names.append(value)
                 self.local(value)
-            case ((Local() | Binder() | Bind()), "name"):
+            case ((nodes.Local() | nodes.Binder() | nodes.Bind()), "name"):
                 self.local(value)
-            case (Var(), "name") | (Path(), "var"):
+            case (nodes.Var(), "name") | (nodes.Path(), "var"):
                 self.variable(value)
-            case Const(type=EnumType(members=members)), "value":
+            case nodes.Const(type=EnumType(members=members)), "value":
                 self.out.append(f"member {members.index(value)}")
-            case Apply(args=args), "name" if value and item.op is not Op.CHECK:
+            case nodes.Apply(args=args), "name" if value and item.op is not nodes.Op.CHECK:
                 self.out.append(f"part {_position(args[0].type, value)}")
-            case Apply(), "label":
+            case nodes.Apply(), "label":
                 self.names.append(value)
             case _:
                 super().part(item, name)
@@ -143,7 +126,7 @@ class _NamelessFingerprint(FingerprintWriter):
         self.write(declared.durability)
         self.body("initial", declared.initial)
 
-    def place(self, span: SourceSpan) -> None:
+    def place(self, span: nodes.SourceSpan) -> None:
         """A position is no part of the structure."""
         self.places.append(f"{span.file}:{span.line}:{span.column}")
 
@@ -180,5 +163,5 @@ def _position(owner: Any, name: str) -> int:
     return next(number for number, part in enumerate(parts) if part[0] == name)
 
 
-def _name(item: Action | Property | Refinement | Fairness) -> str:
+def _name(item: nodes.Action | nodes.Property | nodes.Refinement | nodes.Fairness) -> str:
     return item.name

@@ -4,20 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from .....language.ir import types
 from .....language.ir.nodes import Variable
-from .....language.ir.types import (
-    BagType,
-    BoolType,
-    EnumType,
-    MapType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    UnionType,
-)
 from .....language.values.boxes import BoxedCollection
 from .....language.values.core import FrozenBag, FrozenMap, State, Value, order_key
 from .....language.values.domains import values_of
@@ -73,16 +61,16 @@ class ValuePacker:
     def __init__(self, universe: Universe) -> None:
         self._universe = universe
         self._names = {made: name for name, made in universe.records.items()}
-        self._domains: dict[Type, list[Value]] = {}
-        self._ranks: dict[Type, dict[Value, int]] = {}
+        self._domains: dict[types.Type, list[Value]] = {}
+        self._ranks: dict[types.Type, dict[Value, int]] = {}
 
-    def _domain(self, kind: Type) -> list[Value]:
+    def _domain(self, kind: types.Type) -> list[Value]:
         """All values of a small type, in canonical order."""
         if kind not in self._domains:
             self._domains[kind] = list(values_of(kind, self._universe))
         return self._domains[kind]
 
-    def _rank(self, kind: Type) -> dict[Value, int]:
+    def _rank(self, kind: types.Type) -> dict[Value, int]:
         if kind not in self._ranks:
             self._ranks[kind] = {value: i for i, value in enumerate(self._domain(kind))}
         return self._ranks[kind]
@@ -142,14 +130,14 @@ class ValuePacker:
                     self.put(words, layout.position(index), item)
         return words
 
-    def _position(self, kind: Type, value: Value) -> int:
+    def _position(self, kind: types.Type, value: Value) -> int:
         match kind:
-            case EnumType(_, members):
+            case types.EnumType(_, members):
                 return members.index(name_of(value))
-            case NodeType():
+            case types.NodeType():
                 index: int = value.index
                 return index
-            case BoolType():
+            case types.BoolType():
                 return int(value)
         assert hasattr(kind, "low")
         return int(value) - int(kind.low)
@@ -159,32 +147,32 @@ class ValuePacker:
         parts = layout.parts
         is_entry = isinstance(value, tuple) and not isinstance(value, BoxedCollection)
         match layout.kind:
-            case RecordType(_, fields) if is_entry:
+            case types.RecordType(_, fields) if is_entry:
                 # An entry of a sparse bag: the element and its copies.
                 return [(parts[name], item) for (name, _), item in zip(fields, value, strict=True)]
-            case RecordType(_, fields):
+            case types.RecordType(_, fields):
                 return [(parts[name], field_value(value, name)) for name, _ in fields]
-            case OptionType():
+            case types.OptionType():
                 return [] if value is None else [(parts[TAG], True), (parts[VALUE], value)]
-            case UnionType() as union:
+            case types.UnionType() as union:
                 name = self._names[type(value)]
                 return [(parts[TAG], union.tag(name)), (parts[name], value)]
         raise AssertionError(layout)
 
     def _items(self, layout: ArrayLayout, value: Value) -> list[Value]:
         match layout.kind:
-            case SeqType():
+            case types.SeqType():
                 return list(value)
-            case MapType(key, _):
+            case types.MapType(key, _):
                 return [value[item] for item in self._domain(key)]
-            case SetType():
+            case types.SetType():
                 return sorted(value, key=order_key)
-            case BagType(element) if layout.header is None:
+            case types.BagType(element) if layout.header is None:
                 return [value.get(item, 0) for item in self._domain(element)]
         return sorted(value.items(), key=lambda entry: order_key(entry[0]))
 
     def _mask(self, layout: BitLayout, value: frozenset[Value]) -> int:
-        assert isinstance(layout.kind, SetType)
+        assert isinstance(layout.kind, types.SetType)
         ranks = self._rank(layout.kind.element)
         return sum(1 << ranks[element] for element in value)
 
@@ -225,40 +213,40 @@ class ValuePacker:
 
     def _scalar(self, layout: ScalarLayout, code: int) -> Value:
         match layout.kind:
-            case EnumType(name, members):
+            case types.EnumType(name, members):
                 return self._universe.member(name, members[code])
-            case NodeType(sort):
+            case types.NodeType(sort):
                 return self._universe.nodes[sort.name][code]
-            case BoolType():
+            case types.BoolType():
                 return bool(code)
         return code + layout.low
 
     def _struct(self, layout: StructLayout, words: Sequence[int]) -> Value:
         parts = layout.parts
         match layout.kind:
-            case RecordType(name, fields):
+            case types.RecordType(name, fields):
                 values = [self.get(words, parts[field]) for field, _ in fields]
                 return self._universe.maker(name)(*values) if name else tuple(values)
-            case OptionType():
+            case types.OptionType():
                 return self.get(words, parts[VALUE]) if self.get(words, parts[TAG]) else None
-            case UnionType(variants):
+            case types.UnionType(variants):
                 return self.get(words, parts[variants[self.get(words, parts[TAG])].name])
         raise AssertionError(layout)
 
     def _members(self, layout: BitLayout, mask: int) -> frozenset[Value]:
-        assert isinstance(layout.kind, SetType)
+        assert isinstance(layout.kind, types.SetType)
         domain = self._domain(layout.kind.element)
         return frozenset(domain[i] for i in range(layout.count) if mask >> i & 1)
 
     def _collected(self, layout: ArrayLayout, items: list[Value]) -> Value:
         match layout.kind:
-            case SeqType():
+            case types.SeqType():
                 return tuple(items)
-            case MapType(key, _):
+            case types.MapType(key, _):
                 return FrozenMap(zip(self._domain(key), items, strict=True))
-            case SetType():
+            case types.SetType():
                 return frozenset(items)
-            case BagType(element) if layout.header is None:
+            case types.BagType(element) if layout.header is None:
                 counts = zip(self._domain(element), items, strict=True)
                 return FrozenBag((key, count) for key, count in counts if count)
         return FrozenBag(items)

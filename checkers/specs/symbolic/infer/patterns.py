@@ -12,21 +12,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from .....language.instance import Instance
+from .....language.ir import types
 from .....language.ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Local, Op, Var
-from .....language.ir.types import (
-    BOOL,
-    BagType,
-    BoolType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SetType,
-    Type,
-    UnionType,
-)
 from .....language.ir.walk import find, types_of
 from .....language.values.core import Value
 from .....language.values.domains import values_of
@@ -50,7 +37,7 @@ class VariableDomain:
     These are the nodes of a set, or the values of an ordered parameter that all its types have.
     """
 
-    type: Type
+    type: types.Type
     source: str
 
 
@@ -118,7 +105,7 @@ def _with_quorums(root: object) -> set[str]:
     for part in find(root, Apply):
         if part.op is Op.QUORUM:
             whole = part.args[1].type
-            if isinstance(whole, SetType) and isinstance(whole.element, NodeType):
+            if isinstance(whole, types.SetType) and isinstance(whole.element, types.NodeType):
                 found.add(whole.element.sort.name)
     return found
 
@@ -158,21 +145,21 @@ class InvariantGrammar:
         found: dict[str, VariableDomain] = {}
         for sort in instance.ir.sorts:
             sets = " | ".join(f"spec.{name}" for name in dict(sort.groups) or [sort.name])
-            found[sort.name] = VariableDomain(NodeType(sort), sets)
+            found[sort.name] = VariableDomain(types.NodeType(sort), sets)
         for kind in types_of(self._kinds):
             if isinstance(kind, OrderedIntType):
                 known = found.get(kind.parameter)
                 low = kind.low
                 if known is not None:
-                    assert isinstance(known.type, IntType)
+                    assert isinstance(known.type, types.IntType)
                     low = max(low, known.type.low)
                 high = instance.parameters[kind.parameter] + kind.above
                 end = f"spec.{kind.parameter}" + (f" + {kind.above + 1}" if kind.above > -1 else "")
                 source = f"range({low}, {end})" if low else f"range({end})"
-                found[kind.parameter] = VariableDomain(IntType(low, high), source)
+                found[kind.parameter] = VariableDomain(types.IntType(low, high), source)
         return found
 
-    def _filled(self, kind: Any, target: Type) -> list[_PatternTerm]:
+    def _filled(self, kind: Any, target: types.Type) -> list[_PatternTerm]:
         """Terms that can stand for any value of a type, or for certain ones."""
         found: list[_PatternTerm] = []
         name = _range_of(kind)
@@ -183,16 +170,16 @@ class InvariantGrammar:
                 local = Apply(target, Op.COERCE, (local,))
             found.append(_PatternTerm("{0}", local, kind, (name,)))
         match kind, target:
-            case (OrderedIntType(parameter), IntType(low)) if low < self._low(parameter):
+            case (OrderedIntType(parameter), types.IntType(low)) if low < self._low(parameter):
                 below = range(low, self._low(parameter))
                 found += [_PatternTerm(str(n), Const(target, n), kind) for n in below]
-            case EnumType("str", members), _:
+            case types.EnumType("str", members), _:
                 found += [_PatternTerm(repr(m), Const(target, m), kind) for m in members]
-            case EnumType(name, members), _:
+            case types.EnumType(name, members), _:
                 found += [_PatternTerm(f"{name}.{m}", Const(target, m), kind) for m in members]
-            case BoolType(), _:
+            case types.BoolType(), _:
                 found += [_PatternTerm(str(b), Const(target, b), kind) for b in (True, False)]
-            case OptionType(inner), OptionType(wanted):
+            case types.OptionType(inner), types.OptionType(wanted):
                 found.append(_PatternTerm("None", Const(target, None), kind))
                 for term in self._filled(inner, wanted):
                     lifted = Apply(target, Op.COERCE, (term.expr,))
@@ -201,7 +188,7 @@ class InvariantGrammar:
 
     def _low(self, parameter: str) -> int:
         kind = self.ranges[parameter].type
-        assert isinstance(kind, IntType)
+        assert isinstance(kind, types.IntType)
         return kind.low
 
     # --- What a state has ---
@@ -210,13 +197,13 @@ class InvariantGrammar:
         """The values that a term leads to: at all keys of maps, in all fields of records."""
         kind, own = term.kind, term.expr.type
         match kind, own:
-            case MapType(key, value), MapType(own_key, own_value):
+            case types.MapType(key, value), types.MapType(own_key, own_value):
                 for at in self._filled(key, own_key):
                     moved = at.moved(len(term.holes))
                     get = Apply(own_value, Op.GET, (term.expr, moved.expr))
                     holes = (*term.holes, *at.holes)
                     self._read(_PatternTerm(f"{term.text}[{moved.text}]", get, value, holes), found)
-            case RecordType(_, fields), RecordType(_, own_fields):
+            case types.RecordType(_, fields), types.RecordType(_, own_fields):
                 for (name, inner), (_, own_inner) in zip(fields, own_fields, strict=True):
                     part = Apply(own_inner, Op.FIELD, (term.expr,), name)
                     step = f"[{name[1:]}]" if kind.name == "tuple" else f".{name}"
@@ -230,17 +217,17 @@ class InvariantGrammar:
         """Patterns that compare two variables for equality or order."""
         for name, run in self.ranges.items():
             first, second = (Local(run.type, hole(number)) for number in (0, 1))
-            same = Apply(BOOL, Op.EQ, (first, second))
+            same = Apply(types.BOOL, Op.EQ, (first, second))
             yield LiteralPattern("{0} == {1}", same, (name, name), True, symmetric=True)
-            if not isinstance(run.type, NodeType) or run.type.sort.ordered:
-                less = Apply(BOOL, Op.LT, (first, second))
+            if not isinstance(run.type, types.NodeType) or run.type.sort.ordered:
+                less = Apply(types.BOOL, Op.LT, (first, second))
                 yield LiteralPattern("{0} < {1}", less, (name, name), True)
 
     def _statements(self, terms: Sequence[_PatternTerm]) -> Iterator[LiteralPattern]:
         for term in terms:
             yield from self._of_one(term)
         for first, second in itertools.combinations_with_replacement(terms, 2):
-            numbers = isinstance(first.kind, OrderedIntType | IntType)
+            numbers = isinstance(first.kind, OrderedIntType | types.IntType)
             same_kind = numbers and type(first.kind) is type(second.kind)
             alike = same_kind and _range_of(first.kind) == _range_of(second.kind)
             if alike and (first is not second or first.holes):
@@ -249,42 +236,45 @@ class InvariantGrammar:
     def _of_one(self, term: _PatternTerm) -> Iterator[LiteralPattern]:
         kind, own = term.kind, term.expr.type
         match kind, own:
-            case BoolType(), _:
+            case types.BoolType(), _:
                 yield LiteralPattern(term.text, term.expr, term.holes)
-            case EnumType(name, members), _:
+            case types.EnumType(name, members), _:
                 # Of two members, one is the other's negation.
                 for member in members[:1] if len(members) == 2 else members:
-                    is_it = Apply(BOOL, Op.EQ, (term.expr, Const(own, member)))
+                    is_it = Apply(types.BOOL, Op.EQ, (term.expr, Const(own, member)))
                     test = f"== {member!r}" if name == "str" else f"is {name}.{member}"
                     yield LiteralPattern(f"{term.text} {test}", is_it, term.holes)
-            case OptionType(), OptionType():
-                none = Apply(BOOL, Op.IS_NONE, (term.expr,))
+            case types.OptionType(), types.OptionType():
+                none = Apply(types.BOOL, Op.IS_NONE, (term.expr,))
                 yield LiteralPattern(f"{term.text} is None", none, term.holes)
                 for value in self._filled(kind, own)[1:]:
                     yield self._equal(term, value)
-            case NodeType(), _:
+            case types.NodeType(), _:
                 for value in self._filled(kind, own):
                     yield self._equal(term, value)
-            case OrderedIntType(), IntType():
+            case OrderedIntType(), types.IntType():
                 for value in self._filled(kind, own):
                     yield from self._compared(term, value)
                 for number in self._starts:
                     if own.low <= number <= own.high and number >= self._low(kind.parameter):
                         yield self._equal(term, _PatternTerm(str(number), Const(own, number), kind))
-            case IntType(), IntType(low, high):
+            case types.IntType(), types.IntType(low, high):
                 for number in (n for n in self._starts if low <= n <= high):
                     yield self._equal(term, _PatternTerm(str(number), Const(own, number), kind))
-            case ((SetType(element) | BagType(element)), (SetType(inner) | BagType(inner))):
+            case (
+                (types.SetType(element) | types.BagType(element)),
+                (types.SetType(inner) | types.BagType(inner)),
+            ):
                 for value in self._elements(element, inner):
                     moved = value.moved(len(term.holes))
-                    inside = Apply(BOOL, Op.CONTAINS, (term.expr, moved.expr))
+                    inside = Apply(types.BOOL, Op.CONTAINS, (term.expr, moved.expr))
                     holes = (*term.holes, *value.holes)
                     yield LiteralPattern(f"{moved.text} in {term.text}", inside, holes)
 
     def _quorums(self, patterns: Sequence[LiteralPattern], sort: str) -> Iterator[LiteralPattern]:
         """That a statement is true of a quorum, for each hole that a node of `sort` fills."""
         nodes = self.ranges[sort]
-        domain = Apply(SetType(nodes.type), Op.DOMAIN)
+        domain = Apply(types.SetType(nodes.type), Op.DOMAIN)
         for pattern in patterns:
             for place in (p for p, one in enumerate(pattern.holes) if one == sort):
                 rest = pattern.holes[:place] + pattern.holes[place + 1 :]
@@ -297,13 +287,13 @@ class InvariantGrammar:
                 shown = [f"{{{new}}}" for new in numbers]
                 shown[place] = MEMBER
                 text = f"{{{{{MEMBER} for {MEMBER} in {nodes.source} if {pattern.shown(shown)}}}}}"
-                quorum = Apply(BOOL, Op.QUORUM, (members, domain))
+                quorum = Apply(types.BOOL, Op.QUORUM, (members, domain))
                 call = f"is_quorum({text}, {nodes.source})"
                 yield LiteralPattern(call, quorum, rest, of_quorum=True)
 
     def _equal(self, first: _PatternTerm, second: _PatternTerm) -> LiteralPattern:
         moved = second.moved(len(first.holes))
-        same = Apply(BOOL, Op.EQ, (first.expr, moved.expr))
+        same = Apply(types.BOOL, Op.EQ, (first.expr, moved.expr))
         return LiteralPattern(f"{first.text} == {moved.text}", same, (*first.holes, *second.holes))
 
     def _compared(
@@ -314,18 +304,18 @@ class InvariantGrammar:
         holes = (*first.holes, *second.holes)
         one, other, left, right = first.expr, moved.expr, first.text, moved.text
         same_type = one.type == other.type
-        equal = Apply(BOOL, Op.EQ, (one, other)) if same_type else _same_number(one, other)
+        equal = Apply(types.BOOL, Op.EQ, (one, other)) if same_type else _same_number(one, other)
         yield LiteralPattern(f"{left} == {right}", equal, holes)
-        yield LiteralPattern(f"{left} < {right}", Apply(BOOL, Op.LT, (one, other)), holes)
+        yield LiteralPattern(f"{left} < {right}", Apply(types.BOOL, Op.LT, (one, other)), holes)
         if both:
-            yield LiteralPattern(f"{right} < {left}", Apply(BOOL, Op.LT, (other, one)), holes)
+            yield LiteralPattern(f"{right} < {left}", Apply(types.BOOL, Op.LT, (other, one)), holes)
 
-    def _elements(self, kind: Any, own: Type) -> list[_PatternTerm]:
+    def _elements(self, kind: Any, own: types.Type) -> list[_PatternTerm]:
         """The forms of a set's elements; none where there is no way to write them."""
         match kind, own:
-            case RecordType(), RecordType():
+            case types.RecordType(), types.RecordType():
                 return self._records(kind, own)
-            case UnionType(variants), UnionType(own_variants):
+            case types.UnionType(variants), types.UnionType(own_variants):
                 found = []
                 for variant, own_variant in zip(variants, own_variants, strict=True):
                     for record in self._records(variant, own_variant):
@@ -334,7 +324,7 @@ class InvariantGrammar:
                 return found
         return self._filled(kind, own)
 
-    def _records(self, kind: RecordType, own: RecordType) -> list[_PatternTerm]:
+    def _records(self, kind: types.RecordType, own: types.RecordType) -> list[_PatternTerm]:
         pairs = zip(kind.fields, own.fields, strict=True)
         parts = [self._filled(inner, wanted) for (_, inner), (_, wanted) in pairs]
         found = []
@@ -354,14 +344,14 @@ class InvariantGrammar:
 
 def _same_number(one: Expr, other: Expr) -> Expr:
     """Equality of integers of different types, which the IR has for one type only."""
-    least = Apply(BOOL, Op.LE, (one, other)), Apply(BOOL, Op.LE, (other, one))
-    return Apply(BOOL, Op.AND, least)
+    least = Apply(types.BOOL, Op.LE, (one, other)), Apply(types.BOOL, Op.LE, (other, one))
+    return Apply(types.BOOL, Op.AND, least)
 
 
 def _range_of(kind: Any) -> str | None:
     """The name of the range that has the values of a type, if one has."""
     match kind:
-        case NodeType(sort):
+        case types.NodeType(sort):
             return sort.name
         case OrderedIntType(parameter):
             return parameter

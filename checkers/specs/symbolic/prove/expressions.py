@@ -9,6 +9,7 @@ from typing import Any, TypeGuard
 
 import z3
 
+from .....language.ir import types
 from .....language.ir.capacity import is_wide
 from .....language.ir.nodes import (
     Apply,
@@ -25,19 +26,6 @@ from .....language.ir.nodes import (
     Op,
     Stmt,
     Var,
-)
-from .....language.ir.types import (
-    BOOL,
-    BoolType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    UnionType,
 )
 from .....support.interrupts import raise_if_interrupted
 from .. import bits
@@ -133,20 +121,20 @@ class LogicExpressionEncoder:
 
     def _literal(self, kind: Any, value: Any) -> Meaning:
         match kind:
-            case BoolType():
+            case types.BoolType():
                 return bool(value)
-            case EnumType(name, members):
+            case types.EnumType(name, members):
                 return SortElement(name, self.meanings.logic.members(kind)[members.index(value)])
-            case NodeType(sort):
+            case types.NodeType(sort):
                 return SortElement(sort.name, z3.FreshConst(self.meanings.logic.sort(sort.name)))
-            case OptionType():
+            case types.OptionType():
                 return LogicOption(False, None)
             case SizeDependentType():
                 raise NotFirstOrder("a number that depends on the instance's sizes")
             case OrderedIntType(parameter, _, above) if value == LIMIT:
                 is_number = parameter in self.meanings.extents
                 return ParamOffset(parameter, above) if is_number else SortSize(parameter, above)
-            case IntType() | OrderedIntType():
+            case types.IntType() | OrderedIntType():
                 return KnownInt(int(value))
         raise NotFirstOrder("a literal of this type")
 
@@ -270,7 +258,7 @@ class LogicExpressionEncoder:
         """LT, LE."""
         first, second = args if expr.op is Op.LT else reversed(args)
         kind = expr.args[0].type
-        if isinstance(kind, EnumType):
+        if isinstance(kind, types.EnumType):
             less = self._earlier(kind, first, second)
         else:
             less = self.meanings.less(first, second)
@@ -303,7 +291,7 @@ class LogicExpressionEncoder:
         there = self._some(expr.binders, frame, lambda _: True)
         return bits.chosen(there, found, test(expr.default, frame))
 
-    def _earlier(self, kind: EnumType, first: Meaning, second: Meaning) -> Bit:
+    def _earlier(self, kind: types.EnumType, first: Meaning, second: Meaning) -> Bit:
         """The formula that one member is defined before another."""
         members = [self._literal(kind, name) for name in kind.members]
         is_first = [self.meanings.equal(first, member) for member in members]
@@ -364,33 +352,33 @@ class LogicExpressionEncoder:
         match source, target:
             case _ if source == target:
                 return value
-            case OptionType(inner), OptionType(wanted):
+            case types.OptionType(inner), types.OptionType(wanted):
                 assert isinstance(value, LogicOption)
                 if value.inner is None:
                     return value
                 return LogicOption(value.present, self._coerced(value.inner, inner, wanted))
-            case _, OptionType(wanted):
+            case _, types.OptionType(wanted):
                 return LogicOption(True, self._coerced(value, source, wanted))
-            case EnumType(_, ours), EnumType(_, theirs) if set(ours) <= set(theirs):
+            case types.EnumType(_, ours), types.EnumType(_, theirs) if set(ours) <= set(theirs):
                 result = self._literal(target, ours[0])
                 for text in ours[1:]:
                     found = self.meanings.equal(value, self._literal(source, text))
                     result = self.meanings.chosen(found, self._literal(target, text), result)
                 return result
-            case RecordType(name), UnionType():
+            case types.RecordType(name), types.UnionType():
                 place: Any = target.tag(name)
                 return LogicUnion({place: (True, as_tuple(value))})
-            case UnionType(variants), UnionType():
+            case types.UnionType(variants), types.UnionType():
                 assert isinstance(value, LogicUnion)
                 places = {place: target.tag(variants[place].name) for place in value.cases}
                 return LogicUnion({t: value.cases[p] for p, t in places.items() if t is not None})
-            case SetType(inner), SetType(wanted) if inner == wanted:
+            case types.SetType(inner), types.SetType(wanted) if inner == wanted:
                 return value
-            case SetType(IntType()), SetType(wanted) if is_wide(wanted):
+            case types.SetType(types.IntType()), types.SetType(wanted) if is_wide(wanted):
                 return replace(as_set(value), element=wanted, whole=False)
-            case SeqType(inner), SeqType(wanted):
+            case types.SeqType(inner), types.SeqType(wanted):
                 return UnorderedSequence(self._image(as_set(value), inner, wanted))
-            case MapType(_, inner), MapType(key, wanted):
+            case types.MapType(_, inner), types.MapType(key, wanted):
                 assert isinstance(value, LogicMap)
                 return LogicMap(key, wanted, lambda k: self._coerced(value.get(k), inner, wanted))
         if isinstance(value, LogicNumber):
@@ -429,9 +417,9 @@ class LogicExpressionEncoder:
         match kind, value:
             case OrderedIntType(), _ if isinstance(value, LogicNumber):
                 return self.meanings.point(value, kind)
-            case IntType(), _ if is_wide(kind):
+            case types.IntType(), _ if is_wide(kind):
                 return UnboundedInt(integers.term_of(value))
-            case OptionType(inner), LogicOption(present, content) if content is not None:
+            case types.OptionType(inner), LogicOption(present, content) if content is not None:
                 return LogicOption(present, self.fitted(content, inner))
         return value
 
@@ -505,7 +493,7 @@ class LogicExpressionEncoder:
         first, last = args
         element = element_of(expr.type)
         match first, last, element:
-            case KnownInt(start), KnownInt(stop), IntType() if stop - start <= MOST:
+            case KnownInt(start), KnownInt(stop), types.IntType() if stop - start <= MOST:
                 return self._written(element, map(KnownInt, range(start, stop)))
         loose = any(isinstance(end, MaybeOrdinal) for end in args)
         if loose or not isinstance(element, OrderedIntType):
@@ -523,7 +511,7 @@ class LogicExpressionEncoder:
     def _quorum(self, part: LogicSet, whole: LogicSet) -> Bit:
         """A set is a quorum where all members of one of the axioms' quorums are in it."""
         of_all = whole.whole and part.element == whole.element
-        if not of_all or not isinstance(part.element, NodeType):
+        if not of_all or not isinstance(part.element, types.NodeType):
             raise NotFirstOrder("a quorum of something other than all nodes")
         sort, logic = part.element.sort.name, self.meanings.logic
         quorum = logic.variable(logic.quorums(sort), "quorum")
@@ -630,7 +618,7 @@ def _is_extreme(expr: Expr) -> TypeGuard[Comprehension]:
 
 def _zero_unless(positive: Bit) -> SetCardinality:
     """A number of which the logic knows only if it is above 0."""
-    return SetCardinality(LogicSet(BOOL, lambda _: positive))
+    return SetCardinality(LogicSet(types.BOOL, lambda _: positive))
 
 
 def checked(value: Meaning) -> tuple[Bit, Meaning]:
@@ -653,7 +641,7 @@ def united(first: LogicSet, second: LogicSet) -> LogicSet:
 
 def element_of(kind: Any) -> Any:
     """The element type of a set type."""
-    if not isinstance(kind, SetType):
+    if not isinstance(kind, types.SetType):
         raise NotFirstOrder("a collection that is not a set")
     return kind.element
 

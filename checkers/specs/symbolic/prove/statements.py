@@ -12,21 +12,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from .....language.evaluation.traps import has_assertions
-from .....language.ir.nodes import (
-    Assign,
-    Bind,
-    Change,
-    Choose,
-    Expr,
-    For,
-    If,
-    Key,
-    Mutate,
-    Require,
-    SourceSpan,
-    Stmt,
-    Variable,
-)
+from .....language.ir import nodes
 from .....language.ir.types import IntType, MapType, OptionType, SetType
 from .....language.ir.walk import conjuncts
 from .. import bits
@@ -54,7 +40,7 @@ class AbstractedStatement:
 
     what: str
     instead: str
-    span: SourceSpan | None
+    span: nodes.SourceSpan | None
 
 
 def _left_out(outside: NotFirstOrder, instead: str) -> AbstractedStatement:
@@ -71,7 +57,9 @@ class LogicActionEffect:
     frame: LogicScope
     enabled: list[Bit] = field(default_factory=list)
     left_out: list[AbstractedStatement] = field(default_factory=list)
-    failures: list[tuple[SourceSpan | None, Bit]] = field(default_factory=list)  # of assertions
+    failures: list[tuple[nodes.SourceSpan | None, Bit]] = field(
+        default_factory=list
+    )  # of assertions
     raises: list[Bit] = field(default_factory=list)
     returns: list[Bit] = field(default_factory=list)
 
@@ -80,7 +68,7 @@ class LogicStatementEncoder:
     """Runs bodies. `name` makes the names of their unknowns unique."""
 
     def __init__(
-        self, meanings: LogicValueComparer, name: str, variables: Iterable[Variable]
+        self, meanings: LogicValueComparer, name: str, variables: Iterable[nodes.Variable]
     ) -> None:
         self._types = {one.name: one.type for one in variables}
         self._meanings = meanings
@@ -89,12 +77,12 @@ class LogicStatementEncoder:
         self._path: list[Bit] = []
         self._unknowns = 0
 
-    def run(self, body: tuple[Stmt, ...], made: LogicActionEffect) -> LogicActionEffect:
+    def run(self, body: tuple[nodes.Stmt, ...], made: LogicActionEffect) -> LogicActionEffect:
         """Run a body from where another one has ended; raises `NotFirstOrder`."""
         self._run(body, made)
         return made
 
-    def initial(self, value: Expr, kind: Any, made: LogicActionEffect) -> Meaning:
+    def initial(self, value: nodes.Expr, kind: Any, made: LogicActionEffect) -> Meaning:
         """A value that a variable of a type starts with; raises `NotFirstOrder`."""
         return self._kept(self._expressions.value(value, made.frame), kind, made)
 
@@ -108,7 +96,7 @@ class LogicStatementEncoder:
         made.enabled.append(bits.implies(bits.every(self._path), fits))
         return self._expressions.fitted(value, kind)
 
-    def _run(self, body: tuple[Stmt, ...], made: LogicActionEffect) -> None:
+    def _run(self, body: tuple[nodes.Stmt, ...], made: LogicActionEffect) -> None:
         for stmt in body:
             try:
                 self._statement(stmt, made)
@@ -116,18 +104,18 @@ class LogicStatementEncoder:
                 outside.span = outside.span or stmt.span
                 raise
 
-    def _assert(self, stmt: Stmt, made: LogicActionEffect) -> None:
+    def _assert(self, stmt: nodes.Stmt, made: LogicActionEffect) -> None:
         """Note when an assertion of a statement fails. Unlike a guard, it is never left out."""
-        own = stmt.condition if isinstance(stmt, If) else stmt
+        own = stmt.condition if isinstance(stmt, nodes.If) else stmt
         if has_assertions(own):
             holds = self._expressions.bit(passes(own), made.frame)
             holds = bits.implies(bits.every(self._path), holds)
             made.failures.append((stmt.span, bits.every((*made.enabled, bits.negation(holds)))))
             made.enabled.append(holds)
 
-    def _exceptions(self, stmt: Stmt, made: LogicActionEffect) -> None:
+    def _exceptions(self, stmt: nodes.Stmt, made: LogicActionEffect) -> None:
         """Note when an operation of a statement raises."""
-        own = stmt.condition if isinstance(stmt, If) else stmt
+        own = stmt.condition if isinstance(stmt, nodes.If) else stmt
         conditions: list[Bit] = []
         for sufficient in (True, False):
             try:
@@ -143,28 +131,28 @@ class LogicStatementEncoder:
         made.raises.append(bits.every((bits.negation(sufficient), path, *made.enabled)))
         made.returns.append(bits.implies(path, necessary))
 
-    def _statement(self, stmt: Stmt, made: LogicActionEffect) -> None:
-        if isinstance(stmt, For) and len(copying := on_locals(stmt, self._types)) > 1:
+    def _statement(self, stmt: nodes.Stmt, made: LogicActionEffect) -> None:
+        if isinstance(stmt, nodes.For) and len(copying := on_locals(stmt, self._types)) > 1:
             self._run(copying, made)
             return
         self._assert(stmt, made)
         self._exceptions(stmt, made)
         match stmt:
-            case Require(condition):
+            case nodes.Require(condition):
                 for part in conjuncts(condition):
                     self._require(part, made)
-            case If(condition):
+            case nodes.If(condition):
                 self._branch(self._condition(condition, made), stmt, made)
-            case Choose():
+            case nodes.Choose():
                 self._choose(stmt, made)
-            case Bind(name, kind, value):
+            case nodes.Bind(name, kind, value):
                 made.frame = made.frame.binding(name, self._temporary(value, kind, made))
-            case Assign() | Mutate():
+            case nodes.Assign() | nodes.Mutate():
                 self._store(stmt, made)
-            case For():
+            case nodes.For():
                 made.frame = self._expressions.run((stmt,), made.frame)
 
-    def _require(self, condition: Expr, made: LogicActionEffect) -> None:
+    def _require(self, condition: nodes.Expr, made: LogicActionEffect) -> None:
         try:
             bit = self._expressions.bit(condition, made.frame)
         except NotFirstOrder as outside:
@@ -172,7 +160,7 @@ class LogicStatementEncoder:
             return
         made.enabled.append(bits.implies(bits.every(self._path), bit))
 
-    def _condition(self, condition: Expr, made: LogicActionEffect) -> Bit:
+    def _condition(self, condition: nodes.Expr, made: LogicActionEffect) -> Bit:
         try:
             return self._expressions.bit(condition, made.frame)
         except NotFirstOrder as outside:
@@ -183,7 +171,7 @@ class LogicStatementEncoder:
         self._unknowns += 1
         return f"{self._name}.{self._unknowns}.{what}"  # no parameter begins with a digit
 
-    def _stored(self, value: Expr, kind: Any, made: LogicActionEffect) -> Meaning:
+    def _stored(self, value: nodes.Expr, kind: Any, made: LogicActionEffect) -> Meaning:
         """A value for a place of a type; any, where the logic cannot express it."""
         try:
             found = self._kept(self._expressions.value(value, made.frame), kind, made)
@@ -193,7 +181,7 @@ class LogicStatementEncoder:
             made.left_out.append(_left_out(outside, "it may be any value"))
             return self._meanings.unknown(kind, self._fresh("any"))
 
-    def _temporary(self, value: Expr, kind: Any, made: LogicActionEffect) -> Meaning:
+    def _temporary(self, value: nodes.Expr, kind: Any, made: LogicActionEffect) -> Meaning:
         """Prepare a value for a local, to which no declared bound applies."""
         try:
             found = self._expressions.value(value, made.frame)
@@ -219,7 +207,7 @@ class LogicStatementEncoder:
                 return MaybeOrdinal(point, there, bits.fresh_bit(self._fresh("above")))
         raise NotFirstOrder("a temporary collection of computed numbers")
 
-    def _branch(self, condition: Bit, stmt: If, made: LogicActionEffect) -> None:
+    def _branch(self, condition: Bit, stmt: nodes.If, made: LogicActionEffect) -> None:
         if isinstance(condition, bool):
             self._run(stmt.then if condition else stmt.orelse, made)
             return
@@ -238,7 +226,7 @@ class LogicStatementEncoder:
             merged(condition, one.locals, other.locals),
         )
 
-    def _choose(self, stmt: Choose, made: LogicActionEffect) -> None:
+    def _choose(self, stmt: nodes.Choose, made: LogicActionEffect) -> None:
         binder = stmt.binder
         source = as_set(self._expressions.value(binder.source, made.frame))
         if source.items and isinstance(binder.type, IntType):  # bounded ints have no unknowns
@@ -257,18 +245,18 @@ class LogicStatementEncoder:
 
     # --- Places ---
 
-    def _store(self, stmt: Assign | Mutate, made: LogicActionEffect) -> None:
+    def _store(self, stmt: nodes.Assign | nodes.Mutate, made: LogicActionEffect) -> None:
         """Change a place."""
         place, frame = stmt.place, made.frame
         holders: list[tuple[LogicMap, Meaning]] = []
         current = frame.variables[place.var]
         for step in place.steps:
-            if not isinstance(step, Key) or not isinstance(current, LogicMap):
+            if not isinstance(step, nodes.Key) or not isinstance(current, LogicMap):
                 raise NotFirstOrder("a sequence that changes in place", stmt.span)
             key = self._expressions.value(step.key, frame)
             holders.append((current, key))
             current = current.get(key)
-        if isinstance(stmt, Assign):
+        if isinstance(stmt, nodes.Assign):
             new = self._stored(stmt.value, place.type, made)
         else:
             new = self._changed(stmt, current, made)
@@ -276,22 +264,22 @@ class LogicStatementEncoder:
             new = self._expressions.with_value(holder, key, new)
         made.frame = frame.storing(place.var, new)
 
-    def _changed(self, stmt: Mutate, old: Meaning, made: LogicActionEffect) -> LogicSet:
+    def _changed(self, stmt: nodes.Mutate, old: Meaning, made: LogicActionEffect) -> LogicSet:
         """A set after an in-place change."""
         kind: Any = stmt.place.type
         if not isinstance(kind, SetType) or not isinstance(old, LogicSet):
             raise NotFirstOrder("a sequence or bag that changes in place", stmt.span)
-        if stmt.change is Change.CLEAR:
+        if stmt.change is nodes.Change.CLEAR:
             return LogicSet(kind.element, lambda _: False)
-        if stmt.change is Change.UNITE:
+        if stmt.change is nodes.Change.UNITE:
             more = self._expressions.value(stmt.args[0], made.frame)
             assert isinstance(more, LogicSet)
             return united(old, more)
         item = self._stored(stmt.args[0], kind.element, made)
         has, equal = old.contains, self._meanings.equal
-        if stmt.change is Change.ADD:
+        if stmt.change is nodes.Change.ADD:
             return LogicSet(kind.element, lambda x: bits.either(has(x), equal(x, item)))
-        if stmt.change is Change.REMOVE:
+        if stmt.change is nodes.Change.REMOVE:
             self._partial(made, has(item), has(item))
         return LogicSet(kind.element, lambda x: bits.both(has(x), bits.negation(equal(x, item))))
 

@@ -10,18 +10,8 @@ from typing import Any
 
 import z3
 
+from .....language.ir import types
 from .....language.ir.capacity import is_wide
-from .....language.ir.types import (
-    BoolType,
-    EnumType,
-    IntType,
-    MapType,
-    NodeType,
-    OptionType,
-    RecordType,
-    SetType,
-    UnionType,
-)
 from .. import bits
 from ..bits import Bit
 from .generalizing import OrderedIntType
@@ -131,30 +121,30 @@ class FreshValueFactory(ABC):
     def unknown(self, kind: Any, name: str, columns: _Columns = ()) -> Meaning:
         """A value of a type that depends on `columns`, and of which nothing is known."""
         match kind:
-            case BoolType():
+            case types.BoolType():
                 return self._symbol(name, columns, z3.BoolSort())
-            case NodeType(sort):
+            case types.NodeType(sort):
                 term = self._symbol(name, columns, self.logic.sort(sort.name))
                 return SortElement(sort.name, term)
-            case EnumType():
+            case types.EnumType():
                 sort = self.logic.members(kind)[0].sort()
                 return SortElement(kind.name, self._symbol(name, columns, sort))
             case OrderedIntType(parameter, low, _):
                 term = self._symbol(name, columns, self.logic.sort(parameter))
                 return OrdinalValue(parameter, low, term)
-            case IntType() if is_wide(kind):
+            case types.IntType() if is_wide(kind):
                 return UnboundedInt(self._symbol(name, columns, z3.IntSort()))
-            case OptionType(inner):
+            case types.OptionType(inner):
                 present = self._symbol(f"{name}.present", columns, z3.BoolSort())
                 return LogicOption(present, self.unknown(inner, f"{name}.value", columns))
-            case RecordType(_, fields):
+            case types.RecordType(_, fields):
                 parts = (self.unknown(k, f"{name}.{n}", columns) for n, k in fields)
                 return LogicRecord(tuple(parts))
-            case UnionType(variants):
+            case types.UnionType(variants):
                 return self._unknown_variant(variants, name, columns)
-            case SetType(element):
+            case types.SetType(element):
                 return LogicSet(element, lambda item: self._holds(item, element, name, columns))
-            case MapType(key, value):
+            case types.MapType(key, value):
                 return LogicMap(key, value, lambda k: self._at(k, key, value, name, columns))
         raise NotFirstOrder(describe(kind))
 
@@ -164,7 +154,7 @@ class FreshValueFactory(ABC):
         return z3.Function(name, *(column.sort() for column in columns), sort)(*columns)
 
     def _unknown_variant(
-        self, variants: tuple[RecordType, ...], name: str, columns: _Columns
+        self, variants: tuple[types.RecordType, ...], name: str, columns: _Columns
     ) -> LogicUnion:
         cases: dict[int, tuple[Bit, LogicRecord]] = {}
         other: list[Bit] = []
@@ -195,12 +185,12 @@ class FreshValueFactory(ABC):
     def forms(self, value: Meaning, kind: Any) -> Iterator[tuple[Bit, str, _Columns]]:
         """The forms a value may have, and when: a name for each, and the terms it is made of."""
         match kind, value:
-            case BoolType(), _:
+            case types.BoolType(), _:
                 yield as_bit(value), ".true", ()
                 yield bits.negation(as_bit(value)), ".false", ()
-            case ((NodeType() | EnumType()), SortElement(_, term)):
+            case ((types.NodeType() | types.EnumType()), SortElement(_, term)):
                 yield True, "", (term,)
-            case IntType(), _ if is_wide(kind):
+            case types.IntType(), _ if is_wide(kind):
                 yield True, "", (term_of(value),)
             case OrderedIntType(parameter), KnownInt(number):
                 there, point = self.numbered(parameter, number)
@@ -209,19 +199,19 @@ class FreshValueFactory(ABC):
                 yield inside, "", (self.point(point, kind).term,)
             case OrderedIntType(), _:
                 yield True, "", (self.point(value, kind).term,)
-            case OptionType(inner), LogicOption(present, content):
+            case types.OptionType(inner), LogicOption(present, content):
                 yield bits.negation(present), ".none", ()
                 if content is not None:
                     for when, form, terms in self.forms(content, inner):
                         yield bits.both(present, when), f".some{form}", terms
-            case RecordType(_, fields), LogicRecord(parts):
+            case types.RecordType(_, fields), LogicRecord(parts):
                 pairs = zip(parts, fields, strict=True)
                 of_fields = (tuple(self.forms(p, k)) for p, (_, k) in pairs)
                 for combined in itertools.product(*of_fields):
                     when = bits.every(one for one, _, _ in combined)
                     form = "".join(name for _, name, _ in combined)
                     yield when, form, tuple(t for _, _, terms in combined for t in terms)
-            case UnionType(variants), LogicUnion(cases):
+            case types.UnionType(variants), LogicUnion(cases):
                 for place, (is_it, record) in cases.items():
                     for when, form, terms in self.forms(record, variants[place]):
                         yield bits.both(is_it, when), f".{variants[place].name}{form}", terms
@@ -234,25 +224,25 @@ class FreshValueFactory(ABC):
         `exactly`: to all values of its types; see `within`.
         """
         match kind, value:
-            case IntType(), UnboundedInt() if exactly:
+            case types.IntType(), UnboundedInt() if exactly:
                 raise NotFirstOrder(f"all {describe(kind)}")
             case OrderedIntType(), OrdinalValue(_, _, term, 0):
                 return self.within(kind, term, exactly=exactly)
             case OrderedIntType(), _:
                 raise NotFirstOrder("a number that may be beyond its type")
-            case OptionType(inner), LogicOption(present, content) if content is not None:
+            case types.OptionType(inner), LogicOption(present, content) if content is not None:
                 return bits.implies(present, self.fits(content, inner, exactly=exactly))
-            case RecordType(_, fields), LogicRecord(parts):
+            case types.RecordType(_, fields), LogicRecord(parts):
                 pairs = zip(parts, fields, strict=True)
                 return bits.every(self.fits(p, field, exactly=exactly) for p, (_, field) in pairs)
-            case UnionType(variants), LogicUnion(cases):
+            case types.UnionType(variants), LogicUnion(cases):
                 return bits.every(
                     bits.implies(is_it, self.fits(record, variants[place], exactly=exactly))
                     for place, (is_it, record) in cases.items()
                 )
-            case SetType(element), LogicSet():
+            case types.SetType(element), LogicSet():
                 return self._elements_fit(element, value)
-            case MapType(key, inner), LogicMap():
+            case types.MapType(key, inner), LogicMap():
                 return self.for_all(key, lambda k: self.fits(value.get(k), inner))
         return True
 
@@ -271,12 +261,12 @@ class FreshValueFactory(ABC):
         `name` is how they are called in the spec. Where not `exactly`, there may be others.
         """
         match kind:
-            case BoolType():
+            case types.BoolType():
                 return [QuantifiedValues((), False), QuantifiedValues((), True)]
-            case NodeType(sort):
+            case types.NodeType(sort):
                 variable = self.logic.variable(self.logic.sort(sort.name), name or sort.name)
                 return [QuantifiedValues((variable,), SortElement(sort.name, variable))]
-            case EnumType():
+            case types.EnumType():
                 sort = self.logic.members(kind)[0].sort()
                 variable = self.logic.variable(sort, name or kind.name)
                 return [QuantifiedValues((variable,), SortElement(kind.name, variable))]
@@ -284,19 +274,19 @@ class FreshValueFactory(ABC):
                 variable = self.logic.variable(self.logic.sort(parameter), name or parameter)
                 fits = self.within(kind, variable, exactly=exactly)
                 return [QuantifiedValues((variable,), OrdinalValue(parameter, low, variable), fits)]
-            case IntType() if is_wide(kind):
+            case types.IntType() if is_wide(kind):
                 variable = self.logic.variable(z3.IntSort(), name or "int")
                 return [QuantifiedValues((variable,), UnboundedInt(variable))]
-            case OptionType(inner):
+            case types.OptionType(inner):
                 present = [
                     QuantifiedValues(case.variables, LogicOption(True, case.value), case.fits)
                     for case in self.cases(inner, name, exactly=exactly)
                 ]
                 return [QuantifiedValues((), LogicOption(False, None)), *present]
-            case RecordType(_, fields):
+            case types.RecordType(_, fields):
                 parts = [self.cases(field, f"{name}.{n}", exactly=exactly) for n, field in fields]
                 return self._products(parts)
-            case UnionType(variants):
+            case types.UnionType(variants):
                 return [
                     replace(case, value=LogicUnion({place: (True, as_tuple(case.value))}))
                     for place, variant in enumerate(variants)

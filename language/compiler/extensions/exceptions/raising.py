@@ -12,18 +12,8 @@ from typing import Any, NoReturn
 
 from ....base.diagnostics import Code
 from ....declare.records import ORDERS, own_method
+from ....ir import types
 from ....ir.nodes import Expr
-from ....ir.types import (
-    DictType,
-    MapType,
-    OptionType,
-    SeqType,
-    SetType,
-    UnionType,
-    is_string,
-    is_subtype,
-    is_tuple,
-)
 from ....ir.unions import is_mixed
 from ....schema.tables import SpecFeature
 from ....syntax.imports import global_named
@@ -185,9 +175,9 @@ def _needs_test(body: Builder, node: ast.AST) -> bool:
         if not (known and isinstance(one, ast.expr)) or effects_of(body, one):
             continue
         match body.peek(one).type:
-            case OptionType():
+            case types.OptionType():
                 return True
-            case UnionType(variants) if isinstance(node, ast.Attribute):
+            case types.UnionType(variants) if isinstance(node, ast.Attribute):
                 return not all(variant.field(node.attr) for variant in variants)
             case kind if is_mixed(kind):
                 return True
@@ -256,7 +246,7 @@ def _precondition(body: Builder, node: ast.AST) -> tuple[ast.expr, type] | None:
             name, args = "pop", []
         case ast.Call(ast.Attribute(whole, name), args, []):
             pass
-        case ast.Call(ast.Name("int"), [whole]) if not is_string(body.peek(whole).type):
+        case ast.Call(ast.Name("int"), [whole]) if not types.is_string(body.peek(whole).type):
             return None
         case ast.Call(ast.Name("min" | "max"), [whole]) if not body.is_lazy(whole):
             return whole, ValueError
@@ -269,20 +259,20 @@ def _precondition(body: Builder, node: ast.AST) -> tuple[ast.expr, type] | None:
         refuse(body, node)
     kind = body.peek(whole).type
     match kind, name, args:
-        case (DictType(), "Store", _) | (DictType(), "pop", [_, _]):
+        case (types.DictType(), "Store", _) | (types.DictType(), "pop", [_, _]):
             return None
-        case DictType(family="dict" | "OrderedDict"), "Load" | "Del" | "pop", [key]:
+        case types.DictType(family="dict" | "OrderedDict"), "Load" | "Del" | "pop", [key]:
             return ast.Compare(key, [ast.In()], [whole]), KeyError
-        case MapType(), _, [key] if is_subtype(body.peek(key).type, kind.key):
+        case types.MapType(), _, [key] if types.is_subtype(body.peek(key).type, kind.key):
             return None
-        case SetType() | SeqType(), "remove" | "index", [key]:
-            error = KeyError if isinstance(kind, SetType) else ValueError
+        case types.SetType() | types.SeqType(), "remove" | "index", [key]:
+            error = KeyError if isinstance(kind, types.SetType) else ValueError
             return ast.Compare(key, [ast.In()], [whole]), error
-        case SeqType(), "pop" | "popleft", []:
+        case types.SeqType(), "pop" | "popleft", []:
             return whole, IndexError
-        case _, "Load" | "Store" | "Del" | "pop", [at] if isinstance(kind, SeqType) or is_tuple(
-            kind
-        ):
+        case _, "Load" | "Store" | "Del" | "pop", [at] if isinstance(
+            kind, types.SeqType
+        ) or types.is_tuple(kind):
             size = ast.Call(ast.Name("len", ast.Load()), [whole], [])
             least = ast.UnaryOp(ast.USub(), size)
             return ast.Compare(least, [ast.LtE(), ast.Lt()], [at, size]), IndexError

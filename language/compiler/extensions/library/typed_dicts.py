@@ -15,21 +15,9 @@ from typing import Any
 from ....base.diagnostics import Code
 from ....declare.records import default_of, has_identity
 from ....declare.strings import named_strings
-from ....ir import dicts
+from ....ir import dicts, types
 from ....ir.capacity import StringFact
 from ....ir.nodes import UNTESTED, Apply, Expr, Op, Stmt
-from ....ir.types import (
-    BOOL,
-    INT,
-    DictType,
-    IntType,
-    OptionType,
-    RecordType,
-    SeqType,
-    SetType,
-    Type,
-    is_string,
-)
 from ....ir.walk import inner_types
 from ....schema.tables import SpecFeature
 from ....syntax import scopes
@@ -49,14 +37,14 @@ from ...values import dict_making, fields, none_checks, records, texts
 from ...values.dict_making import with_item
 
 
-def _record(body: Builder, node: ast.expr) -> RecordType | None:
+def _record(body: Builder, node: ast.expr) -> types.RecordType | None:
     """The type of a path that leads to a record."""
     if not isinstance(node, ast.Name | ast.Attribute | ast.Subscript):
         return None
     if not isinstance(body.meaning(node), Expr | None):
         return None
     kind = without_none(body.peek(node).type)
-    return kind if type(kind) is RecordType else None
+    return kind if type(kind) is types.RecordType else None
 
 
 def _attributes(body: Builder, whole: ast.expr, *, named_tuple: bool) -> dict[str, ast.expr] | None:
@@ -67,7 +55,10 @@ def _attributes(body: Builder, whole: ast.expr, *, named_tuple: bool) -> dict[st
         return None
     if has_identity(body.shape.resolver.records[kind.name]):  # It may be a plain class.
         return None
-    if any(inner_types(without_none(one)) or isinstance(one, RecordType) for _, one in kind.fields):
+    if any(
+        inner_types(without_none(one)) or isinstance(one, types.RecordType)
+        for _, one in kind.fields
+    ):
         return None
     return {name: located(ast.Attribute(whole, name, ast.Load()), whole) for name, _ in kind.fields}
 
@@ -163,7 +154,7 @@ def as_stores(body: Builder, node: ast.stmt) -> ast.stmt:
 
 
 @hooks.with_known_keys.register
-def with_known_keys(body: Builder, node: ast.Dict, expected: Type | None) -> Expr | ast.Dict:
+def with_known_keys(body: Builder, node: ast.Dict, expected: types.Type | None) -> Expr | ast.Dict:
     """A display as a record, if it is a TypedDict; else with its known `**x` written out."""
     node = _written_out(body, node)
     record = typed_dict(expected)
@@ -198,7 +189,7 @@ def spread(body: Builder, node: ast.Call) -> ast.Call:
     return node
 
 
-def display(body: Builder, node: ast.Dict, kind: RecordType) -> Expr:
+def display(body: Builder, node: ast.Dict, kind: types.RecordType) -> Expr:
     """`{"key": value}` where a TypedDict is expected."""
     names = [key and fields.key_of(body, kind, key) for key in node.keys]
     if len(names) != len(kind.fields) or set(names) != set(dict(kind.fields)):
@@ -210,7 +201,7 @@ def display(body: Builder, node: ast.Dict, kind: RecordType) -> Expr:
 
 
 @hooks.inferred_typed_dict.register
-def inferred(body: Builder, entries: Mapping[Any, Type]) -> RecordType | None:
+def inferred(body: Builder, entries: Mapping[Any, types.Type]) -> types.RecordType | None:
     """A TypedDict for a dict whose keys are names, if its values have no common type."""
     named = all(type(key) is str and key.isidentifier() for key in entries)
     if not named or any(hasattr(FrozenEntries, key) for key in entries):
@@ -219,23 +210,23 @@ def inferred(body: Builder, entries: Mapping[Any, Type]) -> RecordType | None:
         return None
     resolver = body.shape.resolver
 
-    def widened(kind: Type) -> Type:
+    def widened(kind: types.Type) -> types.Type:
         if is_blank(kind):
             return kind
-        if isinstance(kind, OptionType):
-            return OptionType(widened(kind.inner))
-        if isinstance(kind, SeqType | SetType):
-            make = resolver.list_of if isinstance(kind, SeqType) else resolver.set_of
-            spelled = kind.spelled or ("list" if isinstance(kind, SeqType) else "set")
+        if isinstance(kind, types.OptionType):
+            return types.OptionType(widened(kind.inner))
+        if isinstance(kind, types.SeqType | types.SetType):
+            make = resolver.list_of if isinstance(kind, types.SeqType) else resolver.set_of
+            spelled = kind.spelled or ("list" if isinstance(kind, types.SeqType) else "set")
             return replace(make(widened(kind.element)), spelled=spelled)
-        if is_string(kind):
+        if types.is_string(kind):
             return resolver.resolve(str)
-        return INT if isinstance(kind, IntType) else kind
+        return types.INT if isinstance(kind, types.IntType) else kind
 
     keys = tuple(sorted(entries))
     own, name = tuple((key, widened(entries[key])) for key in keys), "_".join(("dict_of", *keys))
     while (
-        known := resolver.record_types.setdefault(name, RecordType(name, own, "TypedDict"))
+        known := resolver.record_types.setdefault(name, types.RecordType(name, own, "TypedDict"))
     ).fields != own:
         name += "_"
     resolver.records[name] = unnamed_entries(name, keys)
@@ -243,7 +234,7 @@ def inferred(body: Builder, entries: Mapping[Any, Type]) -> RecordType | None:
     return known
 
 
-def _as_record(body: Builder, node: ast.Dict) -> RecordType | None:
+def _as_record(body: Builder, node: ast.Dict) -> types.RecordType | None:
     keys = [key.value if isinstance(key, ast.Constant) else None for key in node.keys]
     named = all(type(key) is str for key in keys)
     if len(keys) < 2 or not named or any(map(scopes.is_none, node.values)):
@@ -257,13 +248,13 @@ def _as_record(body: Builder, node: ast.Dict) -> RecordType | None:
 
 
 @hooks.record_of_dict.register
-def _record_of_dict(body: Builder, cls: type, kind: RecordType, node: ast.Call) -> Expr:
+def _record_of_dict(body: Builder, cls: type, kind: types.RecordType, node: ast.Call) -> Expr:
     """`Record(..., **d)`. It traps for a key too many or too few, where Python raises."""
     *named, last = node.keywords
     block = blocks.PureBlock(body, node)
     taken = records.by_name(body, cls, edited(node, keywords=named))
     whole = block.let(none_checks.operand(body, last.value))
-    plain = isinstance(whole.type, DictType) and is_string(whole.type.key)
+    plain = isinstance(whole.type, types.DictType) and types.is_string(whole.type.key)
     if not plain or aliases.holds_live(dicts.type_of(whole).value):
         records.refuse_spread(body, cls, last)
     source = symbols.named(body, whole, last.value)
@@ -286,16 +277,18 @@ def _record_of_dict(body: Builder, cls: type, kind: RecordType, node: ast.Call) 
 
 def _require_keys(block: blocks.PureBlock, test: Expr, message: str) -> None:
     """Trap where Python raises a `TypeError`, unless a test holds."""
-    found = block.either(test, construct.truth(True), construct.none(OptionType(BOOL)))
-    if isinstance(found.type, OptionType):
-        block.local(Apply(BOOL, Op.NARROW, (found,), label=UNTESTED + message, span=block.span))
+    found = block.either(test, construct.truth(True), construct.none(types.OptionType(types.BOOL)))
+    if isinstance(found.type, types.OptionType):
+        block.local(
+            Apply(types.BOOL, Op.NARROW, (found,), label=UNTESTED + message, span=block.span)
+        )
 
 
 @hooks.copied_entries.register
-def _copied_entries(body: Builder, value: Expr, target: Type, node: ast.expr) -> Expr:
+def _copied_entries(body: Builder, value: Expr, target: types.Type, node: ast.expr) -> Expr:
     """A dict with fixed keys, copied into a plain dict or another TypedDict with these keys."""
     own, wanted = typed_dict(value.type), typed_dict(target)
-    if own and isinstance(plain := without_none(target), DictType) and plain.family == "dict":
+    if own and isinstance(plain := without_none(target), types.DictType) and plain.family == "dict":
         made = dicts.empty(plain)
         for (name, _), part in zip(own.fields, construct.fields_of(value), strict=True):
             made = with_item(body, made, construct.string(name, None), part, node)

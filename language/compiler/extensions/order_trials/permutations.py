@@ -14,21 +14,8 @@ import math
 from collections.abc import Callable
 
 from ....evaluation.traps import MOST_ORDERED, MOST_ORDERS, ORDER_MATTERS, TOO_MANY_ORDERS
+from ....ir import nodes
 from ....ir.analysis.definedness import FITS
-from ....ir.nodes import (
-    Apply,
-    Bind,
-    Comprehension,
-    Expr,
-    Fold,
-    For,
-    If,
-    Local,
-    Op,
-    Require,
-    SourceSpan,
-    Stmt,
-)
 from ....ir.types import BOOL, IntType
 from ...analysis.ordering import OrderTracker
 from ...core import construct
@@ -60,9 +47,9 @@ def orders_of(body: Builder, block: Block, loops: set[LoopKey]) -> int:
     """The number of trials that a block may need, or one more than are allowed."""
     count = 1
     for stmt in block:
-        if isinstance(stmt, If):
+        if isinstance(stmt, nodes.If):
             count *= max(orders_of(body, stmt.then, loops), orders_of(body, stmt.orelse, loops))
-        elif isinstance(stmt, For):
+        elif isinstance(stmt, nodes.For):
             rounds = min(most_elements(stmt.binder.source.type), MOST_ORDERS.bit_length())
             count *= orders_of(body, stmt.body, loops) ** rounds
             if loop_key(stmt) in loops:
@@ -74,19 +61,19 @@ def orders_of(body: Builder, block: Block, loops: set[LoopKey]) -> int:
 class LoopOrderTrials:
     """Builds the trials of one block. They vary the order of `loops`."""
 
-    def __init__(self, body: Builder, span: SourceSpan | None, loops: set[LoopKey]) -> None:
+    def __init__(self, body: Builder, span: nodes.SourceSpan | None, loops: set[LoopKey]) -> None:
         self.body, self.span, self.loops = body, span, loops
         self.digits, self.product, self.needed = (
-            Local(_COUNT, body.unit.fresh(name)) for name in ("digits", "product", "needed")
+            nodes.Local(_COUNT, body.unit.fresh(name)) for name in ("digits", "product", "needed")
         )
-        self.ending = Local(ENDING, body.unit.fresh("ending"))
+        self.ending = nodes.Local(ENDING, body.unit.fresh("ending"))
         self.places = itertools.count(3)  # the endings after `VIOLATED`
         self.outer = self._block()
 
     def _block(self) -> blocks.PureBlock:
         return blocks.PureBlock(self.body, ast.Constant(None), self.span)
 
-    def check(self, block: Block, later: Names, unordered: Names) -> Stmt:
+    def check(self, block: Block, later: Names, unordered: Names) -> nodes.Stmt:
         """A statement that traps unless all orders end alike.
 
         They must agree on the state and on the locals in `later`. The lists among those that are
@@ -110,84 +97,86 @@ class LoopOrderTrials:
             _set(self.ending, GOING),
             *unguarded(run, self.ending),
             *self._as_before(self.ending, False),
-            _set(self.needed, calculated(Op.MAX, self.needed, self.product)),
+            _set(self.needed, calculated(nodes.Op.MAX, self.needed, self.product)),
         )
         self._repeat(trial, min(orders_of(self.body, block, self.loops), MOST_ORDERS))
-        return Bind(self.body.unit.fresh("tried"), BOOL, self.outer.done(construct.truth(True)))
+        return nodes.Bind(
+            self.body.unit.fresh("tried"), BOOL, self.outer.done(construct.truth(True))
+        )
 
     def _until_choice(
         self, block: Block, later: Names, compared: Callable[[Names], Block]
     ) -> Block:
         """End at a statement that cannot be tried. All orders have to arrive there alike."""
-        out: list[Stmt] = []
+        out: list[nodes.Stmt] = []
         for at, stmt in enumerate(block):
             if can_try(stmt):
                 out.append(stmt)
-            elif isinstance(stmt, If):
+            elif isinstance(stmt, nodes.If):
                 after = copies.live(block[at + 1 :], later)
                 arms = stmt.then, stmt.orelse
                 then, orelse = (self._until_choice(arm, after, compared) for arm in arms)
-                out.append(If(stmt.condition, then, orelse))
+                out.append(nodes.If(stmt.condition, then, orelse))
             else:
                 place = construct.integer(next(self.places))
                 return *out, *compared(copies.live(block[at:], later)), *self._ended(place)
         return tuple(out)
 
-    def _ended(self, how: Expr) -> Block:
-        return _set(self.ending, how), Require(construct.truth(False))
+    def _ended(self, how: nodes.Expr) -> Block:
+        return _set(self.ending, how), nodes.Require(construct.truth(False))
 
     def _repeat(self, trial: Block, most: int) -> None:
         """Count the trials in batches, so that few idle rounds follow the last."""
         width = min(most, 72)
         batches, batch = self.outer.below(construct.integer(-(-most // width)))
         offsets, offset = self.outer.below(construct.integer(width))
-        start = calculated(Op.MUL, batch, width)
-        number = calculated(Op.ADD, start, offset)
+        start = calculated(nodes.Op.MUL, batch, width)
+        number = calculated(nodes.Op.ADD, start, offset)
         self.outer.out.append(_set(self.needed, construct.integer(1)))
         binders = [
-            construct.where(binder, calculated(Op.LT, value, self.needed))
+            construct.where(binder, calculated(nodes.Op.LT, value, self.needed))
             for binder, value in ((batches, start), (offsets, number))
         ]
         self.outer.loop(binders, _set(self.digits, number), *trial)
 
-    def _as_before(self, value: Local, unordered: bool) -> Block:
+    def _as_before(self, value: nodes.Local, unordered: bool) -> Block:
         """Compare a result with that of the trial before."""
         block, kept = self._block(), self.outer.empty(value.type, 1)
         earlier, old = block.each(kept)
         same = _same_elements(block, old, value) if unordered else _equal(old, value)
-        block.require(Comprehension(BOOL, Fold.ALL, (earlier,), same), ORDER_MATTERS)
+        block.require(nodes.Comprehension(BOOL, nodes.Fold.ALL, (earlier,), same), ORDER_MATTERS)
         return *block.out, _set(kept, block.listed(value))
 
-    def _varied(self, stmt: Stmt) -> Block:
+    def _varied(self, stmt: nodes.Stmt) -> Block:
         match stmt:
-            case For() if loop_key(stmt) in self.loops:
+            case nodes.For() if loop_key(stmt) in self.loops:
                 return self._permuted(stmt)
-            case Bind(value=Apply(op=Op.CHECK, name="assert", args=(claim,))):
+            case nodes.Bind(value=nodes.Apply(op=nodes.Op.CHECK, name="assert", args=(claim,))):
                 # If it fails in every order, the step itself will report that.
-                return (If(construct.negation(claim), self._ended(VIOLATED)),)
+                return (nodes.If(construct.negation(claim), self._ended(VIOLATED)),)
         return (stmt,)
 
-    def _permuted(self, loop: For) -> Block:
+    def _permuted(self, loop: nodes.For) -> Block:
         """A loop in the order that the digits give."""
         block, gather, pick = self._block(), self._block(), self._block()
-        own = Local(loop.binder.type, loop.binder.name)
+        own = nodes.Local(loop.binder.type, loop.binder.name)
         rest = block.empty(own.type, max(1, min(construct.rounds_of([loop.binder]), MOST_ORDERED)))
         left = construct.size(rest)
-        gather.require(calculated(Op.LT, left, MOST_ORDERED), TOO_MANY_ORDERS)
+        gather.require(calculated(nodes.Op.LT, left, MOST_ORDERED), TOO_MANY_ORDERS)
         longer = _set(rest, block.joined(rest, block.listed(own)))
         block.loop([loop.binder], *gather.out, longer)
-        base = pick.local(calculated(Op.MAX, left, 1))
-        product = calculated(Op.MUL, self.product, base)
-        pick.require(calculated(Op.LE, product, MOST_ORDERS), TOO_MANY_ORDERS)
-        at = pick.local(calculated(Op.MOD, self.digits, base))
-        others = pick.joined(pick.take(rest, at), pick.drop(rest, calculated(Op.ADD, at, 1)))
+        base = pick.local(calculated(nodes.Op.MAX, left, 1))
+        product = calculated(nodes.Op.MUL, self.product, base)
+        pick.require(calculated(nodes.Op.LE, product, MOST_ORDERS), TOO_MANY_ORDERS)
+        at = pick.local(calculated(nodes.Op.MOD, self.digits, base))
+        others = pick.joined(pick.take(rest, at), pick.drop(rest, calculated(nodes.Op.ADD, at, 1)))
         picks = loop_key(loop) in self.body.unit[OrderTracker].picks
-        rounds, _ = block.below(calculated(Op.MIN, left, 1) if picks else left)
+        rounds, _ = block.below(calculated(nodes.Op.MIN, left, 1) if picks else left)
         block.loop(
-            [construct.where(rounds, construct.junction(Op.AND, set_loops.stops_of(loop)))],
+            [construct.where(rounds, construct.junction(nodes.Op.AND, set_loops.stops_of(loop)))],
             *pick.out,
             _set(self.product, product),
-            _set(self.digits, calculated(Op.FLOORDIV, self.digits, base)),
+            _set(self.digits, calculated(nodes.Op.FLOORDIV, self.digits, base)),
             _set(own, pick.at(rest, at)),
             _set(rest, others),
             *loop.body,
@@ -195,21 +184,23 @@ class LoopOrderTrials:
         return tuple(block.out)
 
 
-def _set(local: Local, value: Expr) -> Stmt:
+def _set(local: nodes.Local, value: nodes.Expr) -> nodes.Stmt:
     if value.type != local.type:
-        value = Apply(local.type, Op.COERCE, (value,), label=FITS)
-    return Bind(local.name, local.type, value)
+        value = nodes.Apply(local.type, nodes.Op.COERCE, (value,), label=FITS)
+    return nodes.Bind(local.name, local.type, value)
 
 
-def _equal(one: Expr, other: Expr) -> Expr:
-    return construct.comparison(Op.EQ, one, other)
+def _equal(one: nodes.Expr, other: nodes.Expr) -> nodes.Expr:
+    return construct.comparison(nodes.Op.EQ, one, other)
 
 
-def _same_elements(block: blocks.PureBlock, one: Expr, other: Expr) -> Expr:
+def _same_elements(block: blocks.PureBlock, one: nodes.Expr, other: nodes.Expr) -> nodes.Expr:
     binder, item = block.each(one)
     counts = [
         block.count([construct.where(inner, _equal(element, item))])
         for inner, element in map(block.each, (one, other))
     ]
-    alike = Comprehension(BOOL, Fold.ALL, (binder,), _equal(*counts))
-    return construct.junction(Op.AND, [_equal(construct.size(one), construct.size(other)), alike])
+    alike = nodes.Comprehension(BOOL, nodes.Fold.ALL, (binder,), _equal(*counts))
+    return construct.junction(
+        nodes.Op.AND, [_equal(construct.size(one), construct.size(other)), alike]
+    )
