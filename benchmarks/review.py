@@ -7,7 +7,6 @@ every review ends with 0.
 from __future__ import annotations
 
 import json
-import subprocess
 import sys
 import time
 from collections import Counter
@@ -16,6 +15,7 @@ from pathlib import Path
 
 from ..checkers.specs.review.result import ClaimStrength, FindingKind
 from ..cli.catalog.registry import manifests
+from ..support import programs
 
 
 def _told(counts: Counter[str]) -> str:
@@ -28,7 +28,7 @@ def main(models: Sequence[str]) -> int:
     for name in models or manifests():
         begun = time.perf_counter()
         command = [str(Path(sys.executable).with_name("quorate")), "review", name, "--json", "-"]
-        ran = subprocess.run(command, capture_output=True, text=True, check=False)
+        ran = programs.run(command)
         seconds = time.perf_counter() - begun
         review = json.loads(ran.stdout or '{"ratings": [], "findings": []}')
         ratings = review["ratings"]

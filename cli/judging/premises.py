@@ -40,7 +40,7 @@ FAULT_SWITCHES = {"lossy": Kind.DROP, "duplicating": Kind.DUPLICATE}
 _FARTHEST, _MOST_CHANGES = 3, 3  # from a parameter's value; and searches for a condition
 
 _Found = tuple[Instance, CheckResult]
-_Search = Callable[[CheckLimits], _Found]
+_Checker = Callable[[CheckLimits], _Found]
 
 
 def premises(
@@ -261,7 +261,7 @@ class _AssumptionChecks:
         self.model, self.deadline, self._each = model, deadline, each
 
     def tried(
-        self, premise: ModelAssumption, case: ReportedInstance, search: _Search, change: str = ""
+        self, premise: ModelAssumption, case: ReportedInstance, search: _Checker, change: str = ""
     ) -> ModelAssumption:
         """The premise with the result of a search; unchanged if no time is left."""
         left = round(min(self.deadline.remaining, self._each), 1)

@@ -5,12 +5,12 @@ from __future__ import annotations
 import contextlib
 import os
 import shutil
-import subprocess
 import tempfile
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from ...support import programs
 from ...support.errors import UsageError
 from ...support.installation import PACKAGES, ROOT, TOOL_PACKAGES
 
@@ -75,15 +75,8 @@ class RevisionCheckout:
 
 def _git(folder: Path, words: list[str], problem: str = "", **environment: str) -> str:
     try:
-        ran = subprocess.run(
-            ["git", *words],
-            cwd=folder,
-            env=os.environ | environment,
-            capture_output=True,
-            encoding="utf-8",
-            errors="replace",
-            check=False,
-        )
+        env = os.environ | environment
+        ran = programs.run(["git", *words], cwd=folder, env=env, encoding="utf-8")
     except (OSError, ValueError) as error:
         raise UsageError(f"--since needs git: {error}") from None
     if ran.returncode:
