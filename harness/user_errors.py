@@ -7,7 +7,7 @@ import traceback
 from functools import cache
 from pathlib import Path
 
-_CALLERS = [Path(__file__).with_name(one) for one in ("coroutines", "lockstep", "scheduling")]
+_CALLERS = [Path(__file__).with_name(one) for one in ("coroutines", "lockstep", "event_loop")]
 """Places whose frames only forward an adapter's exceptions."""
 
 

@@ -14,9 +14,9 @@ from unittest import mock
 
 from ...checkers.code.interleaving.running import run
 from ...checkers.code.interleaving.strategies import strategy
-from ...harness.scheduling.intercepting import intercepting
-from ...harness.scheduling.schedule import Schedule
-from ...harness.scheduling.scheduler import DecisionMaker
+from ...harness.event_loop.intercepting import intercepting
+from ...harness.event_loop.schedule import Schedule
+from ...harness.event_loop.scheduler import DecisionMaker
 
 CLIENTS, ROUNDS, RUNS = 4, 100, 20
 

@@ -13,13 +13,13 @@ from itertools import pairwise
 from types import CodeType
 
 from ...checkers.code.mutation.trials import implementation_modules
+from ...harness.event_loop.frames import is_own
 from ...harness.lockstep.line_tracing import (
     ExecutedLine,
     LineEventKind,
     LineTrace,
     trace_code_lines,
 )
-from ...harness.scheduling.frames import is_own
 from ...language.base.source_maps import original_line
 from ...language.instance import Instance
 from ...language.ir import types

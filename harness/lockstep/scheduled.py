@@ -25,11 +25,11 @@ from ...traces.differences import state_differences
 from ...traces.partial_states import Named
 from ...traces.trace import Setting
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused
-from ..scheduling.intercepting import intercepting
-from ..scheduling.loop import SimulatedLoop
-from ..scheduling.schedule import Schedule, duration
-from ..scheduling.scheduler import AbortKind, Deadlocked, DecisionMaker, RunAborted, TaskGroup
-from ..scheduling.sessions import PATIENCE, SessionDriver, process_name
+from ..event_loop.intercepting import intercepting
+from ..event_loop.loop import SimulatedLoop
+from ..event_loop.schedule import Schedule, duration
+from ..event_loop.scheduler import AbortKind, Deadlocked, DecisionMaker, RunAborted, TaskGroup
+from ..event_loop.sessions import PATIENCE, SessionDriver, process_name
 from ..user_errors import UnhandledTaskError
 
 T = TypeVar("T")

@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Self
 
-from ....harness.scheduling.schedule import Schedule, duration
-from ....harness.scheduling.scheduler import AbortKind, AbortReason
+from ....harness.event_loop.schedule import Schedule, duration
+from ....harness.event_loop.scheduler import AbortKind, AbortReason
 from ....support.errors import UsageError
 from ....support.files import read_text, write_whole
 from ....support.omissions import Omission, OmissionKind, doubt_lines, sentences

@@ -14,10 +14,10 @@ from dataclasses import dataclass, replace
 from types import FrameType
 from typing import Any
 
-from ....harness.scheduling.frames import innermost_line, thread_stack
-from ....harness.scheduling.loop import SimulatedLoop
-from ....harness.scheduling.schedule import CANCEL, Schedule, duration
-from ....harness.scheduling.scheduler import (
+from ....harness.event_loop.frames import innermost_line, thread_stack
+from ....harness.event_loop.loop import SimulatedLoop
+from ....harness.event_loop.schedule import CANCEL, Schedule, duration
+from ....harness.event_loop.scheduler import (
     AbortKind,
     AbortReason,
     Deadlocked,

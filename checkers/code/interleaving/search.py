@@ -20,9 +20,9 @@ from functools import partial
 from itertools import count
 from typing import Any, TypeVar
 
-from ....harness.scheduling.intercepting import intercepting
-from ....harness.scheduling.schedule import CANCEL, CRASH, FAULTS, PARTITION, Schedule, duration
-from ....harness.scheduling.scheduler import AbortKind, AbortReason, DecisionMaker
+from ....harness.event_loop.intercepting import intercepting
+from ....harness.event_loop.schedule import CANCEL, CRASH, FAULTS, PARTITION, Schedule, duration
+from ....harness.event_loop.scheduler import AbortKind, AbortReason, DecisionMaker
 from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
 from ....support.memory import usable_cores

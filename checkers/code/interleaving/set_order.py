@@ -12,8 +12,8 @@ import weakref
 from collections.abc import Iterator
 from typing import Any
 
-from ....harness.scheduling.frames import is_own
-from ....harness.scheduling.scheduler import here
+from ....harness.event_loop.frames import is_own
+from ....harness.event_loop.scheduler import here
 
 _HEAP_TYPE, _IMMUTABLE = 1 << 9, 1 << 8
 _hashes: dict[int, int] = {}

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from itertools import permutations
 
-from ....harness.scheduling.schedule import LATE, STALL, Schedule, ScheduleDecision
+from ....harness.event_loop.schedule import LATE, STALL, Schedule, ScheduleDecision
 from ....support.shrinking import shrink
 
 _ROUND = [digit * 10.0**power for power in range(-3, 4) for digit in (1, 2, 5)]

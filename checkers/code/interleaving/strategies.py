@@ -10,8 +10,8 @@ import math
 from random import Random
 from typing import NamedTuple
 
-from ....harness.scheduling.loop import SimulatedLoop
-from ....harness.scheduling.schedule import (
+from ....harness.event_loop.loop import SimulatedLoop
+from ....harness.event_loop.schedule import (
     CRASH,
     LATE,
     LOSS,
@@ -20,7 +20,7 @@ from ....harness.scheduling.schedule import (
     Schedule,
     ScheduleDecision,
 )
-from ....harness.scheduling.scheduler import SLACK, DecisionMaker, PendingEvent
+from ....harness.event_loop.scheduler import SLACK, DecisionMaker, PendingEvent
 
 
 class BaselineRunSize(NamedTuple):

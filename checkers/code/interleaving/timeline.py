@@ -12,10 +12,10 @@ from contextlib import contextmanager
 from types import FrameType
 from typing import Any, NamedTuple
 
-from ....harness.scheduling.frames import Line, await_stack, is_own, program_lines, thread_stack
-from ....harness.scheduling.loop import SimulatedLoop, task_name
-from ....harness.scheduling.schedule import LATE, LOSS, STALL, ScheduleDecision, duration
-from ....harness.scheduling.threads import ScheduledThread
+from ....harness.event_loop.frames import Line, await_stack, is_own, program_lines, thread_stack
+from ....harness.event_loop.loop import SimulatedLoop, task_name
+from ....harness.event_loop.schedule import LATE, LOSS, STALL, ScheduleDecision, duration
+from ....harness.event_loop.threads import ScheduledThread
 from ....harness.user_errors import place
 
 _KEPT = 5000

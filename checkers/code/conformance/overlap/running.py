@@ -12,12 +12,12 @@ from itertools import count, takewhile
 from typing import Any, cast
 
 from .....harness.adapter import AnyAdapter, ConcurrentAdapter, NondeterministicStep, StepRefused
+from .....harness.event_loop.loop import SimulatedLoop
+from .....harness.event_loop.schedule import Schedule
+from .....harness.event_loop.scheduler import AbortKind, AbortReason, DecisionMaker, PendingEvent
+from .....harness.event_loop.sessions import SessionDriver, process_name
 from .....harness.lockstep.scheduled import LATE
 from .....harness.lockstep.session_run import is_passive
-from .....harness.scheduling.loop import SimulatedLoop
-from .....harness.scheduling.schedule import Schedule
-from .....harness.scheduling.scheduler import AbortKind, AbortReason, DecisionMaker, PendingEvent
-from .....harness.scheduling.sessions import SessionDriver, process_name
 from .....language.declare.processes import move_of
 from .....language.instance import Instance
 from .....language.values.labels import Label

@@ -2,7 +2,7 @@ import gc
 
 import pytest
 
-from quorate.harness.scheduling.intercepting import intercepting
+from quorate.harness.event_loop.intercepting import intercepting
 
 
 @pytest.fixture(autouse=True, scope="module")

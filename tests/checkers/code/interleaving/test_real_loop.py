@@ -8,10 +8,10 @@ import time
 
 import pytest
 
-from quorate.harness.scheduling.intercepting import intercepting
-from quorate.harness.scheduling.loop import SimulatedLoop
-from quorate.harness.scheduling.schedule import Schedule
-from quorate.harness.scheduling.scheduler import DecisionMaker
+from quorate.harness.event_loop.intercepting import intercepting
+from quorate.harness.event_loop.loop import SimulatedLoop
+from quorate.harness.event_loop.schedule import Schedule
+from quorate.harness.event_loop.scheduler import DecisionMaker
 from quorate.tests.depth import by_depth
 
 
