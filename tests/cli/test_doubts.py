@@ -465,3 +465,14 @@ def test_an_empty_claim_is_doubted_once_and_only_in_its_own_test_case(quorate):
     cases = ElementTree.parse("junit.xml").iter("testcase")
     told = {one.get("name"): one.findtext("system-out").count("is never true") for one in cases}
     assert (told["emptied (explore)"], told["saved_is_older (explore)"]) == (1, 0)
+
+
+@pytest.mark.parametrize("engine", ["induction", "bmc --max-depth 9"])
+def test_a_solver_doubts_the_actions_that_the_explorer_has_not_taken(quorate, monkeypatch, engine):
+    monkeypatch.setattr("quorate.checkers.specs.symbolic.crosscheck.SECONDS", 600)
+    write_project(None)
+    inductive = SPEC.replace("> 2)\n        self.items = []", "> 2)\n        self.saved = []")
+    Path("shelf.py").write_text(inductive)
+    found = quorate("check", "shelf.py", "--engine", *engine.split(), "--json", "-").json
+    assert found["verdict"] == "holds"
+    assert {(one["kind"], one["subject"]) for one in found["doubts"]} == OF_SPEC

@@ -70,6 +70,7 @@ def cross_checked(instance: Instance, result: CheckResult, deadline: Deadline) -
         )
     whole = "" if found.verdict is Verdict.INCONCLUSIVE else "all "
     line = f"the explorer agrees on {whole}{counted(found.distinct_states or 0, 'state')}"
+    result = result.omitting(*OmissionKind.UNTAKEN_ACTION.each(found.never_taken()))
     return replace(result, assumptions=(*result.assumptions, line))
 
 
