@@ -9,12 +9,14 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any
 
+from ...checkers.specs.string_coverage import untried_in
 from ...support.errors import UsageError
 from ...support.files import from_here
 from ...support.omissions import INTERRUPTION, Omission, OmissionKind, SourceLine, as_limits
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status
 from ...traces.display.fitting import Line
+from ..catalog.locations import located
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model, find, inherited_files
 from ..catalog.settings import resolve_settings
@@ -218,7 +220,7 @@ def _expected(model: Model, entry: InstanceEntry, doubts: list[Omission]) -> Exp
 
     settings = resolve_settings(model, instance=entry.name)
     instance = build(model, settings.parameters, settings.flaws)
-    doubts += require_same(model, instance)
+    doubts += *require_same(model, instance), *located(model, untried_in(instance))
     chosen = settings.properties
     names = chosen if chosen is not None else tuple(model.properties)
     properties = tuple(name for name in names if not model.is_witness(name))

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from typing import Annotated, Any
 
 from ...checkers.specs.review.result import ClaimStrength, ReviewFinding, ReviewResult
+from ...checkers.specs.string_coverage import untried_in
 from ...support.omissions import INTERRUPTION
 from ...support.results import CommandResult
 from ...traces.display.fitting import Line
@@ -59,7 +60,7 @@ def command(
     with ProgressDisplay(quiet=output.on_stdout) as progress:
         seconds = time_limit or SECONDS
         rated = review(subject, time_limit=seconds, workers=workers, progress=progress.say)
-    omissions = *located(found, rated.omissions), *doubts
+    omissions = *located(found, (*rated.omissions, *untried_in(first))), *doubts
     result = CommandResult(rated.status, rated.summary, "", rated, rated.tally, omissions)
     publish(result, output, _details, dataclasses.asdict)
     if rated.interrupted:

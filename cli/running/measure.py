@@ -23,6 +23,7 @@ from ...checkers.specs.measure.figures import (
     property_of,
 )
 from ...checkers.specs.measure.rates import RateRule, RateTables, rate_rule
+from ...checkers.specs.string_coverage import untried_in
 from ...language import witness
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.kinds import Kind
@@ -207,7 +208,7 @@ def _measured(
         with doing("building and solving the chain"):
             found = measure(instance, rates, question, options)
     found.omissions += OmissionKind.UNCOMPILED.each(remarks_on(instance, opinion))
-    found.omissions += located(model, opinion.doubts())
+    found.omissions += located(model, (*opinion.doubts(), *untried_in(instance)))
     return found
 
 

@@ -429,6 +429,15 @@ def test_conform_doubts_the_strings_that_it_has_not_tried(quorate, body):
     assert ("untried_value", "save(name)") in {(x["kind"], x["subject"]) for x in found["doubts"]}
 
 
+@pytest.mark.parametrize("name", ["measure", "mutate", "review"])
+def test_other_searches_doubt_the_strings_too(quorate, name):
+    words, _, prepare = SCENARIOS[name]
+    write_project(prepare)
+    save = 'def save(self, name: str) -> None:\n        require(name != "old")'
+    Path("shelf.py").write_text(SPEC.replace("def save(self) -> None:", save))
+    assert "untried_value" in kinds_of(quorate(name, *words.split(), "--json", "-").json)
+
+
 def test_conform_doubts_a_second_opinion_that_was_cut_short(quorate, monkeypatch):
     write_project(None)
     cut = SecondOpinion(obstacle="a step takes too long")

@@ -14,6 +14,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from quorate.checkers.result import SymmetryObstacle
 from quorate.checkers.specs.explorer.bfs.search import SearchProgress as Figures
 from quorate.cli.terminal import stages
 from quorate.cli.terminal.progress import ProgressDisplay
@@ -119,9 +120,10 @@ def test_symmetry_that_is_not_used_is_said_once_and_early(
 ) -> None:
     log = io.StringIO()
     monkeypatch.setattr(sys, "stderr", log)
+    obstacle = SymmetryObstacle("why", "elect.py", 17)
     with ProgressDisplay() as progress:
         for states in (7, 8):
-            progress.show(Figures(states, 9, 1, 1, 1.0, 1, 0.2, ("elect.py:17: why",)))
+            progress.show(Figures(states, 9, 1, 1, 1.0, 1, 0.2, (obstacle,)))
     assert log.getvalue() == "symmetry not used: elect.py:17: why\n"
 
 
