@@ -127,7 +127,7 @@ def _add_old_claims(loaded: str) -> None:
                 setattr(spec, key, claim)
 
 
-class _Changed(SourceFileLoader):
+class _ChangedModuleLoader(SourceFileLoader):
     """Loads a module that has lost names."""
 
     def exec_module(self, module: ModuleType) -> None:
@@ -137,7 +137,7 @@ class _Changed(SourceFileLoader):
             _add_old_claims(module.__name__)
 
 
-class _Gone:
+class _RemovedLoader:
     """Loads a module that no longer has a file."""
 
     def create_module(self, spec: ModuleSpec) -> None:
@@ -158,13 +158,13 @@ class _Gone:
         return compile(code, name, "exec")
 
 
-class _Finder:
+class _MovedModuleFinder:
     def find_spec(
         self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
         if not name.startswith("quorate.") or name.count(".") == 1:
             return None
-        loader: Any = _Gone()  # Importing its base class would take several milliseconds.
+        loader: Any = _RemovedLoader()  # Importing its base class would take several milliseconds.
         if current(name) != name:
             return importlib.util.find_spec(current(name)) and ModuleSpec(name, loader)
         if name not in _CHANGED and name not in _PARENTS:
@@ -173,8 +173,8 @@ class _Finder:
         if found is None or found.origin is None:
             return ModuleSpec(name, loader, is_package=name in _PARENTS)
         if name in _CHANGED and isinstance(found.loader, SourceFileLoader):
-            found.loader = _Changed(name, found.origin)
+            found.loader = _ChangedModuleLoader(name, found.origin)
         return found
 
 
-sys.meta_path.insert(0, _Finder())
+sys.meta_path.insert(0, _MovedModuleFinder())

@@ -33,7 +33,7 @@ from . import tlc
 
 
 @dataclass(frozen=True)
-class AgreedVerdict:
+class EnginesAgreedVerdict:
     """The result that both engines agree on, up to the solver's depth."""
 
     bounded: CheckResult
@@ -59,13 +59,13 @@ def compare(
     *,
     max_depth: int | None = None,
     seconds: float | None = None,
-) -> AgreedVerdict:
+) -> EnginesAgreedVerdict:
     """Run both engines. Raises InternalDisagreement, or UsageError if the solver does not apply."""
     bounded = search(instance, properties=properties, max_depth=max_depth, time_limit=seconds)
     names = list(bounded.properties)
     depth = bounded.depth if bounded.verdict is Verdict.INCONCLUSIVE else None
     if depth == 0:
-        return AgreedVerdict(bounded, bounded)
+        return EnginesAgreedVerdict(bounded, bounded)
     explored = explore(instance, properties=names, symmetry=False, max_depth=depth)
     if not _same(bounded, explored):
         raise InternalDisagreement(
@@ -74,7 +74,7 @@ def compare(
             f"the explorer {explored.verdict.value} {sorted(lengths(explored))} "
             f"{dict(explored.witnesses)} (up to {depth or explored.depth} states)"
         )
-    return AgreedVerdict(bounded, explored)
+    return EnginesAgreedVerdict(bounded, explored)
 
 
 def _same(bounded: CheckResult, explored: CheckResult) -> bool:

@@ -26,7 +26,7 @@ MODELS = ("two-phase-commit", "paxos", "raft-core", "zab")
 _FEWEST = 100_000  # states
 
 
-class SizedInstance(NamedTuple):
+class ScalingBenchmarkCase(NamedTuple):
     """An instance of a model, and its number of states."""
 
     model: str
@@ -35,7 +35,7 @@ class SizedInstance(NamedTuple):
     states: int
 
 
-def sizes(name: str, most: int) -> Iterator[SizedInstance]:
+def sizes(name: str, most: int) -> Iterator[ScalingBenchmarkCase]:
     """The instances of a model by size. Two-phase commit has up to `most` resource managers."""
     model = find(name)
     cases = [*map(commit, range(7, most + 1)), paxos(3), paxos(4)]
@@ -43,16 +43,16 @@ def sizes(name: str, most: int) -> Iterator[SizedInstance]:
         for case in own:
             given = assignments(case.parameters)
             settings = resolve_settings(model, set_=given, symmetry=False)
-            yield SizedInstance(name, given[-1], settings, case.states)
+            yield ScalingBenchmarkCase(name, given[-1], settings, case.states)
         return
     for entry in sorted(model.instances, key=lambda entry: entry.distinct or 0):
         if entry.distinct and entry.distinct >= _FEWEST and entry.expected == "holds":
             title = entry.name + (", symmetry" if entry.symmetry else "")
             settings = resolve_settings(model, instance=entry.name)
-            yield SizedInstance(name, title, settings, entry.distinct)
+            yield ScalingBenchmarkCase(name, title, settings, entry.distinct)
 
 
-def search(size: SizedInstance, workers: int) -> tuple[float, int, int]:
+def search(size: ScalingBenchmarkCase, workers: int) -> tuple[float, int, int]:
     """The seconds of a search, the engine's bytes, and the growth of this process."""
     settings = size.settings
     instance = build(find(size.model), settings.parameters, settings.flaws)

@@ -39,7 +39,7 @@ _LARGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}  # the explorer asks
 _TLC_SECONDS = 600.0
 
 
-class PeerBenchmark(NamedTuple):
+class SpinBenchmark(NamedTuple):
     """A built-in model with its parameters and number of states, and the same in Promela."""
 
     model: str
@@ -56,17 +56,17 @@ class SearchTiming(NamedTuple):
     memory_bytes: float | None = None
 
 
-def commit(rms: int) -> PeerBenchmark:
+def commit(rms: int) -> SpinBenchmark:
     """Two-phase commit."""
     states = 6**rms + 4**rms + 2**rms
-    return PeerBenchmark("two-phase-commit", {"rms": rms}, states, promela.two_phase_commit(rms))
+    return SpinBenchmark("two-phase-commit", {"rms": rms}, states, promela.two_phase_commit(rms))
 
 
-def paxos(ballots: int) -> PeerBenchmark:
+def paxos(ballots: int) -> SpinBenchmark:
     """Paxos with three acceptors and two values."""
     parameters = {"acceptors": 3, "values": 2, "ballots": ballots}
     states = {2: 3921, 3: 185_369, 4: 8_220_065}[ballots]
-    return PeerBenchmark("paxos", parameters, states, promela.paxos(**parameters))
+    return SpinBenchmark("paxos", parameters, states, promela.paxos(**parameters))
 
 
 def by_explorer(instance: Instance) -> SearchTiming:
@@ -75,7 +75,7 @@ def by_explorer(instance: Instance) -> SearchTiming:
     return SearchTiming(result.distinct_states or 0, result.seconds, result.engine_bytes)
 
 
-def verifier(case: PeerBenchmark, folder: Path) -> list[str]:
+def verifier(case: SpinBenchmark, folder: Path) -> list[str]:
     """Compile SPIN's verifier in a folder, and return the command that runs it."""
     (folder / "model.pml").write_text(case.promela, encoding="utf-8")
     for command in ("spin -a model.pml", f"gcc {_PAN} -o pan pan.c"):
@@ -106,7 +106,7 @@ def by_tlc(module: TlaModule, command: Sequence[str]) -> SearchTiming:
     return SearchTiming(counts.distinct, time.perf_counter() - began)
 
 
-def compare(case: PeerBenchmark, rounds: int, *, spin: bool, java: Sequence[str] | None) -> None:
+def compare(case: SpinBenchmark, rounds: int, *, spin: bool, java: Sequence[str] | None) -> None:
     """Measure a case and print it. Raises AssertionError if a count is wrong."""
     model, given = find(case.model), assignments(case.parameters)
     settings = replace(resolve_settings(model, set_=given, symmetry=False), properties=())

@@ -47,7 +47,7 @@ from .measure import prepare
 _THREE_PHASES = "three-phase-commit-system"
 
 
-class FairCommit(TwoPhaseCommit):
+class FairTwoPhaseCommit(TwoPhaseCommit):
     """Two-phase commit in which every step but a yes vote is taken in the end."""
 
     steps_happen = weak_fairness(action, deliver, each=True)
@@ -109,7 +109,7 @@ class LivenessStressSpec(Spec):
 
 def rows() -> Iterator[tuple[str, Instance, list[str]]]:
     """The instances, each with properties that hold."""
-    commit = instantiate(FairCommit, {"rms": 8})
+    commit = instantiate(FairTwoPhaseCommit, {"rms": 8})
     for names in (["ends"], ["ends", "learns"], ["can_end"]):
         yield "two-phase commit, 8 managers", commit, names
     yield "one component", instantiate(LivenessStressSpec, {"dials": 6}), ["stops"]

@@ -17,7 +17,7 @@ from ..checkers.specs.explorer import explore
 from ..cli.catalog.registry import find
 from ..cli.running.instances import build
 from ..language.ir.nodes import PropertyKind
-from .growth import MODELS, SizedInstance, sizes
+from .growth import MODELS, ScalingBenchmarkCase, sizes
 from .measure import prepare
 
 Check = Callable[..., CheckResult]
@@ -26,7 +26,7 @@ _STATES = 500_000, 11_000_000  # the largest instance of a model between these i
 _FRACTIONS = (10, 5, 3, 2)  # of the memory: the smallest that is enough is taken
 
 
-def variants(size: SizedInstance, cluster: str | None) -> Iterator[tuple[str, Check]]:
+def variants(size: ScalingBenchmarkCase, cluster: str | None) -> Iterator[tuple[str, Check]]:
     """The ways to check an instance. The first is the standard."""
     instance = build(find(size.model), size.settings.parameters, size.settings.flaws)
     kinds = {one.name: one.kind for one in instance.ir.properties}
@@ -52,7 +52,7 @@ def variants(size: SizedInstance, cluster: str | None) -> Iterator[tuple[str, Ch
             return
 
 
-def compare(size: SizedInstance, rounds: int, cluster: str | None) -> None:
+def compare(size: ScalingBenchmarkCase, rounds: int, cluster: str | None) -> None:
     """Measure an instance and print it. Raises AssertionError if a count is wrong."""
     checks = dict(variants(size, cluster))
     turns = [[check() for check in checks.values()] for _ in range(rounds)]

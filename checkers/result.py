@@ -166,7 +166,7 @@ INTERRUPTED = "interrupted"
 
 
 @dataclass(frozen=True)
-class RandomCoverage:
+class RandomSearchCoverage:
     """Coverage of a random search.
 
     `states` counts abstract states, and `latest` is the last run that found a new one. `branches`
@@ -274,7 +274,7 @@ class CheckResult:
     events: int | None = None
     obligations: tuple[ProofObligation, ...] = ()
     unproved: tuple[Violation, ...] = ()
-    reach: RandomCoverage | None = None
+    reach: RandomSearchCoverage | None = None
     other_sizes: tuple[OtherSizeCheck, ...] = ()
     symmetry_obstacles: tuple[SymmetryObstacle, ...] = ()
     left_out: Mapping[str, int] = field(default_factory=dict)
@@ -293,7 +293,7 @@ class CheckResult:
     workers: int = field(default=1, compare=False)
     disk_bytes: int = field(default=0, compare=False)
     exchanged_bytes: int = field(default=0, compare=False)
-    walked: RandomCoverage | None = None
+    walked: RandomSearchCoverage | None = None
     remarks: tuple[tuple[str, str], ...] = ()
     stopped_by: str = ""
     open_for: tuple[str, ...] = ()

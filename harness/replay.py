@@ -28,8 +28,8 @@ from ..traces.partial_states import IGNORE, Named
 from ..traces.trace import OF_RUNS, Outcome, Trace, TraceError
 from .adapter import AnyAdapter, Control, TrustingAdapter
 from .coroutines import strict_awaiting
-from .lockstep.coverage import ComparisonCoverage, pending_work, shows_anything
-from .lockstep.fair_runs import FairnessProbe
+from .lockstep.coverage import ComparedVariableCounts, pending_work, shows_anything
+from .lockstep.fair_runs import LassoExitTester
 from .lockstep.session_run import (
     LONG_WAIT,
     UNAIMED,
@@ -86,8 +86,8 @@ class ReplayResult:
     allowed: bool = False
     shown: tuple[Named, ...] = field(default=(), repr=False, compare=False)
     blind: str = ""
-    compared: ComparisonCoverage = field(
-        default_factory=ComparisonCoverage, repr=False, compare=False
+    compared: ComparedVariableCounts = field(
+        default_factory=ComparedVariableCounts, repr=False, compare=False
     )
     lifted: LiftedTrace | None = field(default=None, repr=False, compare=False)
     omissions: tuple[Omission, ...] = ()
@@ -329,7 +329,7 @@ class _CodeReplay:
         trusted = adapter.trusted if isinstance(adapter, TrustingAdapter) else ()
         loop = LassoCycle(trace, evaluator, self.ir)
         try:
-            FairnessProbe(loop, run, evaluator, trusted).require_fair()
+            LassoExitTester(loop, run, evaluator, trusted).require_fair()
         except ReplayStopped as stopped:
             return self._agreed(stopped.outcome, last, f"{agree}, but {stopped.reason}")
         result = self._equal(run, shown, last)

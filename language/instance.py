@@ -235,13 +235,13 @@ def instantiate(
     given = dict(parameters or {}), flaws, dict(properties or {})
     require_no_mistakes(spec)
     try:
-        return _InstanceRequest(spec, *given, followed, SourceCache()).translated(CapacityTable())
+        return _InstantiateArgs(spec, *given, followed, SourceCache()).translated(CapacityTable())
     except SpecErrors as errors:
         raise with_causes(spec, errors) from None
 
 
 @dataclass(frozen=True)
-class _InstanceRequest:
+class _InstantiateArgs:
     """The arguments of `instantiate`, and the sources as they were then: files may change."""
 
     spec: type[Spec]
@@ -258,7 +258,7 @@ class _InstanceRequest:
             return self.translated(capacities.grown(short, followed=self.followed))
 
 
-def _translated(request: _InstanceRequest, capacities: CapacityTable) -> Instance:
+def _translated(request: _InstantiateArgs, capacities: CapacityTable) -> Instance:
     spec, flaws, followed = request.spec, request.flaws, request.followed
     sources, sink = request.sources, DiagnosticSink()
     with declaration_errors(sources, sink):

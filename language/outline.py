@@ -36,7 +36,7 @@ class SpecOutline(SpecIR):
 
 
 @dataclass(frozen=True)
-class OutlinedClaim(Property):
+class UncompiledProperty(Property):
     """A property of an outline, with all values of its parameters."""
 
     cases: tuple[tuple[Value, ...], ...] = ()
@@ -67,8 +67,8 @@ def outline_of(semantics: CPythonSemantics, reason: str = "") -> SpecOutline:
     )
 
 
-def _claim(claim: PropertyRule) -> OutlinedClaim:
-    return OutlinedClaim(
+def _claim(claim: PropertyRule) -> UncompiledProperty:
+    return UncompiledProperty(
         claim.name,
         claim.kind,
         _UNSEEN,

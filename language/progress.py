@@ -10,14 +10,14 @@ from typing import NamedTuple
 from .ir.nodes import Action, Const, Expr, Fairness, Kind, Property, Require, SpecIR
 from .ir.types import EnumType, NodeType, Type
 from .ir.walk import find, substituted
-from .outline import OutlinedClaim
+from .outline import UncompiledProperty
 from .values.core import Value
 from .values.domains import values_of
 from .values.labels import Label
 from .values.universe import Universe
 
 
-class ClaimInstance(NamedTuple):
+class ClaimWithArguments(NamedTuple):
     """A claim for one value of each of its parameters."""
 
     arguments: tuple[Value, ...]
@@ -33,17 +33,17 @@ class FairnessObligation(NamedTuple):
     values: tuple[Value, ...]
 
 
-def cases(claim: Property, universe: Universe) -> list[ClaimInstance]:
+def cases(claim: Property, universe: Universe) -> list[ClaimWithArguments]:
     """The cases of a claim, in canonical order. They may name nodes, and so lack symmetry."""
-    if isinstance(claim, OutlinedClaim):
-        return [ClaimInstance(one, claim.predicate, claim.when) for one in claim.cases]
+    if isinstance(claim, UncompiledProperty):
+        return [ClaimWithArguments(one, claim.predicate, claim.when) for one in claim.cases]
     found = []
     for binding in product(*(enumerate(values_of(p.type, universe)) for p in claim.parameters)):
         predicate, when = claim.predicate, claim.when
         for parameter, (position, value) in zip(claim.parameters, binding, strict=True):
             literal = _literal(parameter.type, position, value)
             predicate, when = substituted((predicate, when), parameter.name, literal)
-        found.append(ClaimInstance(tuple(value for _, value in binding), predicate, when))
+        found.append(ClaimWithArguments(tuple(value for _, value in binding), predicate, when))
     return found
 
 

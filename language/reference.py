@@ -251,10 +251,10 @@ class ReferenceSemantics:
             return ""
         if label is not None and _limited(self.taken(state, label)):
             return ""
-        from .cpython.semantics import CPythonSemantics, ExactState
+        from .cpython.semantics import AliasedState, CPythonSemantics
 
         with contextlib.suppress(*_NO_OPINION):
-            exact = ExactState.of(self.machine, snapshot)
+            exact = AliasedState.of(self.machine, snapshot)
             return CPythonSemantics(self.machine).printed(exact, label)
         return ""
 

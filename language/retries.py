@@ -64,7 +64,7 @@ def growing(work: Callable[Concatenate[Instance, P], R]) -> Callable[Concatenate
     return cast("Callable[Concatenate[Instance, P], R]", run)
 
 
-class GrowingEvaluator:
+class AutoCapacityEvaluator:
     """An evaluator that grows by itself, for steps out of the states of the instance `like`."""
 
     def __init__(self, instance: Instance, like: Instance) -> None:

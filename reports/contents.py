@@ -15,7 +15,7 @@ from .doubts import omissions_of
 from .implementations import ImplementationResults
 from .judged import CiVerdict, JobResult, PropertySource
 from .listing import CoverageListing
-from .measures import MeasureReport
+from .measures import MarkovReport
 
 GOOD = ("holds", "reached")
 _VERDICTS = ("violated", "unreached", "inconclusive", "limited", *GOOD, "not checked")
@@ -149,7 +149,7 @@ class ProtocolReport:
     definitions: Mapping[str, str] = field(default_factory=dict)
     premises: tuple[ModelAssumption, ...] = ()
     glossary: SpecGlossary = SpecGlossary()
-    measurements: tuple[MeasureReport, ...] = ()
+    measurements: tuple[MarkovReport, ...] = ()
     review: ReviewResult | None = None
     helpers: Mapping[str, str] = field(default_factory=dict)
 

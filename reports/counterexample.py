@@ -13,7 +13,7 @@ from ..language.values.core import FrozenBag, Node, Value
 from ..language.values.frozen_dicts import OrderedItems
 from ..language.values.labels import Label
 from ..language.values.universe import Universe
-from ..traces.claims.properties import PropertyValues, property_values
+from ..traces.claims.properties import PropertyOnTrace, property_values
 from ..traces.differences import FieldDiff
 from ..traces.display.events import SYSTEM, DiagramEvent, events_of, lanes, message_text, sent_in
 from ..traces.display.glossary import ANY_STEP
@@ -85,7 +85,7 @@ class CounterexampleView:
     command: str
     processes: tuple[str, ...]
     nodes: tuple[str, ...]
-    properties: tuple[PropertyValues, ...]
+    properties: tuple[PropertyOnTrace, ...]
     steps: tuple[TraceRow, ...]
     lanes: tuple[ReplayLane, ...]
     trapped: str = ""
@@ -131,7 +131,7 @@ def _steps(
     labels: Sequence[Label],
     found: Sequence[DiagramEvent],
     sent: Sequence[int | None],
-    properties: Sequence[PropertyValues],
+    properties: Sequence[PropertyOnTrace],
 ) -> Iterator[TraceRow]:
     yield TraceRow(0, "", None, tuple(_first(trace.named(0))), _truth(properties, 0))
     for number, (label, event) in enumerate(zip(labels, found, strict=True), start=1):
@@ -150,7 +150,7 @@ def _is_map(value: Value) -> bool:
     return isinstance(value, Mapping) and not isinstance(value, FrozenBag | OrderedItems)
 
 
-def _truth(properties: Sequence[PropertyValues], number: int) -> str:
+def _truth(properties: Sequence[PropertyOnTrace], number: int) -> str:
     words = {True: TRUE, False: FALSE, None: NONE}
     return "".join(words[one.values[number]] for one in properties)
 

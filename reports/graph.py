@@ -21,7 +21,7 @@ _BEFORE = 2  # steps of the path
 
 
 @dataclass(frozen=True)
-class DrawnState:
+class StateGraphNode:
     """A state. `label` has the lines of the step that leads there, if there is room."""
 
     x: int
@@ -36,7 +36,7 @@ class DrawnState:
 class StateGraphLayout:
     """States, and steps as their outline in SVG, their name, and their marks."""
 
-    dots: tuple[DrawnState, ...]
+    dots: tuple[StateGraphNode, ...]
     lines: tuple[tuple[str, str, str], ...]
     height: int
     is_whole: bool
@@ -65,7 +65,7 @@ def picture(
     for state, own in paths.items():
         marks = "here" if state == states[-1] else "walked" * (state in states)
         violated = tuple(navigator.violated([state]))
-        dots.append(DrawnState(*places[state], own, labels[state], marks, violated))
+        dots.append(StateGraphNode(*places[state], own, labels[state], marks, violated))
     lines = _lines(navigator, places, states)
     return StateGraphLayout(tuple(dots), lines, height, paths is navigator.whole)
 

@@ -12,7 +12,7 @@ from ..support.omissions import Omission, SourceLine
 from ..support.results import Status, VerdictEnum
 from ..traces.itf.document import ItfDocument
 from .json_objects import Json, check_json, conformance_json, replay_pair_json
-from .summaries import CheckSummary, ConformanceSummary, MistakeVerdict, ReplayPair, RunInputs
+from .summaries import CheckSummary, ConformanceSummary, FlawVerdict, ReplayPair, RunInputs
 
 
 class CiVerdict(VerdictEnum):
@@ -171,4 +171,4 @@ class JobResult:
         """True for code that leaves its spec, in a conformance test or a replay."""
         test = self.evidence
         driven = isinstance(test, ConformanceSummary) and test.verdict.status is Status.VIOLATED
-        return driven or self.verdict is MistakeVerdict.DIFFERS
+        return driven or self.verdict is FlawVerdict.DIFFERS

@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from decimal import Decimal
 
-from ..checkers.specs.measure.dependencies import TopLevelComponent
-from ..checkers.specs.measure.figures import CONFIDENCE, IntervalCause, MeasureResult, MetricValue
+from ..checkers.specs.measure.dependencies import TopServiceAvailability
+from ..checkers.specs.measure.figures import CONFIDENCE, InexactReason, MarkovResult, MetricValue
 from ..checkers.specs.measure.units import YEAR, duration_text
 from ..support.omissions import Omission, OmissionKind
 from .charts import SvgChart, curve
@@ -16,9 +16,9 @@ from .charts import SvgChart, curve
 _DIGITS = 7
 _WIDTH = 40
 _CAUSES = {
-    IntervalCause.SCHEDULES: "depending on the schedule",
-    IntervalCause.BOUND: "depending on what lies beyond a bound",
-    IntervalCause.SAMPLING: f"with {CONFIDENCE:.0%} confidence",
+    InexactReason.SCHEDULES: "depending on the schedule",
+    InexactReason.BOUND: "depending on what lies beyond a bound",
+    InexactReason.SAMPLING: f"with {CONFIDENCE:.0%} confidence",
 }
 _Format = Callable[[float, int], str]
 
@@ -40,12 +40,12 @@ def _nines(down: float, digits: int) -> str:
 
 def text_of(figure: MetricValue, shown: _Format = _number, *, falling: bool = False) -> str:
     """A figure with the digits that both its ends agree on, or a range."""
-    if figure.cause is IntervalCause.ROUNDING:
+    if figure.cause is InexactReason.ROUNDING:
         for digits in range(_DIGITS, 0, -1):
             # The ends may straddle a rounding step: half a unit of the last digit is allowed.
             if figure.high - figure.low <= figure.high * 10.0**-digits / 2:
                 return shown((figure.low + figure.high) / 2, digits)
-    digits = 3 if figure.cause is IntervalCause.SAMPLING else 6
+    digits = 3 if figure.cause is InexactReason.SAMPLING else 6
     ends = [shown(one, digits) for one in (figure.low, figure.high)][:: -1 if falling else 1]
     span = " to ".join(ends)
     return span if figure.estimate is None else f"{shown(figure.estimate, digits)} ({span})"
@@ -67,7 +67,7 @@ def _with_cause(text: str, figure: MetricValue) -> str:
     return f"{text}, {_CAUSES[figure.cause]}" if figure.cause in _CAUSES else text
 
 
-def title_of(found: MeasureResult, name: str) -> tuple[str, _Format]:
+def title_of(found: MarkovResult, name: str) -> tuple[str, _Format]:
     """The words for a figure, and its format."""
     asked = found.question
     by = duration_text(asked.by or 0, 6)
@@ -90,7 +90,7 @@ def title_of(found: MeasureResult, name: str) -> tuple[str, _Format]:
     return titles[name], duration_text if name.endswith("_mean") else _number
 
 
-def rows_of(found: MeasureResult) -> list[tuple[str, str]]:
+def rows_of(found: MarkovResult) -> list[tuple[str, str]]:
     """A title and a text for each figure."""
     figures, rows = dict(found.figures), list[tuple[str, str]]()
     if "downtime_per_year" in figures:
@@ -110,7 +110,7 @@ def rows_of(found: MeasureResult) -> list[tuple[str, str]]:
     return rows
 
 
-def method_text(found: MeasureResult) -> str:
+def method_text(found: MarkovResult) -> str:
     """The way in which figures were found."""
     if found.steps is not None:
         return f"simulated for {found.steps:,} steps"
@@ -121,7 +121,7 @@ def method_text(found: MeasureResult) -> str:
 
 
 def dependency_rows(
-    wholes: Sequence[TopLevelComponent], order: Sequence[Sequence[str]]
+    wholes: Sequence[TopServiceAvailability], order: Sequence[Sequence[str]]
 ) -> list[tuple[str, str]]:
     """A title and a text for each fact about the dependencies."""
     rows: list[tuple[str, str]] = []
@@ -163,18 +163,18 @@ class SweepPoint:
     """A measurement, with the value of what is swept; "" without a sweep."""
 
     value: str
-    found: MeasureResult
+    found: MarkovResult
 
 
 @dataclass(frozen=True)
-class MeasureReport:
+class MarkovReport:
     """All that one `quorate measure` has found. `swept` names a parameter or a rate."""
 
     name: str
     setting: str
     points: tuple[SweepPoint, ...] = ()
     swept: str = ""
-    wholes: tuple[TopLevelComponent, ...] = ()
+    wholes: tuple[TopServiceAvailability, ...] = ()
     start_order: tuple[tuple[str, ...], ...] = ()
     rates: tuple[tuple[str, str], ...] = ()
     problem: str = ""
@@ -185,7 +185,7 @@ class MeasureReport:
         titles = dict.fromkeys(title for rows in every for title in rows)
         return [(title, [rows.get(title, "–") for rows in every]) for title in titles]
 
-    def _scoped(self, of: Callable[[MeasureResult], Iterable[Omission]]) -> list[Omission]:
+    def _scoped(self, of: Callable[[MarkovResult], Iterable[Omission]]) -> list[Omission]:
         """Omissions of the points, each with its values of the sweep unless it applies to all."""
         found: dict[Omission, list[str]] = {}
         for point in self.points:

@@ -15,7 +15,7 @@ from .contents import ProtocolReport, ReportedInstance
 from .counterexample import CounterexampleView
 from .findings import SPEC_FIRST, is_broken
 from .judged import CiVerdict, JobResult
-from .summaries import ConformanceSummary, MistakeVerdict, ReplayPair, ViolationSummary
+from .summaries import ConformanceSummary, FlawVerdict, ReplayPair, ViolationSummary
 
 WRONG, OPEN, KNOWN = "wrong", "open", "known"
 """A problem is new, or it is not decided if there is one, or the manifest lists it."""
@@ -28,7 +28,7 @@ _EMPTY = {
 
 
 @dataclass(frozen=True)
-class ProblemStatement:
+class ReportedProblem:
     """A sentence, with the address of its evidence on the page and the line that it is about.
 
     Of several problems with the same `claim`, only the first is told.
@@ -42,9 +42,9 @@ class ProblemStatement:
     claim: str = ""
 
 
-def problems(protocols: Sequence[ProtocolReport]) -> list[ProblemStatement]:
+def problems(protocols: Sequence[ProtocolReport]) -> list[ReportedProblem]:
     """The problems of all protocols, the gravest first."""
-    once: dict[tuple[str, ...], ProblemStatement] = {}
+    once: dict[tuple[str, ...], ReportedProblem] = {}
     for protocol in protocols:
         for one in (*_of_design(protocol), *_of_code(protocol)):
             once.setdefault((protocol.name, one.weight, one.claim or one.text), one)
@@ -82,16 +82,16 @@ def promise(protocol: ProtocolReport, name: str) -> str:
     return f"“{text}” ({name})" if text else name
 
 
-def _of_design(protocol: ProtocolReport) -> Iterator[ProblemStatement]:
+def _of_design(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
     for case in protocol.cases:
         judged = case.judged
         link = f"{protocol.name}/{judged.instance}"
         if judged.ci_verdict is CiVerdict.FAILED:
             told = f"The design could not be checked: {judged.problem}"
-            yield ProblemStatement(WRONG, told, link, judged.place)
+            yield ReportedProblem(WRONG, told, link, judged.place)
         elif judged.ci_verdict is CiVerdict.INCONCLUSIVE:
             told = f"The check of {judged.instance} has no answer: {judged.reason}."
-            yield ProblemStatement(OPEN, told, link)
+            yield ReportedProblem(OPEN, told, link)
         elif judged.ci_verdict is CiVerdict.SURPRISING:
             yield from _surprises(protocol, case, link)
         elif not case.flaws:
@@ -102,12 +102,12 @@ def _of_design(protocol: ProtocolReport) -> Iterator[ProblemStatement]:
             told = f"The promise {promise(protocol, finding.subject)} says nothing in "
             told += f"{', '.join(finding.instances)}: {_EMPTY[finding.kind]}."
             place = SourceLine(finding.file, finding.line) if finding.file else None
-            yield ProblemStatement(WRONG, told, f"{protocol.name}/review", place)
+            yield ReportedProblem(WRONG, told, f"{protocol.name}/review", place)
 
 
 def _surprises(
     protocol: ProtocolReport, case: ReportedInstance, link: str
-) -> Iterator[ProblemStatement]:
+) -> Iterator[ReportedProblem]:
     judged = case.judged
     violations = judged.check.violations
     new = [one for one in violations if one.property != judged.violates]
@@ -121,7 +121,7 @@ def _surprises(
     else:
         told = f"The design behaves differently than was recorded for {judged.instance}: "
         told += f"{'; '.join(judged.surprises)}."
-    yield ProblemStatement(WRONG, told, link, judged.described)
+    yield ReportedProblem(WRONG, told, link, judged.described)
 
 
 def _violation(
@@ -130,7 +130,7 @@ def _violation(
     violation: ViolationSummary,
     weight: str,
     link: str,
-) -> ProblemStatement:
+) -> ReportedProblem:
     name, kind, length = violation.property, violation.kind, violation.length
     said = promise(protocol, name)
     steps = "at the very start" if length == 1 else f"after {counted((length or 1) - 1, 'step')}"
@@ -150,22 +150,22 @@ def _violation(
     has_run = case.shown is not None and case.shown.property == name
     text = f"The design{flawed} {told} (in the configuration {case.judged.instance})."
     same = name if weight == WRONG else ""
-    return ProblemStatement(weight, text, link, place, has_run, claim=same)
+    return ReportedProblem(weight, text, link, place, has_run, claim=same)
 
 
 def _mistake(case: ReportedInstance) -> str:
     return f"The known mistake “{'; '.join(one.text for one in case.flaws)}”"
 
 
-def _of_code(protocol: ProtocolReport) -> Iterator[ProblemStatement]:
+def _of_code(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
     for code in protocol.code:
         for judged in code.judged:
             link, subject = f"{protocol.name}/code", f"The code ({code.name})"
             if judged.ci_verdict is CiVerdict.FAILED:
                 told = f"{subject} could not be compared with the design: {judged.problem}"
-                yield ProblemStatement(WRONG, told, link, judged.place)
+                yield ReportedProblem(WRONG, told, link, judged.place)
             elif judged.ci_verdict is CiVerdict.INCONCLUSIVE:
-                yield ProblemStatement(OPEN, _undecided(protocol, judged, subject), link)
+                yield ReportedProblem(OPEN, _undecided(protocol, judged, subject), link)
             elif judged.surprises or judged.expected == "wrong":
                 yield _wrong_code(protocol, judged, subject)
 
@@ -184,7 +184,7 @@ def _undecided(protocol: ProtocolReport, judged: JobResult, subject: str) -> str
 
 def _follows(judged: JobResult) -> bool:
     """True if code without flaws follows a counterexample to its end."""
-    if judged.verdict is not MistakeVerdict.MISTAKEN or not isinstance(judged.evidence, ReplayPair):
+    if judged.verdict is not FlawVerdict.MISTAKEN or not isinstance(judged.evidence, ReplayPair):
         return False
     followed = judged.evidence.without_flaws.outcome is Outcome.REPRODUCED
     return followed and judged.readings[0].mark is CodeGrade.BAD
@@ -201,7 +201,7 @@ def broken_by_code(protocol: ProtocolReport) -> dict[str, str]:
     return found
 
 
-def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> ProblemStatement:
+def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> ReportedProblem:
     weight = WRONG if judged.surprises else KNOWN
     driven = (c.shown for c in protocol.conformed if c.implementation == judged.implementation)
     if not judged.readings and (shown := next(driven, None)):
@@ -213,19 +213,19 @@ def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> Pr
             told = f"{subject} has a race: {race.reason}."
         told += f" {SPEC_FIRST}" * any(is_broken(case.judged) for case in protocol.cases)
         link = f"{protocol.name}/code/{judged.implementation}"
-        return ProblemStatement(weight, told, link, judged.place, has_run=True)
+        return ReportedProblem(weight, told, link, judged.place, has_run=True)
     case, link = _case_of(protocol, judged), f"{protocol.name}/{judged.instance}"
     if case and _follows(judged):
         told = f"{subject} breaks the promise {promise(protocol, case.judged.violates or '')}"
         if isinstance(judged.evidence, ReplayPair) and judged.evidence.fails_without_flaws:
             name = case.judged.violates or ""  # the design's own problem says it all
-            return ProblemStatement(weight, f"{told}, as does the design.", link, claim=name)
+            return ReportedProblem(weight, f"{told}, as does the design.", link, claim=name)
         told += "".join(f": {one.text}" for one in case.flaws)
         has_run = case.shown is not None
-        return ProblemStatement(weight, f"{told}.", link, judged.place, has_run=has_run)
+        return ReportedProblem(weight, f"{told}.", link, judged.place, has_run=has_run)
     why = judged.surprises or [one.text for one in judged.readings] or ["it differs"]
     told = f"{subject} does not behave as expected in {judged.instance}: {why[0]}."
-    return ProblemStatement(weight, told, link, judged.place, has_run=bool(case and case.shown))
+    return ReportedProblem(weight, told, link, judged.place, has_run=bool(case and case.shown))
 
 
 def _parting(shown: CounterexampleView) -> str:

@@ -147,7 +147,7 @@ class ReplaySummary:
     omissions: tuple[Omission, ...]
 
 
-class MistakeVerdict(VerdictEnum):
+class FlawVerdict(VerdictEnum):
     """The verdict on code that was tried on a counterexample.
 
     MISTAKEN code has the mistake, and code that DIFFERS leaves a run that the correct spec allows.

@@ -152,7 +152,7 @@ def _kernel(n: int) -> Any:
 
 
 @dataclass(frozen=True)
-class YardstickTiming:
+class BaselineSearchTiming:
     """Figures of one run; `memory_bytes` is table and arena."""
 
     distinct: int
@@ -162,7 +162,7 @@ class YardstickTiming:
     memory_bytes: int
 
 
-def run(rms: int, states: int) -> YardstickTiming:
+def run(rms: int, states: int) -> BaselineSearchTiming:
     """Search once, with room for a known number of states."""
     search = _kernel(rms)
     buckets = int(states / _LOAD) // 8 + 8
@@ -175,4 +175,4 @@ def run(rms: int, states: int) -> YardstickTiming:
     buffers = map(ctypes.addressof, (filter_, hashes, figures))
     count = search.ctypes(table.address, buckets, arena.address, *buffers)
     seconds = time.perf_counter() - started
-    return YardstickTiming(count, figures[0], figures[1], seconds, 64 * buckets + 8 * states)
+    return BaselineSearchTiming(count, figures[0], figures[1], seconds, 64 * buckets + 8 * states)

@@ -7,11 +7,11 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from ...checkers.specs.measure.figures import MeasureResult
+from ...checkers.specs.measure.figures import MarkovResult
 from ...cli.catalog.manifest import MeasureEntry
 from ...cli.catalog.registry import from_class
 from ...cli.catalog.settings import resolve_settings
-from ...cli.running.measure import MeasureLimits, run
+from ...cli.running.measure import MarkovLimits, run
 from ...language import Spec
 from .qcomp import KanbanSystem, PollingServer, WorkstationCluster
 
@@ -27,12 +27,12 @@ class PublishedResult(NamedTuple):
     within: float
     states: int
 
-    def measured(self) -> MeasureResult:
+    def measured(self) -> MarkovResult:
         """Our answer."""
         model = from_class(self.spec)
         rates = re.sub(r"\B(?=[A-Z])", "_", self.spec.__name__).lower() + ".toml"
         settings = resolve_settings(model, set_=[self.setting])
-        found = run(model, settings, self.asked, Path(__file__).with_name(rates), MeasureLimits())
+        found = run(model, settings, self.asked, Path(__file__).with_name(rates), MarkovLimits())
         return found.points[0].found
 
 

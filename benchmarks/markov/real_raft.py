@@ -17,7 +17,7 @@ from typing import Any
 from ...cli.catalog.manifest import MeasureEntry
 from ...cli.catalog.registry import find
 from ...cli.catalog.settings import resolve_settings
-from ...cli.running.measure import MeasureLimits, run
+from ...cli.running.measure import MarkovLimits, run
 from ...reports.measures import aligned
 
 GAP = 0.25
@@ -43,7 +43,7 @@ def predicted(start_up: float) -> list[float]:
     with tempfile.TemporaryDirectory() as folder:
         rates = Path(folder, "rates.toml")
         rates.write_text(RATES.format(restart=1 + start_up))
-        found = run(model, resolve_settings(model), asked, rates, MeasureLimits())
+        found = run(model, resolve_settings(model), asked, rates, MarkovLimits())
     figures = found.points[0].found.figures
     times = [figures[f"recovery_{name}"].high for name in ("mean", "p50", "p90")]
     return [figures["share"].high, 60 * figures["unavailability"].high / times[0], *times]

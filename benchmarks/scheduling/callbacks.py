@@ -16,7 +16,7 @@ from ...checkers.code.interleaving.running import run
 from ...checkers.code.interleaving.strategies import strategy
 from ...harness.event_loop.intercepting import intercepting
 from ...harness.event_loop.schedule import Schedule
-from ...harness.event_loop.scheduler import DecisionMaker
+from ...harness.event_loop.scheduler import DelayChooser
 
 CLIENTS, ROUNDS, RUNS = 4, 100, 20
 
@@ -90,7 +90,7 @@ def compare(program: Callable[[], Coroutine[Any, Any, None]]) -> None:
     real = rate(lambda _: asyncio.run(program()))
     limits: dict[str, Any] = {"patience": math.inf, "limit": 60}
     with intercepting():
-        shape = run(program, DecisionMaker(Schedule()), **limits).shape
+        shape = run(program, DelayChooser(Schedule()), **limits).shape
         ours = rate(lambda seed: run(program, strategy(Schedule(seed=seed), shape, 1), **limits))
     print(f"{program.__name__:8} {ours:9,.0f}/s   asyncio {real:9,.0f}/s   {ours / real:.2f} times")
 

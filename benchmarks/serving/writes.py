@@ -48,7 +48,7 @@ class BenchmarkedCluster:
 
 
 @dataclass
-class WriteTotals:
+class WriteBenchmarkTotals:
     """The sums over the turns of one system with one number of clients."""
 
     latencies: list[float] = field(default_factory=list)
@@ -118,7 +118,7 @@ async def _grpc_client(stack: AsyncExitStack, port: int) -> Write:
 
 
 async def turn(
-    system: BenchmarkedCluster, clients: int, seconds: float, tally: WriteTotals
+    system: BenchmarkedCluster, clients: int, seconds: float, tally: WriteBenchmarkTotals
 ) -> None:
     """Let the clients write for a while."""
 
@@ -142,7 +142,7 @@ async def compare(systems: dict[str, BenchmarkedCluster], seconds: float, turns:
     """Print a row for each system and number of clients."""
     print("clients  system        writes/cpu s  ratio  writes/s  p50 ms  p90 ms  p99 ms  load")
     for clients in (1, 64):
-        tallies = {name: WriteTotals() for name in systems}
+        tallies = {name: WriteBenchmarkTotals() for name in systems}
         for name in [*systems] * turns:
             await turn(systems[name], clients, seconds, tallies[name])
         rates = {name: len(one.latencies) / one.processor for name, one in tallies.items()}

@@ -52,7 +52,7 @@ def line_coverage(
     """Measure the line coverage of an instance within the limits. Raises as `graph_of` does."""
     graph = graph_of(instance, max_states=max_states, time_limit=time_limit)
     ir = instance.ir
-    marker = _BlockInstrumenter()
+    marker = _CoverageInstrumenter()
     actions = tuple(dataclasses.replace(one, body=marker.body(one.body)) for one in ir.actions)
     times = _times(graph, SpecIR(ir.name, ir.sorts, ir.variables, actions), marker)
     ran: Counter[Line] = Counter()
@@ -72,7 +72,7 @@ def line_coverage(
 
 
 @dataclass
-class _BlockInstrumenter:
+class _CoverageInstrumenter:
     """Adds a flag variable to every nested block of an action, set when the block runs."""
 
     lines: dict[str, frozenset[Line]] = field(default_factory=dict)
@@ -97,7 +97,7 @@ class _BlockInstrumenter:
         return (set_flag(name), *self.body(body))
 
 
-def _times(graph: StateGraph, spec: SpecIR, marker: _BlockInstrumenter) -> Counter[str]:
+def _times(graph: StateGraph, spec: SpecIR, marker: _CoverageInstrumenter) -> Counter[str]:
     """Count the steps that enter each block."""
     if not marker.lines:
         return Counter()

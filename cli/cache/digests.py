@@ -85,7 +85,7 @@ class _UndigestableValue(Exception):
 
 
 @dataclasses.dataclass(frozen=True)
-class _DeclaredTypes:
+class _TypesInDeclaration:
     """Types in a declaration. Naming a class there does not call it."""
 
     inside: Any
@@ -135,7 +135,7 @@ class _DigestCollector:
         """
         if type(value) in _PLAIN:
             return repr(value)
-        if isinstance(value, _DeclaredTypes):
+        if isinstance(value, _TypesInDeclaration):
             return self.within(value.inside, trusted=True)
         if type(value) in _HOLDERS or self._trusted:
             return self.told(value)
@@ -228,7 +228,7 @@ class _DigestCollector:
         if " at 0x" in text:
             raise _UndigestableValue
         declared = typing.get_origin(value) is not None or isinstance(value, _DECLARED)
-        inside = self.value(_DeclaredTypes(parts) if declared else parts)
+        inside = self.value(_TypesInDeclaration(parts) if declared else parts)
         return f"{self.definition(type(value))}{text}{inside}"
 
 
@@ -238,7 +238,7 @@ def _parts(value: Any) -> list[Any]:
         fields = [getattr(value, field.name) for field in dataclasses.fields(value)]
         return [*fields, _attributes(value)]
     if isinstance(value, dataclasses.Field):
-        return [_DeclaredTypes(value.type), *(getattr(value, name) for name in _FIELD)]
+        return [_TypesInDeclaration(value.type), *(getattr(value, name) for name in _FIELD)]
     if isinstance(value, SimpleNamespace):
         return [vars(value)]
     home = type(value).__module__
@@ -276,12 +276,12 @@ def _function(function: FunctionType) -> Iterator[Any]:
     yield [_content(cell) for cell in function.__closure__ or ()]
 
 
-def _annotations(found: dict[str, Any], module: ModuleType) -> _DeclaredTypes:
+def _annotations(found: dict[str, Any], module: ModuleType) -> _TypesInDeclaration:
     if any(
         isinstance(one, str) and annotation_reads_outside(one, module) for one in found.values()
     ):
         raise _UndigestableValue
-    return _DeclaredTypes(found)
+    return _TypesInDeclaration(found)
 
 
 def _content(cell: CellType) -> Any:

@@ -84,7 +84,7 @@ class ImplementationEntry:
 
 
 @dataclass(frozen=True)
-class LiftEntry:
+class RefiningCodeEntry:
     """The code of a model that refines this one, on which counterexamples are replayed."""
 
     name: str
@@ -319,7 +319,7 @@ FAMILIES: dict[str, type] = {
     "runs": RunEntry,
     "defects": DefectEntry,
     "survivors": SurvivorEntry,
-    "lifts": LiftEntry,
+    "lifts": RefiningCodeEntry,
     "measures": MeasureEntry,
 }
 """The arrays of tables in a manifest, each with the class whose fields are its keys."""
@@ -356,11 +356,11 @@ class Manifest:
     invariants: tuple[str, ...] = ()
     without: tuple[str, ...] = ()
     own_bounds: bool = False
-    lifts: tuple[LiftEntry, ...] = ()
+    lifts: tuple[RefiningCodeEntry, ...] = ()
     no_code: Mapping[str, str] = dataclasses.field(default_factory=dict)
     measures: tuple[MeasureEntry, ...] = ()
 
-    def lift(self, name: str | None) -> LiftEntry | None:
+    def lift(self, name: str | None) -> RefiningCodeEntry | None:
         """The lift of that name, if there is one."""
         return next((one for one in self.lifts if one.name == name), None)
 
@@ -432,7 +432,7 @@ def _manifest(path: Path, text: str) -> Manifest:
     table = whole.table(("model", "flaws", "no_code", *FAMILIES, *RATE_TABLES))
     if not isinstance(whole.value.get("model"), dict):
         raise whole.error("no [model] table")
-    about = table["model"].decoded(ModelEntry)
+    about = table["model"].decoded(ManifestSpecEntry)
     entries: dict[str, Any] = {key: _entries(table, key, kind) for key, kind in FAMILIES.items()}
     entries["implementations"] = _with_adapters(entries["implementations"], about.name, path)
     manifest = Manifest(
@@ -451,7 +451,7 @@ def _manifest(path: Path, text: str) -> Manifest:
 
 
 @dataclass(frozen=True)
-class ModelEntry:
+class ManifestSpecEntry:
     """The spec that the manifest is about."""
 
     name: str

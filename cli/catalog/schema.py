@@ -21,7 +21,7 @@ from .manifest import (
     RATE_TABLES,
     ImplementationEntry,
     InstanceEntry,
-    ModelEntry,
+    ManifestSpecEntry,
 )
 
 Schema = dict[str, Any]
@@ -93,7 +93,7 @@ _RATES = {
 
 def schema() -> Schema:
     """The schema. Rules that relate two keys, or a key and the spec, are left to the parser."""
-    keys = {"model": _entry(ModelEntry)}
+    keys = {"model": _entry(ManifestSpecEntry)}
     for name, kind in FAMILIES.items():
         entry = _entry(kind)
         keys[name] = _told(entry["description"], {"type": "array", "items": entry})

@@ -24,7 +24,7 @@ MOST = 15
 
 
 @dataclass(frozen=True)
-class ExplicitSettings:
+class CliOverrides:
     """The explicit values of `--set`, `--flaw`, `--property` and the reductions."""
 
     parameters: Mapping[str, Setting]
@@ -53,7 +53,7 @@ class CheckSettings:
     deadlock: bool
     symmetry: bool | None
     entry: InstanceEntry | None
-    given: ExplicitSettings
+    given: CliOverrides
     bounds: FlawBounds | None = None
     """The instance that supplied the bounds, if none was named."""
 
@@ -106,7 +106,7 @@ def resolve_settings(
     Without a manifest all properties are checked. Raises UsageError.
     """
     parameters = _parse_assignments(model, set_)
-    given = ExplicitSettings(parameters, _once(flaws), _once(properties), symmetry)
+    given = CliOverrides(parameters, _once(flaws), _once(properties), symmetry)
     first = _first(model, given)
     entry = model.instance(instance) if instance is not None else None
     if instance is None and not given.changes:
@@ -140,7 +140,7 @@ def _with_claims(model: Model, names: Iterable[str], implied: set[str]) -> tuple
     return _once([*named, *claims])
 
 
-def _first(model: Model, given: ExplicitSettings) -> InstanceEntry | None:
+def _first(model: Model, given: CliOverrides) -> InstanceEntry | None:
     """The default instance. A base's is taken only if the spec cannot do without it."""
     needed = {name for name, one in model.parameters.items() if one.default is None}
     if model.nearest is None or (model.manifest is None and needed <= given.parameters.keys()):
@@ -164,7 +164,7 @@ def _lent(
 
 
 def _symmetry(
-    given: ExplicitSettings, entry: InstanceEntry | None, bounds: FlawBounds | None
+    given: CliOverrides, entry: InstanceEntry | None, bounds: FlawBounds | None
 ) -> bool | None:
     if given.symmetry is not None:
         return given.symmetry
@@ -184,7 +184,7 @@ def _once(names: Iterable[str]) -> tuple[str, ...]:
 
 
 def _claimed(
-    model: Model, entry: InstanceEntry | None, given: ExplicitSettings, bounds: FlawBounds | None
+    model: Model, entry: InstanceEntry | None, given: CliOverrides, bounds: FlawBounds | None
 ) -> tuple[str, ...] | None:
     """The properties to check where none is named; None: all."""
     lender = bounds.entry if bounds else entry
@@ -225,13 +225,13 @@ def non_defaults(model: Model, parameters: Mapping[str, Setting]) -> dict[str, S
     return {name: value for name, value in parameters.items() if value != usual.get(name)}
 
 
-class UnlistedInstance(InstanceEntry):
+class InstanceWithoutManifest(InstanceEntry):
     """An instance that no manifest has, so that `--instance` cannot name it."""
 
 
 def instance_options(settings: CheckSettings, parameters: Mapping[str, Setting]) -> list[str]:
     """The options that select the same instance again."""
-    entry = None if isinstance(settings.entry, UnlistedInstance) else settings.entry
+    entry = None if isinstance(settings.entry, InstanceWithoutManifest) else settings.entry
     given = settings.given
     words = [] if entry is None else ["--instance", entry.name]
     # Values from the first instance are spelled out, because the manifest may be reordered.

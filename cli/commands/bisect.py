@@ -38,7 +38,7 @@ class BisectVerdict(VerdictEnum):
 
 
 @dataclass(frozen=True)
-class VersionResult:
+class BisectStepResult:
     """The result for one version. `bad` is True if it reproduces the trace, None if unknown."""
 
     bad: bool | None
@@ -52,8 +52,8 @@ class VersionBisection:
     """A binary search over versions, oldest first, that remembers each result."""
 
     versions: tuple[str, ...]
-    attempt: Callable[[str], VersionResult]
-    tried: dict[int, VersionResult] = field(default_factory=dict)
+    attempt: Callable[[str], BisectStepResult]
+    tried: dict[int, BisectStepResult] = field(default_factory=dict)
 
     def bad(self, index: int) -> bool:
         """Return True if the version reproduces the trace."""
@@ -163,7 +163,7 @@ def bisect(
 
     progress = ProgressDisplay(quiet=output.on_stdout)
 
-    def attempt(version: str) -> VersionResult:
+    def attempt(version: str) -> BisectStepResult:
         progress.say(f"trying {package} {version}")
         return _attempt(loaded, f"{implementation}@{version}")
 
@@ -195,7 +195,7 @@ def interrupted(
 ) -> CommandResult[VersionBisection]:
     """Write the JSON object of an interrupted search, which may not have begun."""
     search = search or VersionBisection(
-        (), lambda version: VersionResult(None, Outcome.INCONCLUSIVE, "")
+        (), lambda version: BisectStepResult(None, Outcome.INCONCLUSIVE, "")
     )
     word, omissions = BisectVerdict.INCONCLUSIVE, (*search.omissions(), INTERRUPTION)
     JsonOutput(json).write(_document(path, package, search, word, reason=INTERRUPTED), omissions)
@@ -267,19 +267,19 @@ def _implementation(loaded: LoadedTrace, package: str) -> str:
     return names[package]
 
 
-def _attempt(loaded: LoadedTrace, against: str) -> VersionResult:
+def _attempt(loaded: LoadedTrace, against: str) -> BisectStepResult:
     """Replay on one version. The result is unknown if it cannot be installed or driven."""
     try:
         result = run(loaded, against)
     except UsageError as error:
-        return VersionResult(None, Outcome.ADAPTER_ERROR, f": {str(error).splitlines()[0]}")
+        return BisectStepResult(None, Outcome.ADAPTER_ERROR, f": {str(error).splitlines()[0]}")
     if result.on == SPEC:
         raise UsageError(f"{loaded.path}: not a run of its spec: {result.reason}")
     if result.outcome in _UNDECIDED:
-        return VersionResult(None, result.outcome, f": {result.reason}")
+        return BisectStepResult(None, result.outcome, f": {result.reason}")
     place = f" at step {result.step}" + (f", {step_text(result.label)}" if result.label else "")
     omissions = located(loaded.model, result.omissions)
-    return VersionResult(result.outcome is Outcome.REPRODUCED, result.outcome, place, omissions)
+    return BisectStepResult(result.outcome is Outcome.REPRODUCED, result.outcome, place, omissions)
 
 
 def _versions(search: VersionBisection) -> Iterator[str]:

@@ -12,7 +12,7 @@ import typer
 from ...support.errors import UsageError
 from ...support.omissions import doubt_lines
 from ...support.results import CommandResult, Status
-from ..explore_server.questions import ExploreOptions, PageRequest
+from ..explore_server.questions import ExploreOptions, WebUiRequest
 from ..terminal.options import (
     MODEL_HELP,
     FlawOption,
@@ -49,7 +49,7 @@ def command(
 ) -> CommandResult[ExploreOptions]:
     """Step through a model or a trace in a browser, until Ctrl-C."""
     from ..explore_server.server import ExploreServer
-    from ..explore_server.worker import SpecProcess
+    from ..explore_server.worker import SpecWorker
 
     named: str | None = model
     if trace is None and model.endswith(".json"):
@@ -62,8 +62,8 @@ def command(
     options = ExploreOptions(
         named, *given, trace, trace_dir or DEFAULT_TRACE_DIR, time_limit or SECONDS
     )
-    with contextlib.closing(SpecProcess(options)) as worker, ExploreServer(worker, port) as server:
-        first = worker.ask(PageRequest("view", at=step))
+    with contextlib.closing(SpecWorker(options)) as worker, ExploreServer(worker, port) as server:
+        first = worker.ask(WebUiRequest("view", at=step))
         if "error" in first:
             raise UsageError(first["error"])
         if first["at"] != step:

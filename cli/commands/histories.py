@@ -38,7 +38,7 @@ _ORDER = "lines or time. Default: time, if every event has one and the lines are
 
 
 @dataclass(frozen=True)
-class JudgedFile:
+class JudgedHistory:
     """The part of a judgement that is kept for the output: a history may fill the memory."""
 
     name: str
@@ -87,13 +87,13 @@ def command(
         str | None, options.output_option("Write a page with a bar for each operation.")
     ] = None,
     json: options.JsonOption = None,
-) -> CommandResult[Sequence[JudgedFile]]:
+) -> CommandResult[Sequence[JudgedHistory]]:
     """Check that the histories of a system's clients are linearizable."""
     data, page = JsonOutput(json), OutputTarget(html, "--html")
     _require_options(files, order, html, json)
     with stdout_is_ours():
         chosen = _model(model, _initial(initial), instance, set_, flaw, unlogged)
-    judged, drawn = list[JudgedFile](), list[Any]()
+    judged, drawn = list[JudgedHistory](), list[Any]()
     for file in files:
         try:
             found = judge_history(
@@ -107,7 +107,9 @@ def command(
             )
         except UsageError as error:
             say(f"error: {error}")
-            judged.append(JudgedFile(file, {"file": file, "verdict": "error", "error": str(error)}))
+            judged.append(
+                JudgedHistory(file, {"file": file, "verdict": "error", "error": str(error)})
+            )
             continue
         if page.wanted:
             from ...reports.histories import drawing
@@ -167,13 +169,13 @@ def _model(
     return model_of(spec_model(name, instance, set_, flaws, unlogged or ()), initial)
 
 
-def _kept(found: HistoryResult) -> JudgedFile:
+def _kept(found: HistoryResult) -> JudgedHistory:
     name, status, lines = found.history.name, found.verdict.status, [*found.lines(window().width)]
     about = f"{name} ({found.covered})"
-    return JudgedFile(name, found.document(), found.word, status, about, found.omissions, lines)
+    return JudgedHistory(name, found.document(), found.word, status, about, found.omissions, lines)
 
 
-def _result(judged: Sequence[JudgedFile]) -> CommandResult[Sequence[JudgedFile]]:
+def _result(judged: Sequence[JudgedHistory]) -> CommandResult[Sequence[JudgedHistory]]:
     """The verdict of one history, or the counts of several."""
     covered = "; ".join(one.about for one in judged if one.about)
     if len(judged) == 1:
@@ -186,7 +188,7 @@ def _result(judged: Sequence[JudgedFile]) -> CommandResult[Sequence[JudgedFile]]
     return CommandResult(status, outcome, "", judged, covered, omissions)
 
 
-def _details(judged: Sequence[JudgedFile]) -> Iterator[Line]:
+def _details(judged: Sequence[JudgedHistory]) -> Iterator[Line]:
     """Each history in full, but of the wrong ones only the first."""
     wrong = [one for one in judged if one.status is Status.VIOLATED]
     for one in (one for one in judged if one.about):

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from ...reports.measures import MeasureReport
+from ...reports.measures import MarkovReport
 from ...support.errors import UsageError
 from ...support.omissions import within
 from ...support.results import CommandResult, Status
@@ -19,7 +19,7 @@ from ..catalog.manifest import MeasureEntry
 from ..catalog.registry import find
 from ..catalog.settings import assignments, resolve_settings
 from ..running.measure import (
-    MeasureLimits,
+    MarkovLimits,
     document,
     of_dependencies,
     rates_of,
@@ -45,7 +45,7 @@ from ..terminal.status import guarded
 
 if TYPE_CHECKING:  # it needs SciPy
     from ...checkers.specs.measure.chain import MarkovChain
-    from ...checkers.specs.measure.figures import MeasureQuery
+    from ...checkers.specs.measure.figures import MarkovQuery
 
 EPILOG = (
     "METHOD is a method of the spec that returns a bool, or 'not METHOD'. Without a question, "
@@ -83,7 +83,7 @@ def command(
     time_limit: TimeLimitOption = None,
     seed: Annotated[int, int_option("Random seed of a simulation.", 0)] = 0,
     json: JsonOption = None,
-) -> CommandResult[Sequence[MeasureReport]]:
+) -> CommandResult[Sequence[MarkovReport]]:
     """Compute availability, recovery times and costs of a model, as a Markov chain with rates."""
     output = JsonOutput(json)
     asked = MeasureEntry(
@@ -91,8 +91,8 @@ def command(
     )
     if export and sweep:
         raise UsageError("--export writes one chain, so it cannot go with --sweep")
-    exporter = _Exporter(export) if export else None
-    limits = MeasureLimits(symmetry, max_states, time_limit, seed, exporter)
+    exporter = _MarkovChainExporter(export) if export else None
+    limits = MarkovLimits(symmetry, max_states, time_limit, seed, exporter)
     if model is None:
         found = [_without_model(rates, asked)]
     else:
@@ -103,7 +103,7 @@ def command(
     return result
 
 
-def _result(found: Sequence[MeasureReport]) -> CommandResult[Sequence[MeasureReport]]:
+def _result(found: Sequence[MarkovReport]) -> CommandResult[Sequence[MarkovReport]]:
     """The first answer, or the first refusal."""
     omissions = tuple(each for one in found for each in within(one.name, one.omissions))
     refusal = next((each.subject for one in found for each in one.refusals), "")
@@ -112,11 +112,11 @@ def _result(found: Sequence[MeasureReport]) -> CommandResult[Sequence[MeasureRep
     return CommandResult(status, outcome, refusal, found, found[0].setting, omissions)
 
 
-def _document(found: Sequence[MeasureReport]) -> dict[str, Any]:
+def _document(found: Sequence[MarkovReport]) -> dict[str, Any]:
     return {"measures": [document(one) for one in found]} if found[0].name else document(found[0])
 
 
-def _details(found: Sequence[MeasureReport]) -> Iterator[Line]:
+def _details(found: Sequence[MarkovReport]) -> Iterator[Line]:
     """Each measurement; of several, only in brief."""
     if len(found) > 1 and not is_verbose():
         yield found[0].setting
@@ -134,7 +134,7 @@ def _is_question(asked: MeasureEntry) -> bool:
     return bool(asked.share or asked.recovery or asked.reach or asked.by or asked.per)
 
 
-def _without_model(rates: Path | None, asked: MeasureEntry) -> MeasureReport:
+def _without_model(rates: Path | None, asked: MeasureEntry) -> MarkovReport:
     needs = read_rates(rates)[1] if rates and not _is_question(asked) else None
     if needs is None:
         raise UsageError("give a MODEL, or only --rates FILE with [dependencies]")
@@ -148,8 +148,8 @@ def _measurements(
     rates: Path | None,
     set_: list[str],
     flaws: list[str],
-    limits: MeasureLimits,
-) -> list[MeasureReport]:
+    limits: MarkovLimits,
+) -> list[MarkovReport]:
     model, settings = select_layer(find(name), asked.instance or None, set_, flaws)
     listed = model.manifest.measures if model.manifest else ()
     if _is_question(asked) or limits.export or not listed:
@@ -171,14 +171,14 @@ def _measurements(
     return found
 
 
-class _Exporter:
+class _MarkovChainExporter:
     """Writes a chain to the file of `--export`."""
 
     def __init__(self, path: Path) -> None:
         self._output, self._drn = OutputTarget(str(path), "--export"), path.suffix == ".drn"
         self.written = False
 
-    def __call__(self, chain: MarkovChain, question: MeasureQuery) -> None:
+    def __call__(self, chain: MarkovChain, question: MarkovQuery) -> None:
         from ...checkers.specs.measure.export import export_chain
 
         self.written = self._output.write_text(export_chain(chain, question, drn=self._drn))

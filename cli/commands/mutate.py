@@ -31,7 +31,7 @@ from ..terminal.screen import heading, more, publish
 from ..terminal.status import guarded, say
 
 if TYPE_CHECKING:
-    from ...checkers.specs.mutation.judging import ExpectedResults, MutantVerdict
+    from ...checkers.specs.mutation.judging import MutantVerdict, MutationBaseline
 
 
 @dataclass(frozen=True)
@@ -212,11 +212,11 @@ def _entries(model: Model, names: Sequence[str]) -> list[InstanceEntry]:
     return clean
 
 
-def _expected(model: Model, entry: InstanceEntry, doubts: list[Omission]) -> ExpectedResults:
+def _expected(model: Model, entry: InstanceEntry, doubts: list[Omission]) -> MutationBaseline:
     """Explore the unmutated spec, and add to the doubts. Raises UsageError unless it holds."""
     from ...checkers.result import Verdict
     from ...checkers.specs.explorer import explore
-    from ...checkers.specs.mutation.judging import ExpectedResults
+    from ...checkers.specs.mutation.judging import MutationBaseline
 
     settings = resolve_settings(model, instance=entry.name)
     instance = build(model, settings.parameters, settings.flaws)
@@ -236,7 +236,7 @@ def _expected(model: Model, entry: InstanceEntry, doubts: list[Omission]) -> Exp
         raise UsageError(f"{model.name} {entry.name} is {result.verdict.value} without a mistake")
     if entry.partial_order:  # mutants are searched in full, so its counts say nothing about them
         entry = dataclasses.replace(entry, distinct=None, generated=None, depth=None)
-    return ExpectedResults(
+    return MutationBaseline(
         entry.name,
         instance,
         properties,

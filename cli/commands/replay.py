@@ -21,7 +21,7 @@ from ..running.instances import CORRECT
 from ..running.replay import files_of, load, read, run, status_of
 from ..running.replayed import (
     FinishedReplay,
-    TraceOutcome,
+    ReplayedFile,
     outcome_of,
     replay_details,
     replay_result,
@@ -61,7 +61,7 @@ def command(
     model: TracedOption = None,
     fixed: Annotated[bool, typer.Option("--fixed", help=_FIXED_HELP)] = False,
     json: JsonOption = None,
-) -> CommandResult[list[TraceOutcome]]:
+) -> CommandResult[list[ReplayedFile]]:
     """Replay traces on their spec, then on an implementation, comparing each state."""
     return replay_all(traces, against=against, json=json, model=model, fixed=fixed)
 
@@ -73,7 +73,7 @@ def replay_all(
     json: str | None,
     model: str | None = None,
     fixed: bool = False,
-) -> CommandResult[list[TraceOutcome]]:
+) -> CommandResult[list[ReplayedFile]]:
     """Replay every trace, even if some are unusable, and print the result. Raises UsageError."""
     output = JsonOutput(json)
     with detailed(Verbosity.QUIET) if output.on_stdout else nullcontext():
@@ -88,8 +88,8 @@ def replay_all(
 
 def _outcomes(
     paths: Sequence[Path], against: str | None, model: str | None, fixed: bool
-) -> list[TraceOutcome]:
-    outcomes: list[TraceOutcome] = []
+) -> list[ReplayedFile]:
+    outcomes: list[ReplayedFile] = []
     for number, path in enumerate(paths):
         if number:
             shown(f"replaying trace {number + 1} of {len(paths)}", read=False)
@@ -110,7 +110,7 @@ def _outcomes(
             # Every trace would repeat a wrong --against.
             if all(one.reason != str(error) for one in outcomes):
                 say(str(error) if isinstance(error, SpecErrors) else f"error: {error}")
-            outcomes.append(TraceOutcome(path, Status.USAGE, str(error), "error"))
+            outcomes.append(ReplayedFile(path, Status.USAGE, str(error), "error"))
     return outcomes
 
 
@@ -118,15 +118,15 @@ def _corrected(against: str) -> str:
     return f"{against.removesuffix(CORRECT)}{CORRECT}"
 
 
-def _unfinished(paths: Iterable[Path]) -> list[TraceOutcome]:
-    return [TraceOutcome(one, Status.INCONCLUSIVE, INTERRUPTED, "inconclusive") for one in paths]
+def _unfinished(paths: Iterable[Path]) -> list[ReplayedFile]:
+    return [ReplayedFile(one, Status.INCONCLUSIVE, INTERRUPTED, "inconclusive") for one in paths]
 
 
-def _document(outcomes: list[TraceOutcome], against: str | None, status: Status) -> Json:
+def _document(outcomes: list[ReplayedFile], against: str | None, status: Status) -> Json:
     return {"traces": [*map(_of_trace, outcomes)], "against": against, "status": int(status)}
 
 
-def _of_trace(one: TraceOutcome) -> Json:
+def _of_trace(one: ReplayedFile) -> Json:
     if one.summary is None:
         return {"trace": str(one.path), "outcome": one.word, "reason": one.reason}
     code, reading = (one.reading.mark.value, one.reading.text) if one.reading else (None, None)

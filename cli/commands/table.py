@@ -19,7 +19,7 @@ from ..terminal.status import outcome, prepare_process, quit_with, say
 from ..watch_mode.option import with_watch
 
 
-class CommandEntry(NamedTuple):
+class CliCommandEntry(NamedTuple):
     """A command. The function `command` of its module declares the options, but for those
     that many share: `--watch`, `-v` and `-q`.
     """
@@ -31,36 +31,36 @@ class CommandEntry(NamedTuple):
 
 _GROUPS = {
     "Start": {
-        "init": CommandEntry("init", "write a small project"),
-        "list": CommandEntry("listing", "list or describe models", True),
-        "explore": CommandEntry("explore", "take steps in a browser"),
+        "init": CliCommandEntry("init", "write a small project"),
+        "list": CliCommandEntry("listing", "list or describe models", True),
+        "explore": CliCommandEntry("explore", "take steps in a browser"),
     },
     "Check a spec": {
-        "check": CommandEntry("check", "check its properties", True),
-        "review": CommandEntry("review", "find empty claims", True),
-        "mutate": CommandEntry("mutate", "plant mistakes in it", True),
-        "infer": CommandEntry("infer", "find inductive invariants", True),
-        "measure": CommandEntry("measure", "compute times and costs", True),
+        "check": CliCommandEntry("check", "check its properties", True),
+        "review": CliCommandEntry("review", "find empty claims", True),
+        "mutate": CliCommandEntry("mutate", "plant mistakes in it", True),
+        "infer": CliCommandEntry("infer", "find inductive invariants", True),
+        "measure": CliCommandEntry("measure", "compute times and costs", True),
     },
     "Automate and share": {
-        "ci": CommandEntry("ci", "check a whole project", True),
-        "report": CommandEntry("report", "write an HTML report", True),
-        "export": CommandEntry("export", "write TLA+, or a trace", True),
-        "import": CommandEntry("importing", "read another tool's trace"),
+        "ci": CliCommandEntry("ci", "check a whole project", True),
+        "report": CliCommandEntry("report", "write an HTML report", True),
+        "export": CliCommandEntry("export", "write TLA+, or a trace", True),
+        "import": CliCommandEntry("importing", "read another tool's trace"),
     },
     "Check code": {
-        "conform": CommandEntry("conform", "test it against a spec", True),
-        "replay": CommandEntry("replay", "replay traces on it", True),
-        "interleave": CommandEntry("interleave", "find races in asyncio code", True),
-        "validate": CommandEntry("validate", "check its log against a spec", True),
-        "bisect": CommandEntry("bisect", "find the versions with a bug"),
+        "conform": CliCommandEntry("conform", "test it against a spec", True),
+        "replay": CliCommandEntry("replay", "replay traces on it", True),
+        "interleave": CliCommandEntry("interleave", "find races in asyncio code", True),
+        "validate": CliCommandEntry("validate", "check its log against a spec", True),
+        "bisect": CliCommandEntry("bisect", "find the versions with a bug"),
     },
     "Run a system": {
-        "serve": CommandEntry("serve", "run one node of a protocol"),
-        "cluster": CommandEntry("cluster", "run a local cluster"),
-        "stress": CommandEntry("stress", "run processes under faults"),
-        "histories": CommandEntry("histories", "check linearizability", True),
-        "resolve": CommandEntry("resolve", "finish transactions in doubt"),
+        "serve": CliCommandEntry("serve", "run one node of a protocol"),
+        "cluster": CliCommandEntry("cluster", "run a local cluster"),
+        "stress": CliCommandEntry("stress", "run processes under faults"),
+        "histories": CliCommandEntry("histories", "check linearizability", True),
+        "resolve": CliCommandEntry("resolve", "finish transactions in doubt"),
     },
 }
 COMMANDS = {name: command for group in _GROUPS.values() for name, command in group.items()}

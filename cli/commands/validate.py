@@ -70,7 +70,7 @@ _ORDER_HELP = (
 
 
 @dataclass(frozen=True)
-class ValidationOptions:
+class LogCheckOptions:
     """The options besides the log and the model."""
 
     log_map: str | None = None
@@ -80,7 +80,7 @@ class ValidationOptions:
 
 
 @dataclass(frozen=True)
-class ValidationReport:
+class LogCheckReport:
     """A validated log, with what is needed to print it."""
 
     log: str
@@ -123,17 +123,17 @@ def command(
     max_unlogged: Annotated[int, int_option("Maximum consecutive unlogged steps.", 0)] = 8,
     time_limit: TimeLimitOption = None,
     json: JsonOption = None,
-) -> CommandResult[ValidationReport]:
+) -> CommandResult[LogCheckReport]:
     """Check that an implementation's log corresponds to a run of the spec."""
     found, settings = select_layer(find(model), instance, set_, flaw)
     limits = ValidationLimits(max_states, max_unlogged, window=window, seconds=time_limit)
-    options = ValidationOptions(map_, tuple(unlogged or ()), order_named(order), limits)
+    options = LogCheckOptions(map_, tuple(unlogged or ()), order_named(order), limits)
     return validate_log(log, found, settings, options=options, json=json)
 
 
 def validate_log(
-    log: str, model: Model, settings: CheckSettings, *, options: ValidationOptions, json: str | None
-) -> CommandResult[ValidationReport]:
+    log: str, model: Model, settings: CheckSettings, *, options: LogCheckOptions, json: str | None
+) -> CommandResult[LogCheckReport]:
     """Validate a log, `-` for stdin; print or write the answer. Raises UsageError, SpecErrors."""
     output = JsonOutput(json)
     named, name = model, "stdin" if log == "-" else log
@@ -161,12 +161,12 @@ def validate_log(
         *doubts,
         *finite_runs_note(instance.ir),
     )
-    report = ValidationReport(log, model, instance, found, seconds, omissions)
+    report = LogCheckReport(log, model, instance, found, seconds, omissions)
     result = _result(report)
     return publish(result, output, lambda one: _details(one, result.covered), document)
 
 
-def _result(report: ValidationReport) -> CommandResult[ValidationReport]:
+def _result(report: LogCheckReport) -> CommandResult[LogCheckReport]:
     found, event = report.found, _next_event(report)
     word, reason = {
         Verdict.VALID: ("valid", "the log is a run of the spec"),
@@ -179,7 +179,7 @@ def _result(report: ValidationReport) -> CommandResult[ValidationReport]:
     return CommandResult(found.verdict.status, word, reason, report, covered, omissions)
 
 
-def _next_event(report: ValidationReport) -> str:
+def _next_event(report: LogCheckReport) -> str:
     if (stuck := report.found.stuck) is None:
         return ""
     return f"{report.log}:{stuck.line}, {stuck.name}" + f" at {stuck.node}" * bool(stuck.node)
@@ -204,7 +204,7 @@ def order_named(name: str | None) -> EventOrder | None:
     return known[name]
 
 
-def document(report: ValidationReport) -> dict[str, Any]:
+def document(report: LogCheckReport) -> dict[str, Any]:
     """A validated log as JSON data."""
     found, stuck = report.found, report.found.stuck
     return {
@@ -234,12 +234,12 @@ def _reason(reason: EventMismatch) -> dict[str, Any]:
     return {"step": reason.step, "guards": guards, "differences": list(reason.differences)}
 
 
-def _states(report: ValidationReport) -> list[dict[str, str]]:
+def _states(report: LogCheckReport) -> list[dict[str, str]]:
     names = [variable.name for variable in report.instance.ir.variables]
     return [shown_state(names, state) for state in report.found.states[:STATES]]
 
 
-def _details(report: ValidationReport, covered: str) -> Iterator[Line]:
+def _details(report: LogCheckReport, covered: str) -> Iterator[Line]:
     found, stuck = report.found, report.found.stuck
     settings = assignments(non_defaults(report.model, report.parameters))
     yield " ".join([report.model.name, *settings, *(f"+{one}" for one in report.instance.flaws)])

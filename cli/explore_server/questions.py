@@ -26,7 +26,7 @@ class ExploreOptions:
 
 
 @dataclass(frozen=True)
-class PageRequest:
+class WebUiRequest:
     """A request about step `at` of a path, which is the recorded one if it has no `start`.
 
     `trace` names a saved trace whose instance is meant. A view is `whole` if the path is new.
@@ -43,7 +43,7 @@ class PageRequest:
     anew: bool = False
 
     @classmethod
-    def of(cls, kind: str, query: str) -> PageRequest:
+    def of(cls, kind: str, query: str) -> WebUiRequest:
         """Read a question from the page's address and its further fields. Raises UsageError."""
         fields = parse_qs(query)
         given: dict[str, Any] = {

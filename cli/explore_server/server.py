@@ -11,8 +11,8 @@ from typing import Any
 
 from ...reports.exploring import frame
 from ...support.errors import UsageError
-from .questions import KINDS, PageRequest
-from .worker import SpecProcess
+from .questions import KINDS, WebUiRequest
+from .worker import SpecWorker
 
 HOST = "127.0.0.1"
 MOST_BYTES = 4_000_000
@@ -27,7 +27,7 @@ class ExploreServer(socketserver.ThreadingTCPServer):
 
     allow_reuse_address = daemon_threads = True
 
-    def __init__(self, worker: SpecProcess, port: int) -> None:
+    def __init__(self, worker: SpecWorker, port: int) -> None:
         try:
             super().__init__((HOST, port), _ExploreRequestHandler)
         except OSError as error:
@@ -86,7 +86,7 @@ class _ExploreRequestHandler(BaseHTTPRequestHandler):
         if kind == "version":
             return {"version": worker.version}
         try:
-            return worker.ask(PageRequest.of(kind, query))
+            return worker.ask(WebUiRequest.of(kind, query))
         except UsageError as error:
             return {"error": str(error), "version": worker.version}
 

@@ -34,7 +34,7 @@ from ..running import replay
 from ..running.instances import runnable, under_python
 from ..running.saving import SUFFIX
 from ..running.second_opinion import confirmed_instance
-from .questions import ExploreOptions, PageRequest
+from .questions import ExploreOptions, WebUiRequest
 
 _QUICK = 1.0
 """Seconds of a search in Python, after which it is worth compiling the spec."""
@@ -56,7 +56,7 @@ class ExploreSession:
         self.model, self._opened = first.model, {"": first}
         self._models: dict[Path, str] = {}
 
-    def answer(self, question: PageRequest) -> dict[str, Any]:
+    def answer(self, question: WebUiRequest) -> dict[str, Any]:
         """The answer, as JSON data. Raises UsageError, SpecErrors."""
         if question.trace not in self._opened:
             if question.trace not in self._traces():
@@ -64,7 +64,7 @@ class ExploreSession:
             path = self._options.trace_dir / question.trace
             self._opened[question.trace] = _OpenedInstance.of(replay.load(path, self.model.name))
         opened = self._opened[question.trace]
-        work: Callable[[_OpenedInstance, PageRequest], dict[str, Any]]
+        work: Callable[[_OpenedInstance, WebUiRequest], dict[str, Any]]
         work = {"view": self._view, "search": self._search, "save": self._save}[question.kind]
         return with_capacity(opened.instance, lambda: work(opened, question))
 
@@ -78,7 +78,7 @@ class ExploreSession:
             if self._models[path] in (self.model.name, self._opened[""].written_as):
                 yield path.name
 
-    def _view(self, opened: _OpenedInstance, question: PageRequest) -> dict[str, Any]:
+    def _view(self, opened: _OpenedInstance, question: WebUiRequest) -> dict[str, Any]:
         path, trace, note = opened.walked(question)
         at = min(question.at, len(trace.labels) + (trace.meta.trap is not None))
         navigator, glossary = opened.navigator, opened.glossary
@@ -100,7 +100,7 @@ class ExploreSession:
             "traces": [(name, address(name, None, 0)) for name in self._traces()],
         }
 
-    def _search(self, opened: _OpenedInstance, question: PageRequest) -> dict[str, Any]:
+    def _search(self, opened: _OpenedInstance, question: WebUiRequest) -> dict[str, Any]:
         path, trace, _ = opened.walked(question)
         here = path.first(min(question.at, len(trace.labels)))
         goal, seconds = question.text.strip(), self._options.seconds
@@ -126,7 +126,7 @@ class ExploreSession:
         link = address(question.trace, found, len(found.steps))
         return {"told": f"The shortest way there takes {steps}.", "link": link}
 
-    def _save(self, opened: _OpenedInstance, question: PageRequest) -> dict[str, Any]:
+    def _save(self, opened: _OpenedInstance, question: WebUiRequest) -> dict[str, Any]:
         name = question.text.strip().removesuffix(SUFFIX)
         if not re.fullmatch(r"\w[\w.=-]{0,99}", name, re.ASCII):
             raise UsageError("a trace's name has up to 100 letters, digits, dots and hyphens")
@@ -176,7 +176,7 @@ class _OpenedInstance:
             roles=roles_of(self.model.spec),
         )
 
-    def walked(self, question: PageRequest) -> tuple[NamedPath, Trace, str]:
+    def walked(self, question: WebUiRequest) -> tuple[NamedPath, Trace, str]:
         """The path of a question, its run, and a note if the spec does not take all its steps."""
         path = NamedPath(question.start or 0, question.steps)
         if self.recorded is not None:

@@ -18,20 +18,20 @@ from ...support.omissions import Omission
 from ...support.programs import SupervisedProcess
 from ..watch_mode.files import (
     SOURCES,
-    FileAccess,
     Stamp,
+    WatchedAccess,
     changed_files,
     drop_bytecode,
     file_stamp,
     record_accesses,
 )
-from .questions import ExploreOptions, PageRequest
+from .questions import ExploreOptions, WebUiRequest
 
 _PATIENCE = 120.0
 """Seconds beyond the time limit after which a process is taken to hang."""
 
 
-class SpecProcess:
+class SpecWorker:
     """The process of a spec. Questions may come from any thread."""
 
     def __init__(self, options: ExploreOptions) -> None:
@@ -48,7 +48,7 @@ class SpecProcess:
         number, stamps = self._loaded
         return number + bool(changed_files(stamps))
 
-    def ask(self, question: PageRequest) -> dict[str, Any]:
+    def ask(self, question: WebUiRequest) -> dict[str, Any]:
         """The answer of the spec as it is on disk, with its `version`; it may be an `error`."""
         with self._lock:
             number, stamps = self._loaded
@@ -61,7 +61,7 @@ class SpecProcess:
             self._loaded = number, files | stamps
             return answer | {"version": number}
 
-    def _exchange(self, question: PageRequest) -> tuple[dict[str, Any], dict[str, Stamp]]:
+    def _exchange(self, question: WebUiRequest) -> tuple[dict[str, Any], dict[str, Stamp]]:
         pipe = (self._running or self._start())[1]
         with contextlib.suppress(EOFError, OSError):
             pipe.send((self._options, question))
@@ -95,7 +95,7 @@ def _serve(pipe: Connection) -> None:
     """Answer questions until the server is gone."""
     from .session import ExploreSession
 
-    uses: list[FileAccess] = []
+    uses: list[WatchedAccess] = []
     record_accesses(uses.append)
     session = None
     while True:

@@ -10,7 +10,7 @@ from functools import cache, partial
 from pathlib import Path
 from types import ModuleType
 
-from ...checkers.code.mutation.checks import ConformanceSample, MutantCheck, RecordedReplay
+from ...checkers.code.mutation.checks import MutantCheck, MutantConformanceCheck, MutantReplayCheck
 from ...checkers.code.mutation.trials import MutationTarget, implementation_modules, spec_modules
 from ...support.errors import UsageError
 from ..catalog.built_in import CODE_PACKAGES, CORPUS
@@ -47,7 +47,7 @@ def code_of(model: Model, name: str, tests: Sequence[str] = ()) -> MutationTarge
     for other, called in together(model, name):
         modules |= dict.fromkeys(_modules(other.adapter_module(called)))
         checks += _parts(other, called)
-    checks.sort(key=lambda part: isinstance(part, ConformanceSample))
+    checks.sort(key=lambda part: isinstance(part, MutantConformanceCheck))
     kept = frozenset(spec_modules(model.spec) - {model.adapter_module(name).__name__})
     mutated = tuple(one for one in modules if one not in kept)
     return MutationTarget(mutated, tuple(checks), tuple(tests), kept)
@@ -80,10 +80,10 @@ def _parts(model: Model, name: str) -> Iterator[MutantCheck]:
         if clean(entry):
             settings = resolve_settings(model, instance=entry.name)
             instance = build(model, settings.parameters, settings.flaws)
-            yield ConformanceSample(told, adapter, instance)
+            yield MutantConformanceCheck(told, adapter, instance)
         elif entry.implementation == name and (CORPUS / corpus_file(model, entry)).is_file():
             kept = load(CORPUS / corpus_file(model, entry))
-            yield RecordedReplay(told, adapter, kept.instance, kept.trace)
+            yield MutantReplayCheck(told, adapter, kept.instance, kept.trace)
 
 
 def clean(entry: InstanceEntry) -> bool:

@@ -18,7 +18,7 @@ from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
 from ...language.ir.capacity import CapacityLimitReached
 from ...reports.judged import CiVerdict, JobResult
-from ...reports.summaries import ConformanceSummary, MistakeVerdict, ReplayPair
+from ...reports.summaries import ConformanceSummary, FlawVerdict, ReplayPair
 from ...support.errors import UsageError
 from ...support.omissions import SourceLine, sentences
 from ...support.plurals import counted
@@ -46,7 +46,7 @@ REPLAY = "replay"
 
 
 @dataclass(frozen=True)
-class ImplementationJob:
+class ConformanceJob:
     """An implementation to drive through an instance's state graph, or to replay `trace` on."""
 
     manifest: Manifest
@@ -75,14 +75,14 @@ class ImplementationJob:
 
 def code_cases(
     manifests: Iterable[Manifest], judged: Sequence[JobResult], *, slow: bool = False
-) -> list[ImplementationJob]:
+) -> list[ConformanceJob]:
     """List each implementation's conformance case, and a replay case per counterexample."""
     found = []
     for manifest in manifests:
         own = [one for one in judged if one.model == manifest.name and one.engine == EXPLORE]
         for code in manifest.implementations if manifest.instances else ():
             if code.fast or slow:
-                found.append(ImplementationJob(manifest, manifest.driven_on(code), code))
+                found.append(ConformanceJob(manifest, manifest.driven_on(code), code))
                 found += _tried(manifest, code, own)
         for lift in manifest.lifts:
             tried = _tried(manifest, ImplementationEntry(lift.name), own)
@@ -92,14 +92,14 @@ def code_cases(
 
 def _tried(
     manifest: Manifest, code: ImplementationEntry, judged: Iterable[JobResult]
-) -> Iterator[ImplementationJob]:
+) -> Iterator[ConformanceJob]:
     """Yield replay cases for instances that have flaws or an expectation for this code."""
     for one in judged:
         entry = manifest.instance(one.instance)
         trace = one.counterexamples.get(entry.violates or "")
         wanted = entry.flaws or _said(entry, code) or entry.name in code.mistakes
         if trace is not None and entry.expected == "violated" and wanted:
-            yield ImplementationJob(manifest, entry, code, trace)
+            yield ConformanceJob(manifest, entry, code, trace)
 
 
 def _said(entry: InstanceEntry, code: ImplementationEntry) -> str | None:
@@ -108,7 +108,7 @@ def _said(entry: InstanceEntry, code: ImplementationEntry) -> str | None:
 
 
 def judge_code(
-    case: ImplementationJob, limits: CheckLimits, trace_dir: Path, *, cache: bool = False
+    case: ConformanceJob, limits: CheckLimits, trace_dir: Path, *, cache: bool = False
 ) -> JobResult:
     """Judge an implementation; errors are returned in `problem`.
 
@@ -133,7 +133,7 @@ def judge_code(
 # -- earlier runs ---------------------------------------------------------------------------------
 
 
-def recalled_code(jobs: Sequence[ImplementationJob], limits: CheckLimits) -> list[JobResult | None]:
+def recalled_code(jobs: Sequence[ConformanceJob], limits: CheckLimits) -> list[JobResult | None]:
     """Return the cached results that are still valid for one manifest's implementations."""
     try:
         model = from_manifest(jobs[0].manifest)
@@ -153,7 +153,7 @@ def _source(model: Model, name: str) -> str | None:
 
 
 def _recalled(
-    case: ImplementationJob, model: Model, limits: CheckLimits, source: str | None
+    case: ConformanceJob, model: Model, limits: CheckLimits, source: str | None
 ) -> JobResult | None:
     entry = None if source is None else read_entry(_key(case, model, limits, source), JobResult)
     if entry is None:
@@ -179,7 +179,7 @@ def _keep(key: str, judged: JobResult) -> None:
 _HERE = Control.IN_PROCESS, Control.SCHEDULED
 
 
-def _key(case: ImplementationJob, model: Model, limits: CheckLimits, source: str) -> str:
+def _key(case: ConformanceJob, model: Model, limits: CheckLimits, source: str) -> str:
     """The cache key: code, instance or counterexample, expectations and limits."""
     entry, code = case.entry, case.code
     trace = case.trace.read_text(encoding="utf-8") if isinstance(case.trace, Path) else ""
@@ -193,9 +193,7 @@ def _key(case: ImplementationJob, model: Model, limits: CheckLimits, source: str
 # -- driven through a state graph -----------------------------------------------------------------
 
 
-def _driven(
-    case: ImplementationJob, model: Model, limits: CheckLimits, trace_dir: Path
-) -> JobResult:
+def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: Path) -> JobResult:
     given = assignments(case.code.parameters)
     settings = resolve_settings(model, instance=case.entry.name, set_=given)
     asked = conform.ConformRequest(
@@ -237,7 +235,7 @@ def _driven(
 # -- tried on the counterexamples of flaws --------------------------------------------------------
 
 
-def _replayed(case: ImplementationJob, model: Model, trace: Path | ItfDocument) -> JobResult:
+def _replayed(case: ConformanceJob, model: Model, trace: Path | ItfDocument) -> JobResult:
     began = time.perf_counter()
     loaded = replay.load(trace, anywhere=True)  # the manifest names the code
     name, about = case.code.name, loaded.trace.meta
@@ -252,10 +250,10 @@ def _replayed(case: ImplementationJob, model: Model, trace: Path | ItfDocument) 
     undecided = [one.text for one in readings if one.mark is CodeGrade.OPEN]
     wrong = any(one.mark is CodeGrade.BAD for one in readings)  # expected or not
     parts = correct.allowed and correct.outcome is not Outcome.REPRODUCED
-    verdict = MistakeVerdict.MISTAKEN if wrong else MistakeVerdict.CORRECT
-    verdict, reason = MistakeVerdict.DIFFERS if parts else verdict, ""
+    verdict = FlawVerdict.MISTAKEN if wrong else FlawVerdict.CORRECT
+    verdict, reason = FlawVerdict.DIFFERS if parts else verdict, ""
     if undecided and not surprises and _said(case.entry, case.code) != "inconclusive":
-        verdict, reason = MistakeVerdict.INCONCLUSIVE, undecided[0]
+        verdict, reason = FlawVerdict.INCONCLUSIVE, undecided[0]
     pair = ReplayPair(
         command=replay_command(trace, about.model, name) if isinstance(trace, Path) else "",
         seconds=time.perf_counter() - began,
@@ -280,7 +278,7 @@ def _replayed(case: ImplementationJob, model: Model, trace: Path | ItfDocument) 
 
 
 def _surprises(
-    case: ImplementationJob,
+    case: ConformanceJob,
     readings: Sequence[ReplayVerdict],
     flawed: ReplayResult,
     correct: ReplayResult,
@@ -302,7 +300,7 @@ def _surprises(
 
 
 def _with_lines(
-    judged: JobResult, model: Model, case: ImplementationJob, instance: Instance, trace: Trace
+    judged: JobResult, model: Model, case: ConformanceJob, instance: Instance, trace: Trace
 ) -> JobResult:
     """Attach the run's source lines, the one to look at first, and the claims that break."""
     cause = cause_of(model, case.code.name, instance, trace)
@@ -316,7 +314,7 @@ def _with_lines(
     )
 
 
-def _judged(case: ImplementationJob, **found: Any) -> JobResult:
+def _judged(case: ConformanceJob, **found: Any) -> JobResult:
     manifest, code = case.manifest, case.code
     known: Mapping[str, Any] = {"claims": (), **found}
     wrong = case.entry.name in code.mistakes if case.trace else code.expected == "diverges"

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from ..catalog.manifest import Manifest, PropertyEntry
 from ..catalog.registry import Model
-from ..catalog.settings import UnlistedInstance, assignments, resolve_settings
+from ..catalog.settings import InstanceWithoutManifest, assignments, resolve_settings
 from ..running.instances import runnable
 
 
@@ -28,5 +28,5 @@ def implied_manifest(model: Model, set_: Sequence[str]) -> Manifest:
         module = place if own.get(one.__name__) is one else one.__module__
         outside.append(PropertyEntry(claim, f"{module}:{one.__name__}"))
     called = "-".join(assignments(parameters)).replace("=", "-") or "default"
-    entries = tuple(outside), (UnlistedInstance(called, parameters),)
+    entries = tuple(outside), (InstanceWithoutManifest(called, parameters),)
     return Manifest(file, name.lower(), f"{place}:{name}", name, "", (), (), *entries, ())

@@ -26,7 +26,7 @@ from ..catalog.loading import is_file, split
 from ..catalog.registry import spec_place
 from ..running.engines import CheckLimits
 from ..terminal.outputs import DEFAULT_TRACE_DIR
-from .implementations import ImplementationJob, judge_code, recalled_code
+from .implementations import ConformanceJob, judge_code, recalled_code
 from .specs import SpecCheckJob, judge, recalled
 from .transfer import Texts, read_all, saved_here, write_all
 
@@ -36,7 +36,7 @@ _PATIENCE = 30.0
 """Extra seconds for translating, compiling and confirming counterexamples."""
 
 
-AnyCase = SpecCheckJob | ImplementationJob
+AnyCase = SpecCheckJob | ConformanceJob
 _TRIED = 8
 """Replays per process; kept small so that a large model's are spread over workers."""
 
@@ -129,7 +129,7 @@ def _together(cases: Iterable[AnyCase]) -> Iterator[tuple[AnyCase, ...]]:
     """Give each case its own process, but batch replays: loading the code costs more than one."""
     tried: dict[tuple[Path, str], list[AnyCase]] = {}
     for case in cases:
-        if isinstance(case, ImplementationJob) and case.trace is not None:
+        if isinstance(case, ConformanceJob) and case.trace is not None:
             tried.setdefault((case.manifest.path, case.code.name), []).append(case)
         else:
             yield (case,)
@@ -144,7 +144,7 @@ _Answers = Sequence[JobResult | None]
 def _judged(cases: _Group, limits: CheckLimits, trace_dir: Path, *, cache: bool) -> _Answers:
     return [
         judge_code(case, limits, trace_dir, cache=cache)
-        if isinstance(case, ImplementationJob)
+        if isinstance(case, ConformanceJob)
         else judge(case, limits, trace_dir, cache=cache)
         for case in cases
     ]
@@ -154,7 +154,7 @@ def _recalled(cases: _Group, limits: CheckLimits, trace_dir: Path) -> _Answers:
     specs = [case for case in cases if isinstance(case, SpecCheckJob)]
     if specs:
         return recalled(specs, limits, trace_dir)
-    return recalled_code([case for case in cases if isinstance(case, ImplementationJob)], limits)
+    return recalled_code([case for case in cases if isinstance(case, ConformanceJob)], limits)
 
 
 _Work = Callable[[_Group, CheckLimits, Path], _Answers]
@@ -216,7 +216,7 @@ class _JobScheduler:
                 yield FinishedTask(one.number, one.task.cases, kept, one.error)
 
     def _parcel(self, cases: _Group) -> _JobBatch:
-        traces = (case.trace for case in cases if isinstance(case, ImplementationJob))
+        traces = (case.trace for case in cases if isinstance(case, ConformanceJob))
         files = (trace for trace in traces if isinstance(trace, Path))
         texts = None if self._pool.shares_files else read_all(files)
         return _JobBatch(cases, self._folders[cases[0].manifest.path], texts)

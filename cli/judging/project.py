@@ -12,7 +12,7 @@ from pathlib import Path
 from ...checkers.result import INTERRUPTED
 from ...reports.doubts import with_doubts_closed
 from ...reports.judged import JobResult
-from ...reports.summaries import MistakeVerdict
+from ...reports.summaries import FlawVerdict
 from ...support.errors import UsageError
 from ...support.processes import ProcessPool
 from ...support.suggestions import brief
@@ -22,7 +22,7 @@ from ..running.saving import say_unsaved
 from ..terminal.outputs import DEFAULT_TRACE_DIR, as_warnings, require_writable
 from ..terminal.progress import ProgressDisplay
 from ..terminal.status import say
-from .implementations import ImplementationJob, code_cases
+from .implementations import ConformanceJob, code_cases
 from .parallel import AnyCase, CiLimits, judge_all
 from .specs import SpecCheckJob
 
@@ -98,7 +98,7 @@ def judge_implementations(
     answers = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
     differ = {(a.model, a.implementation) for a in answers if a.diverges and not a.readings}
     for one in answers:
-        if one.verdict is MistakeVerdict.DIFFERS and (one.model, one.implementation) in differ:
+        if one.verdict is FlawVerdict.DIFFERS and (one.model, one.implementation) in differ:
             continue
         about = "" if one.problem else f"{one.engine} {one.instance}"
         found.setdefault((one.model, one.implementation, about), one)
@@ -135,5 +135,5 @@ def _judged(
 
 
 def _key(case: AnyCase) -> tuple[str, ...]:
-    code = case.code.name if isinstance(case, ImplementationJob) else ""
+    code = case.code.name if isinstance(case, ConformanceJob) else ""
     return case.manifest.name, case.entry.name, case.engine, code

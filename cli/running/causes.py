@@ -62,7 +62,7 @@ class CodeLine:
 
 
 @dataclass(frozen=True)
-class BrokenClaim:
+class ClaimBrokenByCode:
     """A claim that is false of the code's state.
 
     `assumed` are the variables that it reads and the adapter hides, wholly or in part. What is
@@ -79,7 +79,7 @@ class DivergenceCause:
     """The `line` to look at first, the claims that break, and the functions that each step runs."""
 
     line: CodeLine | None = None
-    broken: tuple[BrokenClaim, ...] = ()
+    broken: tuple[ClaimBrokenByCode, ...] = ()
     steps: tuple[tuple[CodeLine, ...], ...] = ()
 
 
@@ -176,7 +176,7 @@ def _text(code: CodeType, line: int) -> str:
     return linecache.getline(code.co_filename, line).strip()
 
 
-def _broken(model: Model, instance: Instance, seen: LineTrace) -> Iterator[BrokenClaim]:
+def _broken(model: Model, instance: Instance, seen: LineTrace) -> Iterator[ClaimBrokenByCode]:
     """Yield the invariants and claims on steps that hold in the spec, but not in the code."""
     semantics, before = instance.evaluator(), tuple(seen.before.values())
     for item in instance.ir.properties:
@@ -195,7 +195,7 @@ def _broken(model: Model, instance: Instance, seen: LineTrace) -> Iterator[Broke
             if [semantics.holds(item.name, *one) for one in steps] == [True, False]:
                 hidden = (n for n, one in shown.items() if _is_partial(seen.expected[n], one))
                 text = summary(model.definition(item.name).__doc__ or "")
-                yield BrokenClaim(item.name, text, tuple(hidden))
+                yield ClaimBrokenByCode(item.name, text, tuple(hidden))
 
 
 def _has_form(value: Value, kind: Type, universe: Universe) -> bool:

@@ -16,7 +16,7 @@ from ...support.suggestions import unknown
 from ...traces.claims.lifted import LiftedTrace
 from ...traces.trace import Outcome, Setting, Trace, TraceMeta, stored
 from ..catalog.loading import is_file
-from ..catalog.manifest import LiftEntry, ManifestError
+from ..catalog.manifest import ManifestError, RefiningCodeEntry
 from ..catalog.registry import Model, find
 from ..catalog.settings import typed_parameters
 from ..terminal.stages import doing
@@ -24,10 +24,10 @@ from .instances import CORRECT, build, without_flaws
 
 
 @dataclass(frozen=True)
-class RefinementLift:
+class RefiningImplementation:
     """An entry of the model `abstract`, with the model and the implementation that it names."""
 
-    entry: LiftEntry
+    entry: RefiningCodeEntry
     abstract: Model
     target: Model
     implementation: str
@@ -90,7 +90,7 @@ class RefinementLift:
         return tuple(dict.fromkeys(name.strip() for names in lists for name in names))
 
 
-def lift_of(model: Model, against: str | None) -> RefinementLift | None:
+def lift_of(model: Model, against: str | None) -> RefiningImplementation | None:
     """The lift that `--against` names, if it names one. Raises ManifestError."""
     manifest = model.manifest
     entry = manifest.lift((against or "").removesuffix(CORRECT)) if manifest else None
@@ -104,11 +104,11 @@ def lift_of(model: Model, against: str | None) -> RefinementLift | None:
             raise UsageError(f"{entry.model} has no implementation: name the model that has one")
         if code not in target.adapters:
             raise unknown(f"implementation of {entry.model}", code, target.adapters)
-    return RefinementLift(entry, model, target, code)
+    return RefiningImplementation(entry, model, target, code)
 
 
 @contextmanager
-def _blamed(model: Model, entry: LiftEntry) -> Iterator[None]:
+def _blamed(model: Model, entry: RefiningCodeEntry) -> Iterator[None]:
     """Name the manifest's entry in the errors that arise from it."""
     assert model.manifest is not None
     try:

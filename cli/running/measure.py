@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING, Any
 
 from ...checkers.errors import SpecProblem
 from ...checkers.specs.measure import units
-from ...checkers.specs.measure.dependencies import DependencyGraph
+from ...checkers.specs.measure.dependencies import AvailabilityDiagram
 from ...checkers.specs.measure.figures import (
-    MeasureQuery,
-    MeasureResult,
+    MarkovQuery,
+    MarkovResult,
     MetricValue,
     method_of,
     property_of,
@@ -29,7 +29,7 @@ from ...language.base.diagnostics import SpecErrors
 from ...language.base.kinds import Kind
 from ...language.declare.declarations import mark_of
 from ...language.spec import Spec
-from ...reports.measures import MeasureReport, SweepPoint
+from ...reports.measures import MarkovReport, SweepPoint
 from ...support.errors import FileError, UsageError
 from ...support.limits import LimitReached
 from ...support.omissions import OmissionKind
@@ -50,17 +50,17 @@ _MOST_POINTS, _POINTS = 100, 7
 
 
 @dataclass(frozen=True)
-class MeasureLimits:
+class MarkovLimits:
     """The options of the engine. `export` is given the chain and the question."""
 
     symmetry: bool = True
     max_states: int | None = None
     time_limit: float | None = None
     seed: int = 0
-    export: Callable[[MarkovChain, MeasureQuery], None] | None = None
+    export: Callable[[MarkovChain, MarkovQuery], None] | None = None
 
 
-def read_rates(path: Path) -> tuple[RateTables, DependencyGraph | None]:
+def read_rates(path: Path) -> tuple[RateTables, AvailabilityDiagram | None]:
     """The tables of a file of rates, or of a manifest. Raises FileError."""
     text = text_of(path)
     try:
@@ -72,7 +72,7 @@ def read_rates(path: Path) -> tuple[RateTables, DependencyGraph | None]:
         if isinstance(entry.value, str):
             raise entry.error("this belongs in a table: write the line [rates] above it")
     tables = whole.table(None if "model" in whole.value else RATE_TABLES)
-    needs = DependencyGraph(tables["dependencies"]) if "dependencies" in tables else None
+    needs = AvailabilityDiagram(tables["dependencies"]) if "dependencies" in tables else None
     return RateTables.of(whole.file, tables), needs
 
 
@@ -100,7 +100,7 @@ def _conditions(model: Model) -> dict[str, Callable[..., Any]]:
     return {name: one for name, one in found.items() if fits(one)}
 
 
-def _as_properties(model: Model, question: MeasureQuery) -> Model:
+def _as_properties(model: Model, question: MarkovQuery) -> Model:
     """The model with the measured methods as its only properties from outside."""
     known, outside = _conditions(model), {}
     for name in question.methods:
@@ -116,13 +116,13 @@ def _as_properties(model: Model, question: MeasureQuery) -> Model:
 
 def _question(
     model: Model, entry: MeasureEntry, rates: RateTables
-) -> tuple[MeasureQuery, RateTables]:
+) -> tuple[MarkovQuery, RateTables]:
     """The question, and the rates with a counter for the action of `--per`."""
     if entry.by and not entry.reach:
         raise UsageError("--by needs --reach METHOD")
     with _option("--by").blamed():
         by = units.duration(entry.by) if entry.by else None
-    question = MeasureQuery(entry.share, entry.recovery, entry.reach, by, entry.per)
+    question = MarkovQuery(entry.share, entry.recovery, entry.reach, by, entry.per)
     question, per = replace(question, sensitivity=entry.sensitivity), entry.per
     if per and not rates.counters.keys() - {per}:
         raise UsageError(f"--per needs a counter: in {rates.file}, [counters.messages] deliver = 1")
@@ -191,16 +191,16 @@ def _measured(
     model: Model,
     settings: CheckSettings,
     rates: RateTables,
-    question: MeasureQuery,
-    limits: MeasureLimits,
-) -> MeasureResult:
+    question: MarkovQuery,
+    limits: MarkovLimits,
+) -> MarkovResult:
     if importlib.util.find_spec("scipy") is None:
         raise UsageError("measuring needs SciPy: pip install 'quorate-protocol-checker[measure]'")
-    from ...checkers.specs.measure.engine import MeasureOptions, measure
+    from ...checkers.specs.measure.engine import MarkovAnalysisOptions, measure
 
     export = limits.export
     on_chain = (lambda chain: export(chain, question)) if export else None
-    options = MeasureOptions(
+    options = MarkovAnalysisOptions(
         limits.symmetry, limits.max_states, limits.time_limit, limits.seed, on_chain
     )
     with stdout_is_ours():
@@ -213,8 +213,8 @@ def _measured(
 
 
 def run(
-    model: Model, settings: CheckSettings, entry: MeasureEntry, path: Path, limits: MeasureLimits
-) -> MeasureReport:
+    model: Model, settings: CheckSettings, entry: MeasureEntry, path: Path, limits: MarkovLimits
+) -> MarkovReport:
     """Answer an entry's questions with the rates of a file. Raises UsageError, SpecErrors."""
     rates, needs = read_rates(path)
     question, rates = _question(model, entry, rates)
@@ -233,7 +233,7 @@ def run(
     fixed = {name: value for name, value in settings.parameters.items() if name != swept}
     words = [model.name, *assignments(fixed), *(f"+{one}" for one in settings.flaws)]
     shown = [(one.entry.key, str(one.entry.value)) for one in rates.rates if one.entry.key != swept]
-    found = MeasureReport(entry.name, " ".join(words), tuple(points), swept, rates=tuple(shown))
+    found = MarkovReport(entry.name, " ".join(words), tuple(points), swept, rates=tuple(shown))
     if needs is None:
         return found
     is_measured = any(one.down is None for one in needs.parts.values())
@@ -254,21 +254,21 @@ def require_no_variation(entry: MeasureEntry) -> None:
 
 
 def of_dependencies(
-    needs: DependencyGraph, file: str, measured: MetricValue | None = None
-) -> MeasureReport:
+    needs: AvailabilityDiagram, file: str, measured: MetricValue | None = None
+) -> MarkovReport:
     """The answers about a graph of dependencies. Raises FileError."""
     order = tuple(map(tuple, needs.start_order()))
-    return MeasureReport("", file, wholes=tuple(needs.wholes(measured)), start_order=order)
+    return MarkovReport("", file, wholes=tuple(needs.wholes(measured)), start_order=order)
 
 
-def for_report(model: Model, entry: MeasureEntry) -> MeasureReport:
+def for_report(model: Model, entry: MeasureEntry) -> MarkovReport:
     """The measurement of a manifest's entry, or the reason why there is none."""
     try:
         given = assignments(entry.parameters)
         settings = resolve_settings(model, instance=entry.instance or None, set_=given)
-        found = run(model, settings, entry, rates_of(model, entry), MeasureLimits())
+        found = run(model, settings, entry, rates_of(model, entry), MarkovLimits())
     except (UsageError, SpecErrors, SpecProblem, LimitReached) as error:
-        return MeasureReport(entry.name, model.name, problem=str(error))
+        return MarkovReport(entry.name, model.name, problem=str(error))
     return replace(found, name=entry.name)
 
 
@@ -281,7 +281,7 @@ def _values(figures: Mapping[str, MetricValue]) -> dict[str, Any]:
     return found | {"intervals": ends}
 
 
-def _answers(found: MeasureResult) -> dict[str, Any]:
+def _answers(found: MarkovResult) -> dict[str, Any]:
     method = "simulated" if found.steps is not None else "computed"
     about = {"method": method, "states": found.states, "transitions": found.transitions}
     about |= {"steps": found.steps, "symmetry": found.symmetric, "share": None}
@@ -289,7 +289,7 @@ def _answers(found: MeasureResult) -> dict[str, Any]:
     return about | _values(found.figures) | more
 
 
-def document(found: MeasureReport) -> dict[str, Any]:
+def document(found: MarkovReport) -> dict[str, Any]:
     """The JSON object of a measurement. Times are in seconds."""
     about: dict[str, Any] = {"name": found.name, "setting": found.setting}
     if found.swept:

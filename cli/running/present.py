@@ -12,7 +12,7 @@ from rich.text import Text
 from ...checkers.result import (
     CheckResult,
     PropertyVerdict,
-    RandomCoverage,
+    RandomSearchCoverage,
     Verdict,
     Violation,
     premises,
@@ -180,7 +180,7 @@ def figures(result: CheckResult, *, brief: bool = False) -> str:
     )
 
 
-def _drawn(result: CheckResult, reach: RandomCoverage, *, brief: bool) -> str:
+def _drawn(result: CheckResult, reach: RandomSearchCoverage, *, brief: bool) -> str:
     """The figures of an engine that takes random runs."""
     rate = reach.steps / result.seconds if result.seconds > 0 else 0
     taken = reach.branches - len(reach.missed)

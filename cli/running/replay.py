@@ -31,7 +31,7 @@ from ..catalog.named_code import model_reference
 from ..catalog.registry import Model, find
 from ..terminal.outputs import stdout_is_ours
 from .instances import CORRECT, build, implementation, under_python, without_flaws
-from .lifts import RefinementLift, lift_of
+from .lifts import RefiningImplementation, lift_of
 from .saving import SUFFIX
 from .second_opinion import doubts_along
 
@@ -108,7 +108,7 @@ def run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
     return replace(result, omissions=(*result.omissions, *doubts))
 
 
-def _lifted(loaded: LoadedTrace, lift: RefinementLift, suffix: str) -> ReplayResult:
+def _lifted(loaded: LoadedTrace, lift: RefiningImplementation, suffix: str) -> ReplayResult:
     """Replay a trace on its spec, and a run that follows it on the code of a refining spec."""
     ended = with_capacity(loaded.instance, lambda: _run(loaded, None))
     if ended.outcome is not Outcome.REPRODUCED:

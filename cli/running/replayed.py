@@ -48,7 +48,7 @@ class FinishedReplay:
 
 
 @dataclass(frozen=True)
-class TraceOutcome:
+class ReplayedFile:
     """The outcome for one file, with its lines for the terminal.
 
     It keeps no instance, since those are large. `summary` is None if the trace was unusable or
@@ -64,7 +64,7 @@ class TraceOutcome:
     details: tuple[ScreenSection, ...] = ()
 
 
-def outcome_of(one: FinishedReplay, *, alone: bool, first_wrong: bool) -> TraceOutcome:
+def outcome_of(one: FinishedReplay, *, alone: bool, first_wrong: bool) -> ReplayedFile:
     """Describe a replay: in full if it is the only one, or the first that is wrong."""
     word, reason = _ended(one), one.result.reason
     if one.reading:
@@ -83,14 +83,14 @@ def outcome_of(one: FinishedReplay, *, alone: bool, first_wrong: bool) -> TraceO
     else:
         parts = [path, Text("  ") + clipped(head, window().width - 2)]
     summary = summarise(one.loaded, one.result, one.against)
-    return TraceOutcome(
+    return ReplayedFile(
         one.loaded.path, one.status, reason, word, summary, one.reading, tuple(parts)
     )
 
 
 def replay_result(
-    outcomes: list[TraceOutcome], *, fixed: bool
-) -> CommandResult[list[TraceOutcome]]:
+    outcomes: list[ReplayedFile], *, fixed: bool
+) -> CommandResult[list[ReplayedFile]]:
     """The result of `quorate replay`."""
     status = gravest([one.status for one in outcomes])
     done = [(one, one.summary.omissions) for one in outcomes if one.summary]
@@ -107,7 +107,7 @@ def replay_result(
     return CommandResult(status, ", ".join(told), "", outcomes, covered, omissions)
 
 
-def replay_details(outcomes: list[TraceOutcome]) -> Iterator[ScreenSection]:
+def replay_details(outcomes: list[ReplayedFile]) -> Iterator[ScreenSection]:
     """The lines below the verdict: the replays, the wrong ones first."""
     for one in sorted(outcomes, key=lambda one: one.status is Status.HOLDS):
         yield from one.details

@@ -15,7 +15,7 @@ from ...checkers.result import (
     WITNESSES_REACHED,
     CheckResult,
     PropertyVerdict,
-    RandomCoverage,
+    RandomSearchCoverage,
     Verdict,
 )
 from ...checkers.specs.stateful.coverage import never_taken, poor_sample
@@ -124,7 +124,7 @@ def _without_traces(search: Callable[[int], CheckResult], seed: int) -> CheckRes
     return replace(search(seed), violations=())
 
 
-def _reach(every: list[RandomCoverage]) -> RandomCoverage | None:
+def _reach(every: list[RandomSearchCoverage]) -> RandomSearchCoverage | None:
     """The coverage of all searches. Abstract states are those of the search that saw most."""
     if not every:
         return None

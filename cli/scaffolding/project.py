@@ -32,7 +32,7 @@ _REQUIREMENTS = "specs/requirements.txt"
 
 
 @dataclass(frozen=True)
-class PlannedFile:
+class ScaffoldFile:
     """A new file, or text that is `appended` to one that exists."""
 
     name: str
@@ -46,7 +46,7 @@ class ProjectScaffold:
     """The files for a folder, and notes on what is left to the user."""
 
     folder: Path
-    files: list[PlannedFile] = field(default_factory=list)
+    files: list[ScaffoldFile] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
 
 
@@ -59,8 +59,8 @@ def plan_scaffold(folder: Path) -> ProjectScaffold:
         )
     plan = ProjectScaffold(folder)
     for name, (template, about) in _COPIED.items():
-        plan.files.append(PlannedFile(name, _template(template), about))
-    plan.files.append(PlannedFile("specs/manifest.schema.json", schema_text(), "for your editor"))
+        plan.files.append(ScaffoldFile(name, _template(template), about))
+    plan.files.append(ScaffoldFile("specs/manifest.schema.json", schema_text(), "for your editor"))
     _require_quorate(plan)
     if taken := [one.name for one in plan.files if os.path.lexists(folder / one.name)]:
         raise UsageError(
@@ -69,7 +69,7 @@ def plan_scaffold(folder: Path) -> ProjectScaffold:
         )
     _configure(plan)
     if not os.path.lexists(folder / ".gitignore"):
-        plan.files.append(PlannedFile(".gitignore", _template("gitignore"), "leaves out results"))
+        plan.files.append(ScaffoldFile(".gitignore", _template("gitignore"), "leaves out results"))
     else:
         plan.notes.append("counterexamples go to quorate-traces/, which .gitignore can leave out")
     return plan
@@ -86,19 +86,21 @@ def _require_quorate(plan: ProjectScaffold) -> None:
         text += f"# For GitHub, write the address of a repository: {requirement.UNKNOWN}\n"
         plan.notes.append(f"for the workflow, put Quorate's repository into {_REQUIREMENTS}")
     text += f"{requirement.DISTRIBUTION}[pytest] @ {url}\n"
-    plan.files.append(PlannedFile(_REQUIREMENTS, text, "what the workflow installs"))
+    plan.files.append(ScaffoldFile(_REQUIREMENTS, text, "what the workflow installs"))
 
 
 def _configure(plan: ProjectScaffold) -> None:
     """Plan `[tool.quorate]`. A project's own settings stay as they are."""
     file = plan.folder / PROJECT
     if not os.path.lexists(file):
-        plan.files.append(PlannedFile(PROJECT, _CONFIGURATION, "says where the manifests are"))
+        plan.files.append(ScaffoldFile(PROJECT, _CONFIGURATION, "says where the manifests are"))
     elif (own := configured(file)) is not None:
         if not {Path("specs"), Path()} & {Path(one) for one in own.manifests}:
             plan.notes.append(f'first add "specs" to `manifests` in {PROJECT}')
     elif _takes_configuration(file):
-        plan.files.append(PlannedFile(PROJECT, f"\n{_CONFIGURATION}", "added [tool.quorate]", True))
+        plan.files.append(
+            ScaffoldFile(PROJECT, f"\n{_CONFIGURATION}", "added [tool.quorate]", True)
+        )
     else:
         plan.notes.append(f'first set tool.quorate.manifests = ["specs"] in {PROJECT}')
 
@@ -133,7 +135,7 @@ def _make_folder(folder: Path, undo: contextlib.ExitStack) -> None:
             undo.callback(one.rmdir)
 
 
-def _write(file: PlannedFile, path: Path, undo: contextlib.ExitStack) -> None:
+def _write(file: ScaffoldFile, path: Path, undo: contextlib.ExitStack) -> None:
     text = file.text
     if file.appended and b"\r\n" in path.read_bytes():
         text = text.replace("\n", "\r\n")

@@ -14,20 +14,20 @@ from rich.text import Text
 
 from ...support.omissions import doubt_lines
 from ...support.results import CommandResult, Status
-from ...traces.display.fitting import Line, TextWindow, all_wrapped, shortened
+from ...traces.display.fitting import Line, TextSizeLimit, all_wrapped, shortened
 from ...traces.display.render import console_for, print_lines
 from .detail import is_quiet, is_verbose
 from .outputs import JsonOutput
 from .stages import end
 from .status import tolerating_closed_output
 
-ScreenSection = Line | Callable[[TextWindow], Iterable[Line]]
+ScreenSection = Line | Callable[[TextSizeLimit], Iterable[Line]]
 """A piece of a result. A function gets the room that the other pieces leave."""
 
 E = TypeVar("E")
 
-_USUAL = TextWindow(100, 40)  # of a file or a pipe
-_SMALLEST = TextWindow(40, 20)
+_USUAL = TextSizeLimit(100, 40)  # of a file or a pipe
+_SMALLEST = TextSizeLimit(40, 20)
 _LEAST_LINES = 8  # lines
 _COLOURS = {Status.HOLDS: "green", Status.VIOLATED: "red", Status.INCONCLUSIVE: "yellow"}
 
@@ -83,13 +83,13 @@ def _laid_out(
     free, lines = height - sum(map(len, fixed)), []
     for part, found in zip(parts, fixed, strict=True):
         if not isinstance(part, Line):
-            found += all_wrapped(part(TextWindow(width, max(free, _LEAST_LINES), strict)), width)
+            found += all_wrapped(part(TextSizeLimit(width, max(free, _LEAST_LINES), strict)), width)
             free -= len(found)
         lines += found
     return head + (shortened(lines, height) if strict and not whole else lines)
 
 
-def window(file: IO[str] | None = None) -> TextWindow:
+def window(file: IO[str] | None = None) -> TextSizeLimit:
     """The size of the window: from COLUMNS and LINES, else from the terminal."""
     columns = lines = 0
     with contextlib.suppress(OSError, ValueError):
@@ -97,7 +97,7 @@ def window(file: IO[str] | None = None) -> TextWindow:
     columns, lines = _variable("COLUMNS") or columns, _variable("LINES") or lines
     width, height = columns or _USUAL.width, lines or _USUAL.height
     # Nothing is cut out of a log: its reader cannot run the command again with -v.
-    return TextWindow(max(width, _SMALLEST.width), max(height, _SMALLEST.height), bool(lines))
+    return TextSizeLimit(max(width, _SMALLEST.width), max(height, _SMALLEST.height), bool(lines))
 
 
 def _variable(name: str) -> int:

@@ -30,7 +30,7 @@ _TOOLS = ("checkers", "cli", "language", "reports", "support", "moved.txt")
 _EVENTS = frozenset({"open", "os.rename", "os.listdir", "os.scandir", "subprocess.Popen"})
 
 
-class FileAccess(NamedTuple):
+class WatchedAccess(NamedTuple):
     """A file or folder that was `written`, or else read when it had that stamp."""
 
     path: str
@@ -62,7 +62,7 @@ def drop_bytecode(paths: list[str]) -> None:
                 os.unlink(cache_from_source(path))
 
 
-def record_accesses(report: Callable[[FileAccess], None], *ignored: str) -> None:
+def record_accesses(report: Callable[[WatchedAccess], None], *ignored: str) -> None:
     """From now on, report each of the user's files at its first use, also in forked processes.
 
     Files of Python, of installed packages, of Quorate's tools and below `ignored` are left out.
@@ -71,7 +71,7 @@ def record_accesses(report: Callable[[FileAccess], None], *ignored: str) -> None
 
 
 class _FileAccessRecorder:
-    def __init__(self, report: Callable[[FileAccess], None], ignored: tuple[str, ...]) -> None:
+    def __init__(self, report: Callable[[WatchedAccess], None], ignored: tuple[str, ...]) -> None:
         libraries = [sysconfig.get_path(kind) for kind in ("stdlib", "purelib", "platlib")]
         tools = [ROOT / folder for folder in _TOOLS]
         others = [*ignored, *libraries, *tools, cache_directory(), "/dev", "/proc", "/sys"]
@@ -105,7 +105,7 @@ class _FileAccessRecorder:
         self._seen.add((path, written))
         # The search for manifests also lists the folders above a project, which are busy places.
         if os.path.join(path, "").startswith(self._project) or not os.path.isdir(path):
-            self._report(FileAccess(path, file_stamp(path), written))
+            self._report(WatchedAccess(path, file_stamp(path), written))
 
 
 def _named(event: str, arguments: tuple[Any, ...]) -> Iterator[tuple[object, bool]]:

@@ -19,8 +19,8 @@ from ...support.results import CommandResult, Status
 from ..terminal.status import say
 from .files import (
     SOURCES,
-    FileAccess,
     Stamp,
+    WatchedAccess,
     changed_files,
     drop_bytecode,
     file_stamp,
@@ -40,7 +40,7 @@ def joined() -> bool:
     if folder is not None:
         log = os.open(Path(folder, _USES), os.O_WRONLY | os.O_APPEND)
 
-        def report(use: FileAccess) -> None:
+        def report(use: WatchedAccess) -> None:
             os.write(log, f"{json.dumps(use)}\n".encode())
 
         record_accesses(report, folder)
@@ -117,7 +117,7 @@ class _WatchedProcess:
             log.seek(self._position)
             lines = [line for line in log if line.endswith(b"\n")]
         self._position += sum(map(len, lines))
-        for use in (FileAccess(*json.loads(line)) for line in lines):
+        for use in (WatchedAccess(*json.loads(line)) for line in lines):
             if use.written:
                 self._written.add(use.path)
                 self.stamps.pop(use.path, None)

@@ -26,7 +26,7 @@ from .scheduler import (
     AbortKind,
     AbortReason,
     Deadlocked,
-    DecisionMaker,
+    DelayChooser,
     RunAborted,
     Scheduler,
     TaskGroup,
@@ -87,7 +87,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
     _scheduled: list[asyncio.TimerHandle]
     _stopping: bool
 
-    def __init__(self, chooser: DecisionMaker) -> None:
+    def __init__(self, chooser: DelayChooser) -> None:
         self.scheduler = Scheduler(chooser)
         self.network = self.scheduler.network = SimulatedNetwork(self.scheduler)
         self.threads = threads.ThreadScheduler(self.scheduler, self.raised)

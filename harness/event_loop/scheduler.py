@@ -100,7 +100,7 @@ class PendingEvent:
     turns: int = 0
 
 
-class DecisionMaker:
+class DelayChooser:
     """Takes the decisions of a run: here, those that its schedule lists."""
 
     def __init__(self, schedule: Schedule) -> None:
@@ -130,7 +130,7 @@ class Scheduler:
     network: Any
     """The sockets, which are built on the scheduler."""
 
-    def __init__(self, chooser: DecisionMaker) -> None:
+    def __init__(self, chooser: DelayChooser) -> None:
         self.chooser = chooser
         self.now = self.began = float(chooser.schedule.monotonic)
         self.entropy = Random(f"{chooser.schedule.seed} {chooser.schedule.wall}")

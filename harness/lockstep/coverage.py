@@ -15,7 +15,7 @@ from ..coroutines.background import listed
 
 
 @dataclass
-class ComparisonCoverage:
+class ComparedVariableCounts:
     """In how many states each variable was compared, and which parts of it were hidden in all."""
 
     times: dict[str, int] = field(default_factory=dict)
@@ -75,7 +75,7 @@ class ComparisonCoverage:
         if known is None or known:
             self.hidden[name] = hidden if known is None else known & hidden
 
-    def add(self, other: ComparisonCoverage) -> None:
+    def add(self, other: ComparedVariableCounts) -> None:
         """Merge another record into this one."""
         self.note_effects(other.effects)
         self.stepped |= other.stepped

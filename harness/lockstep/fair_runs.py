@@ -28,7 +28,7 @@ from .torn_steps import steps_from
 
 
 @dataclass(frozen=True)
-class FairnessProbe:
+class LassoExitTester:
     """One more time around a loop, trying the ways out. `trusted` steps are not tried."""
 
     loop: LassoCycle

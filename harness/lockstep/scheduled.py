@@ -28,7 +28,7 @@ from ..adapter import AnyAdapter, NondeterministicStep, StepRefused
 from ..event_loop.intercepting import intercepting
 from ..event_loop.loop import SimulatedLoop
 from ..event_loop.schedule import Schedule, duration
-from ..event_loop.scheduler import AbortKind, Deadlocked, DecisionMaker, RunAborted, TaskGroup
+from ..event_loop.scheduler import AbortKind, Deadlocked, DelayChooser, RunAborted, TaskGroup
 from ..event_loop.sessions import PATIENCE, SessionDriver, process_name
 from ..user_errors import UnhandledTaskError
 
@@ -43,7 +43,7 @@ _learnt = weakref.WeakKeyDictionary[type, dict[str, int]]()
 """For the class of an adapter, the extra moves that last worked for each action."""
 
 
-class _TakenStep(NamedTuple):
+class _ReplayedSpecStep(NamedTuple):
     """A step of the spec. Without a label, all processes run freely and must get stuck."""
 
     label: Label | None
@@ -56,7 +56,7 @@ class _TakenStep(NamedTuple):
 class _ReplayAttempt:
     """One session on a loop of its own. `moved` has the extra moves of each step so far."""
 
-    loop: SimulatedLoop = field(default_factory=lambda: SimulatedLoop(DecisionMaker(Schedule())))
+    loop: SimulatedLoop = field(default_factory=lambda: SimulatedLoop(DelayChooser(Schedule())))
     processes: dict[Any, tuple[TaskGroup, asyncio.Task[Any]]] = field(default_factory=dict)
     moved: list[int] = field(default_factory=list)
     is_cut: bool = False
@@ -91,7 +91,7 @@ class _ReplayAttempt:
         failure = UnhandledTaskError if ending.kind is AbortKind.RAISED else NondeterministicStep
         raise failure(ending.text)
 
-    async def steer(self, step: _TakenStep, extra: int) -> bool:
+    async def steer(self, step: _ReplayedSpecStep, extra: int) -> bool:
         """Take a step of a process, and then `extra` moves; False if the states do not agree."""
         assert step.move is not None
         key, driver = (step.move.process.name, step.move.arguments), self.driver
@@ -122,7 +122,7 @@ class _ReplayAttempt:
         return last + 1 if last > self.loop.scheduler.now + PATIENCE / 2 else 0
 
     async def _move(
-        self, group: TaskGroup, task: asyncio.Task[Any], step: _TakenStep, limit: float
+        self, group: TaskGroup, task: asyncio.Task[Any], step: _ReplayedSpecStep, limit: float
     ) -> bool:
         """Let a process do one thing: run to its next await, or have a job or a write happen."""
         while not group.parked:
@@ -144,7 +144,7 @@ class _ReplayAttempt:
             self.loop.raised(group.name, error, handled=True)
         return True
 
-    def crash(self, step: _TakenStep, tables: Sequence[ProcessTable]) -> None:
+    def crash(self, step: _ReplayedSpecStep, tables: Sequence[ProcessTable]) -> None:
         """Kill the processes that another's step has ended or restarted."""
         assert step.label is not None
         crashes = step.label.kind is StepKind.CRASH
@@ -203,7 +203,7 @@ class ScheduledSession:
         self._start = lambda driver: driver.start(adapter, parameters, flaws)
         self._tables = processes
         self._learnt = _learnt.setdefault(type(adapter), {})
-        self._steps: list[_TakenStep] = []
+        self._steps: list[_ReplayedSpecStep] = []
         self._initial: Named = {}
         self._first_try: tuple[int, ...] = ()
         self._earlier: Named | None = None
@@ -251,13 +251,13 @@ class ScheduledSession:
             return self._now.run(partial(self._now.driver.call, "violates", name))  # type: ignore[no-any-return]
         if name != "deadlock" or not self._now.processes:
             return None
-        return self._extended(_TakenStep(None, {}, {}, None))
+        return self._extended(_ReplayedSpecStep(None, {}, {}, None))
 
     def apply(self, label: Label, before: Named, after: Named) -> None:
         """See `Session`. A step that does not agree is noticed by the caller."""
         if label.action == ALL_ENDED:
             return
-        step = _TakenStep(label, before, after, move_of(self._tables, label, after))
+        step = _ReplayedSpecStep(label, before, after, move_of(self._tables, label, after))
         if self._extended(step):
             return
         if step.move is None:
@@ -276,7 +276,7 @@ class ScheduledSession:
                 raise NondeterministicStep(f"the states agree only {late} later{pending}; {advice}")
         self._earlier = shown
 
-    def _take(self, step: _TakenStep, extra: int) -> bool:
+    def _take(self, step: _ReplayedSpecStep, extra: int) -> bool:
         now = self._now
         now.moved.append(extra)
         if step.label is None:
@@ -288,7 +288,7 @@ class ScheduledSession:
         shown = now.run(now.driver.shown)
         return not isinstance(shown, Mapping) or not state_differences(step.after, shown)
 
-    def _extended(self, step: _TakenStep) -> bool:
+    def _extended(self, step: _ReplayedSpecStep) -> bool:
         """Take one more step, with other choices for the earlier ones if need be."""
         self._steps.append(step)
         if not any(one.move for one in self._steps):

@@ -44,7 +44,7 @@ from ..adapter import (
 from ..coroutines import AsyncCaller, lacks_loop, never_ran, with_loop
 from ..coroutines.background import BackgroundTasks, listed
 from ..user_errors import UnhandledTaskError, error_line
-from .coverage import ComparisonCoverage
+from .coverage import ComparedVariableCounts
 from .torn_steps import described, is_covered
 
 if TYPE_CHECKING:
@@ -211,7 +211,7 @@ class SessionRun:
         variables: tuple[str, ...],
         calls: CallExecutor,
         patience: float,
-        compared: ComparisonCoverage | None = None,
+        compared: ComparedVariableCounts | None = None,
         texts: frozenset[str] = frozenset(),
         processes: Sequence[ProcessTable] = (),
     ) -> None:
@@ -222,7 +222,7 @@ class SessionRun:
         self._variables = variables
         self.calls = calls
         self._patience = patience
-        self.compared = ComparisonCoverage() if compared is None else compared
+        self.compared = ComparedVariableCounts() if compared is None else compared
         self.background = BackgroundTasks()
         self.has_raised = False
         self._session: Session | None = None
@@ -334,7 +334,7 @@ class SessionRun:
         """Try a step that the spec forbids here. Return True if nothing changed.
 
         Raises ReplayStopped if it leads to a state that is not allowed. A step of several events
-        may end between two of them, where the spec has no state; `ComparisonCoverage.halfway`
+        may end between two of them, where the spec has no state; `ComparedVariableCounts.halfway`
         counts those.
         """
         text, partly = step_text(label), False

@@ -5,7 +5,7 @@ the steps of `models.environment`: deliver, drop, duplicate, time-out, crash, re
 heal. An adapter adds the protocol's own steps, its messages, and the projection of its state.
 """
 
-from .bindings import ValueBindings
+from .bindings import OpaqueValueBindings
 from .clocks import DriftingClocks
 from .connections import ConnectedSession
 from .detectors import detector_actions
@@ -39,7 +39,7 @@ __all__ = [
     "StepArguments",
     "GrowingNetwork",
     "InProcess",
-    "ValueBindings",
+    "OpaqueValueBindings",
     "NetworkGuarantee",
     "Network",
     "PartitionedSession",

@@ -10,7 +10,7 @@ from ..adapter import StepRefused
 
 
 @dataclass
-class ValueBindings:
+class OpaqueValueBindings:
     """The bindings that the steps of a run have made so far.
 
     Invariant: a value stands for one thing, and one thing has one value.

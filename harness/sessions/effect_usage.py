@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 
 
 @dataclass
-class EffectUsage:
+class UsedEffectClasses:
     """Classes of effects and messages, by their use. A session shares this with its copies."""
 
     read: set[type]

@@ -13,7 +13,7 @@ from ...traces.partial_states import Named
 
 
 @dataclass
-class PartialRefusal:
+class PartlyRefusedStep:
     """Follows one step by the length of the session's chronicle, which was `start` before it."""
 
     start: int = 0

@@ -17,15 +17,15 @@ from ...support.errors import UsageError
 from ...traces.partial_states import Named
 from ...traces.trace import Setting
 from ..adapter import RunningTimer, StepRefused, TornStep
-from .bindings import ValueBindings
+from .bindings import OpaqueValueBindings
 from .clients import ClientHistory
 from .clocks import DriftingClocks
-from .effect_usage import EffectUsage
+from .effect_usage import UsedEffectClasses
 from .networks import GONE, Envelope, Network, StepArguments, UndoableNetwork, UnorderedNetwork
-from .refusals import PartialRefusal, glimpse
+from .refusals import PartlyRefusedStep, glimpse
 from .results import detached, effects_of, require_run
 from .site import NodeUnderTest
-from .torn_steps import MessageSent, RecordWritten, StepOutputs
+from .torn_steps import MessageSent, RecordWritten, StepWritesAndSends
 from .translation import ValueTranslator
 from .vocabulary import Vocabulary
 
@@ -67,7 +67,7 @@ class CoreSession(Generic[N]):
         self.network: N = cast(N, self.vocabulary.network.of(self.parameters))
         self.isolated: set[str] = set()
         self.clocks = DriftingClocks()
-        self.meanings = ValueBindings()
+        self.meanings = OpaqueValueBindings()
         """Bindings of the spec's opaque values."""
         self.common: dict[str, Any] = {}
         """Variables that are of no site by itself; see `share`."""
@@ -79,9 +79,9 @@ class CoreSession(Generic[N]):
         """The effects of all cores in this step so far."""
         self.chronicle: list[tuple[str, Any]] = []
         """The (site, event or effect) pairs of all sites, oldest first."""
-        self._outputs = StepOutputs()
-        self._effect_usage = EffectUsage(read={*words.answers, *words.demands.values()})
-        self._partial_refusal = PartialRefusal()
+        self._outputs = StepWritesAndSends()
+        self._effect_usage = UsedEffectClasses(read={*words.answers, *words.demands.values()})
+        self._partial_refusal = PartlyRefusedStep()
         every, read = (*words.others, *self.names), self._effect_usage.read
         self.sites = {name: NodeUnderTest(name, self.create(name), read=read) for name in every}
         if words.begin is not None:
@@ -210,8 +210,8 @@ class CoreSession(Generic[N]):
         """Take the labelled step. A core's refusal is raised as StepRefused."""
         self.label = label
         self.caused.clear()
-        self._outputs = StepOutputs()
-        refusal = PartialRefusal(len(self.chronicle), changes_nothing=before == after)
+        self._outputs = StepWritesAndSends()
+        refusal = PartlyRefusedStep(len(self.chronicle), changes_nothing=before == after)
         self._partial_refusal = refusal
         try:
             self.step(self.given)

@@ -29,15 +29,15 @@ class MessageSent(NamedTuple):
     image: Value
 
 
-class StepOutputs:
+class StepWritesAndSends:
     """The records and messages of each site in one step, in order."""
 
     def __init__(self) -> None:
         self._by_site: dict[str, list[RecordWritten | MessageSent]] = {}
 
-    def __deepcopy__(self, memo: dict[int, Any]) -> StepOutputs:
+    def __deepcopy__(self, memo: dict[int, Any]) -> StepWritesAndSends:
         """A copy of a session begins between two steps."""
-        return StepOutputs()
+        return StepWritesAndSends()
 
     def add(self, name: str, output: RecordWritten | MessageSent) -> None:
         """Record the next output of a site."""

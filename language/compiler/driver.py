@@ -31,7 +31,7 @@ from .build.visitor import DeclarationBuilder
 from .checks import class_uses, identity
 from .checks.class_uses import CollectionUses
 from .core.builder import Builder
-from .core.context import CompileUnit, InliningOverflow, Retranslate, SkipStatement, SuspectLoops
+from .core.context import CompileUnit, InliningOverflow, OrderRiskLoops, Retranslate, SkipStatement
 from .dispatch import hooks
 from .passes import dict_encoding, early_stops, set_loops
 from .values import key_orders
@@ -44,50 +44,50 @@ ROUNDS = 8
 
 
 @dataclasses.dataclass
-class UnitInProgress:
+class UnitBeingCompiled:
     """A unit on its way through the passes: its IR as `translated`, and the `result` so far."""
 
     body: Builder
-    needs: key_orders.DictOrderNeeds
+    needs: key_orders.DictsNeedingOrder
     translated: Any
     result: Any
-    doubts: SuspectLoops = dataclasses.field(default_factory=SuspectLoops)
+    doubts: OrderRiskLoops = dataclasses.field(default_factory=OrderRiskLoops)
     encoded: bool = False
 
 
-def _encode_ordered_dicts(work: UnitInProgress) -> None:
+def _encode_ordered_dicts(work: UnitBeingCompiled) -> None:
     if dict_encoding.changes_ordered_dict(work.body, work.result):
         work.result = dict_encoding.encoded(work.body, work.result, remember=False)
         work.encoded = True
 
 
-def _judge_set_loops(work: UnitInProgress) -> None:
+def _judge_set_loops(work: UnitBeingCompiled) -> None:
     if work.body.unit[OrderTracker].loose_loops:
         work.result = set_loops.judged(work.body, work.result, work.doubts)
 
 
-def _note_key_orders(work: UnitInProgress) -> None:
+def _note_key_orders(work: UnitBeingCompiled) -> None:
     doubted = bool(work.doubts.orders or work.body.unit[OrderTracker].drained)
     work.needs.note(work.body, work.translated, work.result, doubted=doubted)
 
 
-def _judge_classes(work: UnitInProgress) -> None:
+def _judge_classes(work: UnitBeingCompiled) -> None:
     if work.body.unit[CollectionUses].checks and work.translated is not None:
         class_uses.judge(work.body.unit, work.translated)
 
 
-def _check_early_stops(work: UnitInProgress) -> None:
+def _check_early_stops(work: UnitBeingCompiled) -> None:
     orders = work.body.unit[OrderTracker]
     if orders.loose_binders or orders.ahead:
         work.result = early_stops.checked(work.body.unit, work.result)
 
 
-def _encode_dicts(work: UnitInProgress) -> None:
+def _encode_dicts(work: UnitBeingCompiled) -> None:
     if SpecFeature.DICTS in work.body.shape.resolver.features and not work.encoded:
         work.result = dict_encoding.encoded(work.body, work.result)
 
 
-def _try_orders(work: UnitInProgress) -> None:
+def _try_orders(work: UnitBeingCompiled) -> None:
     if work.doubts.orders or work.doubts.guards or work.body.unit[OrderTracker].picks:
         work.result = hooks.try_orders(work.body, work.result, work.doubts)
 
@@ -95,7 +95,7 @@ def _try_orders(work: UnitInProgress) -> None:
 class CompilerPass(NamedTuple):
     """A pass, and whether it also runs on a unit that has errors."""
 
-    run: Callable[[UnitInProgress], None]
+    run: Callable[[UnitBeingCompiled], None]
     despite_errors: bool = False
 
 
@@ -121,7 +121,7 @@ class PassManager:
         self.sources = sources
         self.sink = sink
         self.ledger = identity.AliasingReport(shape)
-        self.needs = key_orders.DictOrderNeeds(shape)
+        self.needs = key_orders.DictsNeedingOrder(shape)
         plain = sorted({*dir(shape.spec)} - {*dir(Spec), *(one.name for one in shape.methods)})
         self.helpers = tuple(name for name in plain if is_helper(getattr(shape.spec, name, None)))
         self.ruled_out: frozenset[ast.stmt] = frozenset()  # as in `CompileUnit`
@@ -155,7 +155,7 @@ class PassManager:
                 unit.settle()
                 result, sink = _settled(unit, build)
         body = DeclarationBuilder(self.shape, self.sources, sink, unit, unit.place)
-        work = UnitInProgress(body, self.needs, result, result)
+        work = UnitBeingCompiled(body, self.needs, result, result)
         with _refusing(unit, sink):
             for one in PASSES:
                 if one.despite_errors or not sink.all():

@@ -37,7 +37,7 @@ _INTS = 5000  # values of an int, at most, that are tried in place of reading a 
 Binding = tuple[FrozenObject, ...]
 
 
-class ProbeOutcome(Enum):
+class ArgProbeOutcome(Enum):
     """The end of a step for all values of its parameters that it does not name."""
 
     DISABLED = auto()
@@ -45,7 +45,7 @@ class ProbeOutcome(Enum):
     OPEN = auto()
 
 
-Attempt = Callable[[ActionRule, Snapshot, Callable[[SnapshotReader], list[Any]]], ProbeOutcome]
+Attempt = Callable[[ActionRule, Snapshot, Callable[[SnapshotReader], list[Any]]], ArgProbeOutcome]
 """Runs a step on the arguments that a function makes."""
 
 
@@ -163,10 +163,10 @@ class ArgumentEnumerator:
 
         try:
             known = self._objects.trials.has_copy(self._rule.function)
-            end = self._attempt(self._rule, snapshot, made) if known else ProbeOutcome.OPEN
-            if end is not ProbeOutcome.OPEN:
+            end = self._attempt(self._rule, snapshot, made) if known else ArgProbeOutcome.OPEN
+            if end is not ArgProbeOutcome.OPEN:
                 found = {at: self._fitting(left[at], met[at]) for at in left}
-                more = end is ProbeOutcome.FAILS
+                more = end is ArgProbeOutcome.FAILS
                 return [
                     (at, own + (self._others(at, left[at], own) if more else []))
                     for at, own in found.items()

@@ -27,7 +27,7 @@ _STORING = {
 _SCALARS = {int, bool, str, float, type(None)}
 
 
-class CollectionCopies:
+class StateCollectionCopies:
     """The values in the variables of one live spec, whose attributes are `own`.
 
     `restored` has the objects of the variables that are read only later.

@@ -22,11 +22,11 @@ from ..values.core import FrozenBag, FrozenMap, Node
 from ..values.tuples import assembled, is_row
 from .library import (
     LIBRARY,
-    CollectionOwner,
-    StateBag,
-    StateMap,
-    StateSeq,
-    StateSet,
+    BagVariableValue,
+    MapVariableValue,
+    NamedCollectionType,
+    SeqVariableValue,
+    SetVariableValue,
     held,
     in_order,
     is_frozen,
@@ -382,8 +382,8 @@ class DeclaredCollection(DeclaredType):
             made: Any = FrozenSet(frozen) if self.cls in _SETS else FrozenSeq(frozen)
         elif self.is_library:
             items = (set if self.cls is Set else list)(self.admitted(x, subject) for x in value)
-            owner = CollectionOwner(self, subject)
-            made = held(StateSet if self.cls is Set else StateSeq, owner, items)
+            owner = NamedCollectionType(self, subject)
+            made = held(SetVariableValue if self.cls is Set else SeqVariableValue, owner, items)
         else:
             made = self.cls(self.admitted(item, subject) for item in value)
             made = deque(made, value.maxlen) if type(made) is type(value) is deque else made
@@ -408,7 +408,7 @@ class DeclaredCollection(DeclaredType):
         self.require_size(len(counts), subject, max(counts.values(), default=0))
         if mode is StoreMode.FROZEN:
             return FrozenBag({key: counts[key] for key in in_order(counts)})
-        return held(StateBag, CollectionOwner(self, subject), dict(counts))
+        return held(BagVariableValue, NamedCollectionType(self, subject), dict(counts))
 
 
 @dataclasses.dataclass(eq=False)
@@ -490,7 +490,7 @@ class DeclaredMap(DeclaredType):
         if mode is StoreMode.FROZEN:
             return freeze(OrderedDict(items)) if self.cls is OrderedDict else FrozenMap(items)
         if self.cls is Map:
-            return held(StateMap, CollectionOwner(self, subject), items)
+            return held(MapVariableValue, NamedCollectionType(self, subject), items)
         return self._dict(items, value)
 
     def _dict(self, items: dict[Any, Any], like: object) -> dict[Any, Any]:

@@ -29,7 +29,7 @@ _MUTATORS = {
 } - _READERS
 
 
-class _GuardSearch(NamedTuple):
+class _ParameterGuardFinder(NamedTuple):
     """The search for the guard of a parameter, in a function `depth` helpers below the step."""
 
     function: FunctionType
@@ -80,7 +80,7 @@ def guarded_values(
     Raises GuardError.
     """
     body = _body(function.__code__) if depth < _DEEPEST else []
-    return _of_block(_GuardSearch(function, name, changes, depth), body, dict(known))
+    return _of_block(_ParameterGuardFinder(function, name, changes, depth), body, dict(known))
 
 
 def _branches(statement: ast.stmt) -> list[list[ast.stmt]]:
@@ -93,7 +93,9 @@ def _branches(statement: ast.stmt) -> list[list[ast.stmt]]:
     return []
 
 
-def _of_block(at: _GuardSearch, block: list[ast.stmt], known: dict[str, Any]) -> list[Any] | None:
+def _of_block(
+    at: _ParameterGuardFinder, block: list[ast.stmt], known: dict[str, Any]
+) -> list[Any] | None:
     _, name, changes, _ = at
     for statement in block:
         match statement:
@@ -114,7 +116,7 @@ def _of_block(at: _GuardSearch, block: list[ast.stmt], known: dict[str, Any]) ->
     return None
 
 
-def _of_call(at: _GuardSearch, call: ast.Call, known: dict[str, Any]) -> list[Any] | None:
+def _of_call(at: _ParameterGuardFinder, call: ast.Call, known: dict[str, Any]) -> list[Any] | None:
     function, name, changes, depth = at
 
     def value(node: ast.expr) -> Any:

@@ -38,7 +38,7 @@ _READERS |= {"Counter", "dict", "OrderedDict", "permutations", "product", "cycle
 _METHODS = {"union", "intersection", "difference", "symmetric_difference", "copy"}
 
 
-class SetOrderTrials:
+class SetIterationOrderRunner:
     """Runs code with its sets in a given order. `rank` is the canonical order of elements."""
 
     contains, is_same, getter = staticmethod(contains), staticmethod(is_same), staticmethod(getter)

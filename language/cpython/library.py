@@ -32,7 +32,7 @@ class CollectionType(Protocol):
         """Raise `Trapped` for too many elements, or copies of one."""
 
 
-class CollectionOwner(NamedTuple):
+class NamedCollectionType(NamedTuple):
     """The declaration of a collection, and its name in messages."""
 
     contents: CollectionType
@@ -60,7 +60,7 @@ def _listed(items: frozenset[Any], identities: frozenset[int]) -> list[Any]:
     return in_order(items)
 
 
-def held(cls: type, home: CollectionOwner | None, items: Any) -> Any:
+def held(cls: type, home: NamedCollectionType | None, items: Any) -> Any:
     """A collection of the library around a set, list or dict, which it takes over."""
     made: Any = object.__new__(cls)
     made._items = items
@@ -69,11 +69,11 @@ def held(cls: type, home: CollectionOwner | None, items: Any) -> Any:
     return made
 
 
-class StateSet(Set[Any]):
+class SetVariableValue(Set[Any]):
     """A variable's `Set`."""
 
     __slots__ = ("home",)
-    home: CollectionOwner
+    home: NamedCollectionType
     _changes_in_place = False
 
     def add(self, item: Any) -> None:
@@ -92,13 +92,13 @@ class StateSet(Set[Any]):
         return iter(_listed(frozenset(self._items), frozenset(map(id, self._items))))
 
 
-class DerivedSeq(Seq[Any]):
+class SeqFromVariable(Seq[Any]):
     """A `Seq` that comes from a variable's. Joined with a list, it takes the elements as values."""
 
     __slots__ = ()
 
     def _new(self, items: Iterable[Any]) -> Seq[Any]:
-        return held(DerivedSeq, None, list(map(_as_value, items)))  # type: ignore[no-any-return]
+        return held(SeqFromVariable, None, list(map(_as_value, items)))  # type: ignore[no-any-return]
 
     def __radd__(self, other: Iterable[Any]) -> Seq[Any]:
         made = self._new([*other, *self._items])
@@ -109,11 +109,11 @@ def _as_value(item: Any) -> Any:
     return Seq(item) if type(item) is list else Set(item) if type(item) is set else item
 
 
-class StateSeq(DerivedSeq):
+class SeqVariableValue(SeqFromVariable):
     """A variable's `Seq`."""
 
     __slots__ = ("home",)
-    home: CollectionOwner
+    home: NamedCollectionType
     _changes_in_place = False
 
     def append(self, item: Any) -> None:
@@ -142,11 +142,11 @@ class StateSeq(DerivedSeq):
         return iter(list(self._copies(self._items)))
 
 
-class StateMap(Map[Any, Any]):
+class MapVariableValue(Map[Any, Any]):
     """A variable's `Map`. Its keys never change."""
 
     __slots__ = ("home",)
-    home: CollectionOwner
+    home: NamedCollectionType
 
     def __getitem__(self, key: Any) -> Any:
         try:
@@ -164,11 +164,11 @@ class StateMap(Map[Any, Any]):
         return frozen
 
 
-class StateBag(Bag[Any]):
+class BagVariableValue(Bag[Any]):
     """A variable's `Bag`."""
 
     __slots__ = ("home",)
-    home: CollectionOwner
+    home: NamedCollectionType
 
     def add(self, item: Any) -> None:
         """Add one copy."""

@@ -13,7 +13,7 @@ from ..base.kinds import TrapKind
 from ..declare.members import DeclarationError
 from ..values.core import Value
 from ..values.labels import Label, Trap, Trapped
-from .arguments import ArgumentEnumerator, Binding, ProbeOutcome
+from .arguments import ArgProbeOutcome, ArgumentEnumerator, Binding
 from .failures import trap_of
 from .object_structure import attributes_of, is_written_in_python
 from .objects import StateRestorer
@@ -257,7 +257,7 @@ class SpecMachine(PropertyEvaluator):
 
     def _attempt(
         self, rule: ActionRule, state: Snapshot, made: Callable[[SnapshotReader], list[Any]]
-    ) -> ProbeOutcome:
+    ) -> ArgProbeOutcome:
         """Run an action on probes, with all its choices. Raises what they raise."""
         run = self._run
         probing.either, probing.raised = run.choose, None
@@ -266,22 +266,22 @@ class SpecMachine(PropertyEvaluator):
             with self.objects.trials.trying():
                 while True:
                     live, thawing = self.objects.live(state)
-                    run.stopped, found = None, ProbeOutcome.OPEN
+                    run.stopped, found = None, ArgProbeOutcome.OPEN
                     try:
                         rule.function(live, *made(thawing))
                     except ActionDisabled as guard:
                         run.stopped = run.stopped or guard
                     except self._failures as error:
                         if not isinstance(error, TypeError):
-                            found = ProbeOutcome.FAILS
+                            found = ArgProbeOutcome.FAILS
                     if probing.raised is not None:
                         raise probing.raised
                     if run.stopped is None:
                         return found
                     if isinstance(run.stopped, BeyondBound):
-                        return ProbeOutcome.OPEN
+                        return ArgProbeOutcome.OPEN
                     if not run.advance():
-                        return ProbeOutcome.DISABLED
+                        return ArgProbeOutcome.DISABLED
         finally:
             self._runs += 1
             probing.either = probing.raised = None

@@ -13,7 +13,7 @@ MOST = 400_000
 """Results that are kept. With one more, all are forgotten."""
 
 
-class ReadSetCache:
+class MemoByReadSet:
     """Results by question, by the positions that were read, and by the values there."""
 
     def __init__(self) -> None:

@@ -10,8 +10,8 @@ from typing import Any, NamedTuple
 
 from ..declare.members import MISSING
 from ..values.core import State, Value, order_key
-from .copies import CollectionCopies
-from .instrumented import SetOrderTrials
+from .copies import StateCollectionCopies
+from .instrumented import SetIterationOrderRunner
 from .object_structure import can_change, is_written_in_python
 from .probes import probing
 from .program import SpecProgram
@@ -24,7 +24,7 @@ from .snapshots import (
     UnstorableError,
     first_places,
 )
-from .views import ViewFactory
+from .views import ObjectViewFactory
 
 THAWING = " thawing"
 """The key of an object's `SnapshotReader` among its attributes. No code can name it."""
@@ -65,8 +65,8 @@ class StateRestorer:
         self._names = list(program.variables)
         self._declared = {*self._names, *program.parameters, THAWING, "_Spec__shape"}
         self._shown = [self._names.index(name) for name in program.names]
-        self.view = ViewFactory(reach.by_name())
-        self.trials = SetOrderTrials(reach, self.rank)
+        self.view = ObjectViewFactory(reach.by_name())
+        self.trials = SetIterationOrderRunner(reach, self.rank)
         outside = (one for one, _ in reach.objects.values())
         constants = MISSING, *reach.functions, *reach.classes, *outside
         self.store = SnapshotStore(constants, self.trials.same, forced=reach.forces)
@@ -133,9 +133,9 @@ class StateRestorer:
             self.complete(live)
         return live, thawing
 
-    def copies(self, live: Any, thawing: SnapshotReader) -> CollectionCopies:
+    def copies(self, live: Any, thawing: SnapshotReader) -> StateCollectionCopies:
         """The collections of the library that Python's objects hold in a live spec."""
-        return CollectionCopies(self._attributes(live), self.program.declared, thawing.values)
+        return StateCollectionCopies(self._attributes(live), self.program.declared, thawing.values)
 
     def is_linked(self, snapshot: Snapshot) -> bool:
         """True if a state has one mutable object in several places."""

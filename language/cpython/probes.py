@@ -17,10 +17,10 @@ from typing import Any, NoReturn
 from ..runtime.collections import Bag, Map, Seq, Set
 from ..runtime.frozen import FrozenSet
 from ..values.core import FrozenMap
-from .library import StateSet
+from .library import SetVariableValue
 
 _LISTS: list[Any] = [set, frozenset, dict, range, tuple, list, deque, type({}.keys())]
-_LISTS += [type({}.items()), Set, StateSet, FrozenSet, Seq, Map, Bag, FrozenMap]
+_LISTS += [type({}.items()), Set, SetVariableValue, FrozenSet, Seq, Map, Bag, FrozenMap]
 _SEARCHES = [cls.__contains__ for cls in _LISTS]
 
 
@@ -35,7 +35,7 @@ class ProbeValueNeeded(BaseException):
     """A step needs the value of a probe itself."""
 
 
-class _ProbeContext(threading.local):
+class _ParameterProbeContext(threading.local):
     """While a step runs on probes: a function that tries each of some options in turn."""
 
     either: Callable[[list[Any]], Any] | None = None
@@ -43,7 +43,7 @@ class _ProbeContext(threading.local):
     """The exception that a probe has raised in this run. A step's `except` cannot take it back."""
 
 
-probing = _ProbeContext()
+probing = _ParameterProbeContext()
 
 
 def _raise(error: BaseException) -> NoReturn:

@@ -36,12 +36,12 @@ from ..declare.temporal import FairnessDeclaration
 from ..runtime.frozen import EmptyCollection, UniformMap
 from ..values.core import Node, State
 from ..values.labels import Trapped
-from .copies import CollectionCopies
+from .copies import StateCollectionCopies
 from .declared_types import ANYTHING, DeclaredMap, DeclaredType, StoreMode, holds_library
 from .hints import AnnotationReader
 from .reachable_code import ReachableCode, nested, span_in
 from .snapshots import SnapshotReader, SnapshotStore
-from .views import ViewFactory
+from .views import ObjectViewFactory
 
 Inferred = Callable[[Any, str], Any]
 """Gives the annotation of a variable whose `each(...)` or `empty()` has none, or None."""
@@ -230,7 +230,7 @@ class SpecProgram:
     def _copying(self, step: Callable[..., Any]) -> Callable[..., Any]:
         @wraps(step)
         def stepped(live: Any, /, *arguments: Any, **named: Any) -> Any:
-            copies = CollectionCopies(vars(live), self.declared, {})
+            copies = StateCollectionCopies(vars(live), self.declared, {})
             # Under a debugger, which needs the trace function, the copies are made at the end.
             with contextlib.nullcontext() if sys.gettrace() else copies.made(self.reach.files):
                 found = step(live, *arguments, **named)
@@ -274,7 +274,7 @@ class SpecProgram:
 
     def state_of(self, live: Any) -> State:
         """The values of the shown variables of an object."""
-        view = ViewFactory(self.reach.by_name())
+        view = ObjectViewFactory(self.reach.by_name())
         return tuple(view(vars(live).get(name)) for name in self.names)
 
 

@@ -19,7 +19,7 @@ from .arguments import Binding
 from .choices import ChoiceScript
 from .failures import NonTerminatingStep, watching
 from .global_state import GlobalStateWatch
-from .memo import ReadSetCache
+from .memo import MemoByReadSet
 from .objects import StateRestorer
 from .program import SpecProgram
 from .reachable_code import ReachableCode
@@ -58,7 +58,7 @@ class SpecCodeRunner:
         """Takes what the last run printed, if it is set."""
         self.remembering = True
         """False if every call has to run the author's code."""
-        self._memo = ReadSetCache()
+        self._memo = MemoByReadSet()
         own = (one for one in self.reach.classes if issubclass(one, BaseException))
         cancelled = getattr(sys.modules.get("asyncio"), "CancelledError", Exception)
         self._failures: tuple[type[BaseException], ...] = (*_FAILURES, *own, cancelled)

@@ -16,21 +16,21 @@ from .machine import MachineStep, PrunedStep, SpecMachine
 from .snapshots import Snapshot
 
 
-class ExactState(tuple[Value, ...]):
+class AliasedState(tuple[Value, ...]):
     """A state that knows what its values do not show: sharing, classes and the order of dicts."""
 
     machine: SpecMachine
     snapshot: Snapshot
 
     @classmethod
-    def of(cls, machine: SpecMachine, snapshot: Snapshot) -> ExactState:
+    def of(cls, machine: SpecMachine, snapshot: Snapshot) -> AliasedState:
         """The state of a snapshot."""
         made = cls(machine.objects.state(snapshot))
         made.machine, made.snapshot = machine, snapshot
         return made
 
     def __eq__(self, other: object) -> bool:
-        if isinstance(other, ExactState) and other.machine is self.machine:
+        if isinstance(other, AliasedState) and other.machine is self.machine:
             return self.snapshot == other.snapshot
         return tuple(self) == other
 
@@ -65,14 +65,14 @@ class CPythonSemantics:
             yield
 
     def _snapshot(self, state: State) -> Snapshot:
-        if not isinstance(state, ExactState):
+        if not isinstance(state, AliasedState):
             raise Trapped(Trap(TrapKind.NARROW, "the state", "no run of the spec leads here"))
         if state.machine is self.machine:
             return state.snapshot
         return self.machine.objects.adopted(state.snapshot)
 
     def _outcome(self, end: Snapshot | Trap) -> State | Trap:
-        return end if isinstance(end, Trap) else ExactState.of(self.machine, end)
+        return end if isinstance(end, Trap) else AliasedState.of(self.machine, end)
 
     def _transitions(self, steps: list[MachineStep]) -> list[Transition]:
         return [Transition(one.label, self._outcome(one.target)) for one in steps]
@@ -84,14 +84,14 @@ class CPythonSemantics:
 
     def successors(self, state: State) -> list[Transition]:
         """See `Semantics`."""
-        if not isinstance(state, ExactState):
+        if not isinstance(state, AliasedState):
             return []
         with self._entered():
             return self._transitions(self.machine.steps(self._snapshot(state), lifted=self._lifted))
 
     def taken(self, state: State, label: Label) -> list[Transition]:
         """See `Semantics`."""
-        if not isinstance(state, ExactState):
+        if not isinstance(state, AliasedState):
             return []
         with self._entered():
             return self._transitions(self.machine.labelled(self._snapshot(state), label))
@@ -150,10 +150,10 @@ class CPythonSemantics:
         with self._entered():
             return self.machine.is_true(function, list(map(self._snapshot, states)), arguments)
 
-    def abstract(self, refinement_name: str, state: State) -> ExactState:
+    def abstract(self, refinement_name: str, state: State) -> AliasedState:
         """See `Semantics`."""
         with self._entered():
-            return ExactState.of(*self.machine.abstract(refinement_name, self._snapshot(state)))
+            return AliasedState.of(*self.machine.abstract(refinement_name, self._snapshot(state)))
 
     def refines(self, refinement_name: str, states: Sequence[State]) -> list[bool | Trap]:
         """For each state of a run, True if the abstract spec can follow the step to it."""

@@ -57,7 +57,7 @@ def _view_class(name: str, fields: tuple[str, ...]) -> type:
     return dataclasses.make_dataclass(name, fields, bases=(ObjectView,), frozen=True, eq=False)
 
 
-class ViewFactory:
+class ObjectViewFactory:
     """Makes views. Members and immutable records keep their class if `classes` has it by name."""
 
     def __init__(self, classes: Mapping[str, type]) -> None:

@@ -18,7 +18,7 @@ from ..base.failures import ActionDisabled, BeyondBound
 from ..base.kinds import Durability, Kind, PropertyKind
 from ..runtime.frozen import EmptyCollection, FrozenSeq, MutableCollection, UniformMap, freeze
 from ..values.core import order_key
-from .parameter_arithmetic import DefaultProxy
+from .parameter_arithmetic import ParamDefaultProxy
 
 F = TypeVar("F", bound=Callable[..., Any])
 T = TypeVar("T")
@@ -28,7 +28,7 @@ Condition = str | Callable[..., Any]
 
 
 @dataclasses.dataclass(frozen=True)
-class ParameterDeclaration(DefaultProxy):
+class ParameterDeclaration(ParamDefaultProxy):
     """A parameter of the spec; `default` is None where it must be given."""
 
     default: Any

@@ -8,14 +8,14 @@ from collections.abc import Callable
 from typing import Any
 
 
-class DefaultProxy:
+class ParamDefaultProxy:
     """Acts as its default in the class body that declares it, and nowhere else."""
 
     default: Any
 
 
 def _sample(value: Any) -> Any:
-    if not isinstance(value, DefaultProxy):
+    if not isinstance(value, ParamDefaultProxy):
         return value
     frame = inspect.currentframe()
     while frame is not None and frame.f_code.co_flags & inspect.CO_OPTIMIZED:
@@ -27,7 +27,7 @@ def _sample(value: Any) -> Any:
 
 
 def _forward(name: str, function: Callable[..., Any], step: int = 1) -> None:
-    setattr(DefaultProxy, f"__{name}__", lambda *given: function(*map(_sample, given[::step])))
+    setattr(ParamDefaultProxy, f"__{name}__", lambda *given: function(*map(_sample, given[::step])))
 
 
 for _name in ("add", "sub", "mul", "floordiv", "truediv", "mod", "pow", "lshift", "rshift"):

@@ -63,10 +63,10 @@ class NamedMixin:
         raise _TooEarlyError(f'a class body names a member of a part in quotes: write "{full}"')
 
     def __get__(self, spec: object, owner: type) -> Any:
-        return self if spec is None else _PartProxy(spec, self.prefix)
+        return self if spec is None else _SpecMixinProxy(spec, self.prefix)
 
 
-class _PartProxy:
+class _SpecMixinProxy:
     """A part of a live spec."""
 
     def __init__(self, spec: object, prefix: str) -> None:

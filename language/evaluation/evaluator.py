@@ -47,7 +47,7 @@ from .updates import ChangeRefusedError, apply_change
 
 
 @dataclass(frozen=True)
-class PathOutcome:
+class ExecutionPathOutcome:
     """One path through a body: its choices, and the resulting variables or a trap."""
 
     choices: tuple[Value, ...]
@@ -62,7 +62,7 @@ class _ChoiceBranch:
     choices: tuple[Value, ...]
 
 
-_Then = Callable[[_ChoiceBranch], Iterator[PathOutcome]]
+_Then = Callable[[_ChoiceBranch], Iterator[ExecutionPathOutcome]]
 
 
 class IREvaluator:
@@ -182,7 +182,7 @@ class IREvaluator:
     def _variables(self, state: State) -> dict[str, Value]:
         return dict(zip(self._names, state, strict=True))
 
-    def _target(self, outcome: PathOutcome) -> State | Trap:
+    def _target(self, outcome: ExecutionPathOutcome) -> State | Trap:
         if isinstance(outcome.end, Trap):
             return outcome.end
         return tuple(outcome.end[name] for name in self._names)
@@ -251,7 +251,7 @@ class IREvaluator:
 
     def _outcomes(
         self, body: tuple[Stmt, ...], variables: dict[str, Value], names: dict[str, Value]
-    ) -> Iterator[PathOutcome]:
+    ) -> Iterator[ExecutionPathOutcome]:
         start = _ChoiceBranch(EvaluationFrame(dict(variables), None, dict(names)), ())
         try:  # most runs end at a guard before any choice, and need no generators
             for position, stmt in enumerate(body):
@@ -260,21 +260,21 @@ class IREvaluator:
                 if not self._done(stmt, start):
                     return iter(())
         except Trapped as trapped:
-            return iter([PathOutcome((), trapped.trap)])
+            return iter([ExecutionPathOutcome((), trapped.trap)])
         return _ended(start)
 
     def _guarded(
         self, body: tuple[Stmt, ...], branch: _ChoiceBranch, then: _Then
-    ) -> Iterator[PathOutcome]:
+    ) -> Iterator[ExecutionPathOutcome]:
         """`_run`, with a trap in this branch turned into its outcome."""
         try:
             yield from self._run(body, branch, then)
         except Trapped as trapped:
-            yield PathOutcome(branch.choices, trapped.trap)
+            yield ExecutionPathOutcome(branch.choices, trapped.trap)
 
     def _run(
         self, body: tuple[Stmt, ...], branch: _ChoiceBranch, then: _Then
-    ) -> Iterator[PathOutcome]:
+    ) -> Iterator[ExecutionPathOutcome]:
         """Run the statements, then `then`: once for each way through the choices."""
         for position, stmt in enumerate(body):
             if self._chooses(stmt):
@@ -289,7 +289,7 @@ class IREvaluator:
 
     def _choice(
         self, stmt: Stmt, rest: tuple[Stmt, ...], branch: _ChoiceBranch, then: _Then
-    ) -> Iterator[PathOutcome]:
+    ) -> Iterator[ExecutionPathOutcome]:
         """Run a statement with a choice in it, then the rest, for each way through."""
         self._meet(stmt, branch)
         frame = branch.frame
@@ -348,7 +348,7 @@ class IREvaluator:
 
     def _rounds(
         self, loop: For, elements: tuple[Value, ...], branch: _ChoiceBranch, then: _Then
-    ) -> Iterator[PathOutcome]:
+    ) -> Iterator[ExecutionPathOutcome]:
         """The body of a loop for each of the elements left, then `then`."""
         names = branch.frame.locals
         if not elements:
@@ -391,8 +391,8 @@ def _named(item: Property, arguments: tuple[Value, ...]) -> dict[str, Value]:
     return {one.name: value for one, value in zip(item.parameters, arguments, strict=True)}
 
 
-def _ended(branch: _ChoiceBranch) -> Iterator[PathOutcome]:
-    yield PathOutcome(branch.choices, branch.frame.variables)
+def _ended(branch: _ChoiceBranch) -> Iterator[ExecutionPathOutcome]:
+    yield ExecutionPathOutcome(branch.choices, branch.frame.variables)
 
 
 def _replaced(holder: Value, where: Value, new: Value) -> Value:

@@ -18,8 +18,8 @@ from ..syntax.wrappers import is_helper
 from . import library
 from .expressions import AbstractClosure, AbstractSelf, BoundMethod, InferenceScope
 from .hints import has_gap, hint_of
-from .saved_locals import SavedLocals
-from .statements import AbstractCall
+from .saved_locals import SavedProcessLocals
+from .statements import CallTypeInference
 from .values import (
     NONE,
     AttributeUsage,
@@ -54,7 +54,7 @@ class TypeInference:
         self.fields: dict[tuple[type, str], TypeSlot] = {}
         self._context = contextvars.Context()
         self._context.run(bare_fields.set, self.fields)
-        self.locals = SavedLocals(spec)
+        self.locals = SavedProcessLocals(spec)
         self._context.run(stored_boxes.set, self.locals.stored if self.locals.slots else None)
         self._bound = type_variables(spec)
         self._active: list[ast.AST] = []
@@ -212,7 +212,7 @@ class TypeInference:
         if isinstance(node, ast.Lambda):
             found = scope.value(node.body)
         else:
-            run = AbstractCall()
+            run = CallTypeInference()
             # A `match` at the end usually covers all variants.
             ends = run.block(scope, node.body) and not isinstance(node.body[-1], ast.Match)
             found = run.yielded or union(run.returned, [NONE] * ends)

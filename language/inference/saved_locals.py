@@ -33,7 +33,7 @@ from .values import (
 )
 
 
-class SavedLocals:
+class SavedProcessLocals:
     """Follows the statements with which generated steps load, save and forget locals.
 
     None stands for a dead local in the state, but the process itself never reads that None.

@@ -11,7 +11,7 @@ from .expressions import AbstractClosure, AbstractSelf, InferenceScope, unpacked
 from .values import Values, boxes, elements, entries, item, iterator, tagged, union
 
 
-class AbstractCall:
+class CallTypeInference:
     """One call of a function. Every branch is taken, and the body of a loop twice."""
 
     def __init__(self) -> None:

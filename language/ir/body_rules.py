@@ -75,7 +75,7 @@ class BodyVerifier:
             case nodes.Apply():
                 for arg in expr.args:
                     self.expression(arg, scope)
-                with _TypeRuleGuard(self.report, expr.span):
+                with _TypeErrorCatcher(self.report, expr.span):
                     kinds = [arg.type for arg in expr.args]
                     check_apply(expr.op, kinds, expr.name, expr.type)
             case nodes.Comprehension():
@@ -110,7 +110,7 @@ class BodyVerifier:
         if expr.default is not None:
             self.expression(expr.default, scope)
         default = None if expr.default is None else expr.default.type
-        with _TypeRuleGuard(self.report, expr.span):
+        with _TypeErrorCatcher(self.report, expr.span):
             sources = [binder.source.type for binder in expr.binders]
             check_fold(expr.fold, sources, expr.body.type, default, expr.type)
         if not expr.binders:
@@ -120,7 +120,7 @@ class BodyVerifier:
 
     def _binder(self, binder: nodes.Binder, scope: Scope) -> None:
         self.expression(binder.source, scope)
-        with _TypeRuleGuard(self.report, binder.source.span):
+        with _TypeErrorCatcher(self.report, binder.source.span):
             if element_type(binder.source.type) != binder.type:
                 self.report(f"{binder.name!r} has not the type of an element", binder.source.span)
         if binder.name in scope:
@@ -159,7 +159,7 @@ class BodyVerifier:
                 self._place(place, scope)
                 for arg in args:
                     self.expression(arg, scope)
-                with _TypeRuleGuard(self.report, stmt.span):
+                with _TypeErrorCatcher(self.report, stmt.span):
                     check_change(change, place.type, [arg.type for arg in args])
             case nodes.Bind(name, kind, value):
                 self.value(value, kind, scope)
@@ -226,7 +226,7 @@ class BodyVerifier:
 
 
 @dataclass
-class _TypeRuleGuard:
+class _TypeErrorCatcher:
     """Turns a broken type rule into a problem."""
 
     report: ProblemSink

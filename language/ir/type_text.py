@@ -10,7 +10,7 @@ from . import types
 from .sexpr import Node, SexprAtom, form, quoted, write
 
 
-class PrintedDefault:
+class ParsedDictDefault:
     """The default of a dict that was parsed from text. It equals the value that was printed."""
 
     def __init__(self, text: str) -> None:

@@ -45,7 +45,7 @@ HOOK = "crash_processes"
 
 def expand(spec: type) -> None:
     """Translate the processes of a class."""
-    made = _ClassExpander(spec)
+    made = _ProcessClassExpander(spec)
     setattr(spec, EXPANSIONS, made.expansion)
     try:
         made.install()
@@ -53,7 +53,7 @@ def expand(spec: type) -> None:
         made.expansion.errors.append(error.diagnostic)
 
 
-class _ClassExpander:
+class _ProcessClassExpander:
     def __init__(self, spec: type) -> None:
         self.spec, self.expansion = spec, ProcessExpansion()
         self.classes = spec_classes(spec)

@@ -25,7 +25,7 @@ Site = tuple[str | int, ...]
 _UNIONS = (typing.Union, types.UnionType)
 
 
-class ObservedRanges:
+class ObservedValueRanges:
     """The least and greatest number, or size, at each part of an annotation that has no bounds."""
 
     def __init__(self, shape: SpecSchema, states: Iterable[State]) -> None:

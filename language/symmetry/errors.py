@@ -10,10 +10,10 @@ from dataclasses import dataclass
 
 from ..base.diagnostics import Code, Diagnostic, read_source
 from ..ir.nodes import SourceSpan
-from .order_dependence import OrderDependence
+from .order_dependence import SymmetryBreak
 
 
-def asymmetry_error(found: OrderDependence) -> Diagnostic:
+def asymmetry_error(found: SymmetryBreak) -> Diagnostic:
     """The error for a place that depends on the order of interchangeable nodes."""
     nodes = " and ".join(sorted(found.sorts))
     trouble = found.trouble

@@ -20,7 +20,7 @@ from functools import lru_cache, partial
 
 from ..evaluation.traps import TOO_MANY_ORDERS
 from ..ir import nodes
-from ..ir.analysis.commutativity import LoopIterations, OrderConflict
+from ..ir.analysis.commutativity import LoopOrderAnalysis, LoopOrderHazard
 from ..ir.analysis.definedness import KnownFacts, binder_defined, defined
 from ..ir.analysis.order_conditions import CommuteCondition, commute_condition
 from ..ir.dicts import unencoded
@@ -37,7 +37,7 @@ _TRUE = frozenset({True})
 
 
 @dataclass(frozen=True)
-class OrderDependence:
+class SymmetryBreak:
     """A place that may depend on the order of the nodes of `sorts`.
 
     `loop` is the loop whose rounds do not commute, for the reason in `trouble`; None where the
@@ -48,7 +48,7 @@ class OrderDependence:
     sorts: frozenset[str]
     span: nodes.SourceSpan | None
     loop: nodes.For | None = None
-    trouble: OrderConflict | None = None
+    trouble: LoopOrderHazard | None = None
     of_step: bool = False
     claim: CommuteCondition | None = None
 
@@ -60,7 +60,7 @@ def symmetric_sorts(kind: Type) -> frozenset[str]:
     return frozenset(sort.name for sort in found if not sort.ordered and sort.size > 1)
 
 
-def dependences(spec: nodes.SpecIR) -> list[OrderDependence]:
+def dependences(spec: nodes.SpecIR) -> list[SymmetryBreak]:
     """All places that may depend on the order of interchangeable nodes."""
     search = _AsymmetryFinder()
     search.spec(spec)
@@ -73,7 +73,7 @@ class _AsymmetryFinder:
     the same under renaming. An invariant that is False ends the search anyway.
     """
 
-    found: list[OrderDependence] = field(default_factory=list)
+    found: list[SymmetryBreak] = field(default_factory=list)
     _matter: dict[int, bool] = field(default_factory=dict)
     _full: dict[str, list[Type]] | None = None
     of_step: bool = False
@@ -103,7 +103,7 @@ class _AsymmetryFinder:
     ) -> None:
         """Search an action or a predicate, if possible as it was before its dicts were encoded."""
 
-        def within(tree: nodes.Action | nodes.Expr) -> list[OrderDependence]:
+        def within(tree: nodes.Action | nodes.Expr) -> list[SymmetryBreak]:
             search = _AsymmetryFinder(of_step=self.of_step)
             search.root(tree.body if isinstance(tree, nodes.Action) else tree, wanted)
             return search.found
@@ -172,11 +172,11 @@ class _AsymmetryFinder:
         again = partial(_after, loop.body, later)
         if sorts and not _feeds_trials(loop):
             carried = again()
-            trouble = LoopIterations(loop, carried, known).trouble()
+            trouble = LoopOrderAnalysis(loop, carried, known).trouble()
             if trouble is not None:
                 claim = None if trouble.surely else commute_condition(loop, carried, known)
                 span = trouble.span or loop.span
-                self.found.append(OrderDependence(sorts, span, loop, trouble, self.of_step, claim))
+                self.found.append(SymmetryBreak(sorts, span, loop, trouble, self.of_step, claim))
         return self._rounds(loop, known, again)
 
     def _rounds(self, loop: nodes.For, known: KnownFacts, later: _Later) -> KnownFacts:
@@ -255,7 +255,7 @@ class _AsymmetryFinder:
     def _may_stop(self, expr: nodes.Comprehension, known: KnownFacts) -> None:
         sorts = frozenset().union(*map(_unordered, expr.binders))
         if sorts and not _each_defined(expr, known):
-            self.found.append(OrderDependence(sorts, expr.span, of_step=self.of_step))
+            self.found.append(SymmetryBreak(sorts, expr.span, of_step=self.of_step))
 
 
 @dataclass

@@ -30,7 +30,7 @@ def want_of(node: ast.expr) -> AddressMode:
     return WANT.get(node) or (AddressMode.OUTER if inherits else AddressMode.VALUE)
 
 
-class KnownName(ast.expr):
+class OneOfNamesExpr(ast.expr):
     """A string that has to be one of `names`."""
 
     _fields = ("value",)

@@ -33,7 +33,7 @@ from ..ir.nodes import (
 from ..ir.types import BagType, BoolType, SeqType, SetType
 from ..ir.walk import children, find, has_choice, locals_read, state_written, statements_of
 from .expressions import TlaExpressionWriter, one_copy, with_copy
-from .loops import LoopAccumulator, LoopDomain
+from .loops import TlaLoopAccumulator, TlaLoopDomain
 from .scope import TlaScope
 from .terms import (
     FALSE,
@@ -261,7 +261,7 @@ class TlaBodyWriter(TlaExpressionWriter):
         required = self.run(body, inner)
         kinds = self.words.types
         changed = [
-            LoopAccumulator(
+            TlaLoopAccumulator(
                 old, ours[name], theirs[name], kinds[name] if ours is scope.variables else None
             )
             for ours, theirs, name, old in places
@@ -271,13 +271,13 @@ class TlaBodyWriter(TlaExpressionWriter):
             enabled = TlaName(self.words.names.bound("enabled"))
             still = inner.held("still", conjunction(enabled, required))
             changed = [replace(one, new=chosen(still, one.new, one.old)) for one in changed]
-            changed.append(LoopAccumulator(enabled, TRUE, still))
+            changed.append(TlaLoopAccumulator(enabled, TRUE, still))
             whole = enabled
         elif whole != TRUE:
             whole = Quantifier("\\A", bound, whole)
         limits = (one for one in find(body, Apply) if one.op is Op.CHECK and one.name == "limit")
         of_while = binder.name in locals_read(tuple(limits))
-        rounds = LoopDomain(self.words, bound, binder.source.type, binder.type, inner, of_while)
+        rounds = TlaLoopDomain(self.words, bound, binder.source.type, binder.type, inner, of_while)
         after = rounds.results(changed, scope)
         for ours, _, name, old in places:
             ours[name] = scope.held(name, after[old])

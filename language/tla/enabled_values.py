@@ -19,7 +19,7 @@ from ..values.labels import Trap, Trapped
 MOST_STATES = 50_000
 
 
-class EnabledValues:
+class EnabledArgumentValues:
     """The `values` by action and parameter. Some may be missing unless the search is `complete`."""
 
     def __init__(self, spec: SpecIR) -> None:

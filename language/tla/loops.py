@@ -17,7 +17,7 @@ from .vocabulary import TlaNotation
 
 
 @dataclass(frozen=True)
-class LoopAccumulator:
+class TlaLoopAccumulator:
     """A variable or local in a round: its name then, its value before the loop and after a round.
 
     The latter may read definitions of the round's scope.
@@ -32,7 +32,7 @@ class LoopAccumulator:
 
 
 @dataclass(frozen=True)
-class LoopDomain:
+class TlaLoopDomain:
     """A loop's source, with its element type and the scope of one iteration."""
 
     words: TlaNotation
@@ -43,11 +43,11 @@ class LoopDomain:
     of_while: bool = False
 
     def results(
-        self, changed: list[LoopAccumulator], scope: TlaScope
+        self, changed: list[TlaLoopAccumulator], scope: TlaScope
     ) -> dict[terms.TlaName, terms.Term]:
         """The values after the loop, by the names in a round."""
         found: dict[terms.TlaName, terms.Term] = {}
-        together: list[LoopAccumulator] = []
+        together: list[TlaLoopAccumulator] = []
         olds = {one.old for one in changed}
         news = {one.old: self.inner.closed(one.new) for one in changed}
         read = {old: (terms.names(new) & olds) - {old} for old, new in news.items()}
@@ -61,7 +61,7 @@ class LoopDomain:
             found |= self._fold_together(together, scope)
         return found
 
-    def _alone(self, one: LoopAccumulator) -> terms.Term:
+    def _alone(self, one: TlaLoopAccumulator) -> terms.Term:
         """The value after the loop of what depends on nothing else that the loop changes."""
         condition: terms.Term = terms.TRUE
         change = one.new
@@ -99,7 +99,7 @@ class LoopDomain:
         return terms.PrefixOp("UNION", terms.SetImage(bound, more))
 
     def _everywhere(
-        self, one: LoopAccumulator, condition: terms.Term, change: terms.TlaExcept
+        self, one: TlaLoopAccumulator, condition: terms.Term, change: terms.TlaExcept
     ) -> terms.Term | None:
         """A function of which each round changes the value at its own key; None if it is not so."""
         ((path, value),) = change.updates
@@ -132,7 +132,7 @@ class LoopDomain:
         return self.words.library("FoldSet", step, first, self.bound.source, order)
 
     def _fold_together(
-        self, changed: list[LoopAccumulator], scope: TlaScope
+        self, changed: list[TlaLoopAccumulator], scope: TlaScope
     ) -> dict[terms.TlaName, terms.Term]:
         """One fold over a record of all that depend on each other."""
         old = terms.TlaName(self.words.names.bound("old"))

@@ -16,7 +16,7 @@ from ..ir.walk import find
 from ..values.core import Node
 from .bodies import TlaBodyWriter
 from .domains import values
-from .enabled_values import EnabledValues
+from .enabled_values import EnabledArgumentValues
 from .literals import TlaLiteralWriter
 from .scope import TlaScope
 from .terms import (
@@ -51,7 +51,7 @@ _INCOMPLETE = (
 )
 
 
-class ModuleWriter(Protocol):
+class TlaModuleContext(Protocol):
     """The writer of the rest of the module."""
 
     spec: SpecIR
@@ -78,7 +78,7 @@ class TlaTemporalWriter:
     single nodes, which are known after `definitions`.
     """
 
-    def __init__(self, host: ModuleWriter, checked: Collection[str]) -> None:
+    def __init__(self, host: TlaModuleContext, checked: Collection[str]) -> None:
         self.host, self.words = host, host.bodies.words
         self.claims = [item for item in host.spec.properties if item.kind.of_runs]
         self.nodes: dict[Node, str] = {}
@@ -93,7 +93,7 @@ class TlaTemporalWriter:
             if frozenset(claim.fairness) not in self._assumed:
                 self._assumed[frozenset(claim.fairness)] = define(f"FairSpec_{claim.name}")
         self.specifications = {c.name: self._assumed[frozenset(c.fairness)] for c in self.claims}
-        self._occurring: EnabledValues | None = None
+        self._occurring: EnabledArgumentValues | None = None
         self._listed: dict[Term, str] = {}
 
     @property
@@ -146,7 +146,7 @@ class TlaTemporalWriter:
         kind = next(one.type for one in actions[0].parameters if one.name == parameter)
         if fairness.name not in self._needed or (not is_open(kind) and cardinality(kind) <= FEW):
             return values(self.words, kind)
-        found = self._occurring = self._occurring or EnabledValues(self.host.spec)
+        found = self._occurring = self._occurring or EnabledArgumentValues(self.host.spec)
         seen = {value for action in actions for value in found.values[action.name, parameter]}
         listed = TlaLiteralWriter(self.words, self._node, found.universe).term(seen, SetType(kind))
         if listed not in self._listed:

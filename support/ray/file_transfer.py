@@ -87,7 +87,7 @@ def _too_large(folder: Path) -> UsageError:
 
 
 @dataclass(frozen=True)
-class DriverFolders:
+class RayDriverFolders:
     """The driver's folders, as absolute paths."""
 
     current: str
@@ -96,10 +96,10 @@ class DriverFolders:
 
 
 @dataclass(frozen=True)
-class WorkerFolders:
+class RayWorkerFolders:
     """The copy of an origin on a worker's machine, in the folder `top`."""
 
-    origin: DriverFolders
+    origin: RayDriverFolders
     top: str
     quorate: str = str(ROOT)
     """The folder in which that machine has Quorate."""

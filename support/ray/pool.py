@@ -23,7 +23,7 @@ from ..limits import LimitReached
 from ..processes import FinishedTask, ForkedWorker, ProcessDied, ProcessPool, Result, Task
 from . import local
 from .connection import RayConnection, gist
-from .file_transfer import DriverFolders, WorkerFolders, packed, received, sent
+from .file_transfer import RayDriverFolders, RayWorkerFolders, packed, received, sent
 
 RETRIES = 3
 """Times that a task is done again after its worker was lost."""
@@ -50,7 +50,7 @@ def pool_on(cluster: RayConnection, folders: Sequence[Path]) -> Iterator[Process
     searched = [Path(os.path.abspath(one)) for one in paths if one and os.path.isdir(one)]
     folders = list(dict.fromkeys((*folders, *searched)))
     site = _DriverEnvironment(
-        DriverFolders(os.getcwd(), tuple(map(str, folders))),
+        RayDriverFolders(os.getcwd(), tuple(map(str, folders))),
         None if cluster.is_own else ray.put(packed(folders)),
         tuple(map(str, searched)),
         {k: v for k, v in os.environ.items() if k.startswith("QUORATE_")},
@@ -77,21 +77,21 @@ def pool_on(cluster: RayConnection, folders: Sequence[Path]) -> Iterator[Process
 class _DriverEnvironment:
     """The surroundings of the driver, which a worker reproduces."""
 
-    origin: DriverFolders
+    origin: RayDriverFolders
     files: Any
     """Ray's reference to the packed files; None if the workers see the originals."""
     searched: tuple[str, ...]
     settings: Mapping[str, str]
     name: str = field(default_factory=lambda: f"quorate-{uuid.uuid4().hex}")
 
-    def mirror(self) -> WorkerFolders | None:
+    def mirror(self) -> RayWorkerFolders | None:
         """The copy on this machine. It lies among Ray's files, in case nobody removes it."""
         from ray._private import worker
 
         if self.files is None:
             return None
         session = os.path.realpath(worker._global_node.get_session_dir_path())
-        return WorkerFolders(self.origin, os.path.join(session, self.name))
+        return RayWorkerFolders(self.origin, os.path.join(session, self.name))
 
 
 @dataclass(frozen=True)
@@ -188,7 +188,7 @@ _assistant: dict[str, ForkedWorker] = {}
 
 def _attempt(
     job: _SharedTaskInput, task: bytes, seconds: float
-) -> tuple[bytes, WorkerFolders | None]:
+) -> tuple[bytes, RayWorkerFolders | None]:
     """Run a task. Return its pickled value and error, and the mirror that its paths are in."""
     import ray
 
@@ -210,7 +210,7 @@ class _ForkedTask:
     """Runs in the forked process."""
 
     job: _SharedTaskInput
-    mirror: WorkerFolders | None
+    mirror: RayWorkerFolders | None
 
     def _load(self, data: bytes) -> Any:
         return received(data) if self.mirror is None else self.mirror.inward(data)

@@ -12,12 +12,12 @@ import pytest
 
 from quorate.checkers.code.stress.run import StressRunResult
 from quorate.checkers.result import SecondOpinion
-from quorate.checkers.specs.review.result import ClaimRating, ClaimStrength, ReviewResult
+from quorate.checkers.specs.review.result import ClaimStrength, ClaimStrengthRating, ReviewResult
 from quorate.checkers.specs.second_opinion.background import BackgroundCrossCheck
 from quorate.cli.catalog.registry import find
-from quorate.cli.commands.bisect import VersionResult
+from quorate.cli.commands.bisect import BisectStepResult
 from quorate.cli.commands.table import COMMANDS, load_command
-from quorate.cli.explore_server.questions import ExploreOptions, PageRequest
+from quorate.cli.explore_server.questions import ExploreOptions, WebUiRequest
 from quorate.cli.explore_server.server import ExploreServer
 from quorate.cli.explore_server.session import ExploreSession
 from quorate.cli.running.instances import build
@@ -141,8 +141,8 @@ def a_version_without_a_result():
     a_run()
     Path("manifest.toml").write_text(f'{MANIFEST}package = "shelves"\n')
     tried = {
-        "code@1": VersionResult(None, Outcome.ADAPTER_ERROR, ""),
-        "code@2": VersionResult(True, Outcome.REPRODUCED, ""),
+        "code@1": BisectStepResult(None, Outcome.ADAPTER_ERROR, ""),
+        "code@2": BisectStepResult(True, Outcome.REPRODUCED, ""),
     }
     return {
         "quorate.cli.commands.bisect.versions": lambda _: ("1", "2"),
@@ -312,13 +312,13 @@ def test_explore_shows_every_doubt_on_its_page_and_in_the_terminal(quorate, monk
     monkeypatch.setattr(ExploreServer, "serve_forever", lambda _: None)
     ran = quorate("explore", "shelf.py")
     session = ExploreSession(ExploreOptions("shelf.py", None, (), (), None, Path(), 600))
-    page = session.answer(PageRequest("view", whole=True))["note"]
+    page = session.answer(WebUiRequest("view", whole=True))["note"]
     assert (ran.status, unshown(SHARED, ran.err), unshown(SHARED, page)) == (0, set(), set())
 
 
 def test_the_first_screen_of_a_report_has_the_doubts_of_figures_and_review(quorate, monkeypatch):
     write_project(None)
-    rating = ClaimRating("saved_is_older", "small", ClaimStrength.UNDECIDED, "no time")
+    rating = ClaimStrengthRating("saved_is_older", "small", ClaimStrength.UNDECIDED, "no time")
     undecided = ReviewResult("shelf", ("small",), ratings=(rating,))
     monkeypatch.setattr("quorate.checkers.specs.review.engine.review", lambda *_, **__: undecided)
     some_rates()

@@ -18,7 +18,7 @@ from quorate.traces import Trace, TraceMeta
 from quorate.traces.differences import state_differences
 from quorate.traces.display.changes import change_texts, contrast
 from quorate.traces.display.diagram import sketch
-from quorate.traces.display.fitting import TextWindow, shortened, wrapped
+from quorate.traces.display.fitting import TextSizeLimit, shortened, wrapped
 from quorate.traces.display.render import console_for, print_lines
 from quorate.traces.formatting import GenericRecord
 
@@ -68,7 +68,7 @@ def counting(steps, loop=None):
 @pytest.mark.parametrize("has_loop", [False, True])
 def test_each_step_of_a_sketch_is_shown_or_counted(steps, has_loop):
     trace = counting(steps, steps // 2 if has_loop else None)
-    text = "\n".join(one.plain for one in sketch(trace, TextWindow(40, 14), focus=["read"]))
+    text = "\n".join(one.plain for one in sketch(trace, TextSizeLimit(40, 14), focus=["read"]))
     missing = sum(map(int, re.findall(r"(\d+) steps left out", text)))
     assert text.count("count()") + missing == steps
     assert len(text.splitlines()) <= 14
@@ -76,7 +76,7 @@ def test_each_step_of_a_sketch_is_shown_or_counted(steps, has_loop):
 
 
 def test_a_log_gets_every_step():
-    lines = sketch(counting(60), TextWindow(40, 14, strict=False))
+    lines = sketch(counting(60), TextSizeLimit(40, 14, strict=False))
     assert sum("count()" in one.plain for one in lines) == 60
 
 
@@ -92,5 +92,5 @@ def test_a_short_window_hides_the_network_but_not_a_record_of_messages():
     labels = Label("pay", Kind.INTERNAL), Label("book", Kind.DELIVER, (("message", message),))
     states = (none, none), (one, none), (none, one)
     trace = Trace(("network", "known"), states, labels, TraceMeta("any"))
-    text = "\n".join(line.plain for line in sketch(trace, TextWindow(60, 4)))
+    text = "\n".join(line.plain for line in sketch(trace, TextSizeLimit(60, 4)))
     assert ("known gains Deposit" in text, "network" in text) == (True, False)

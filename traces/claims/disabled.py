@@ -126,7 +126,7 @@ def false_guards(
 
     `shown` gives the text of the values that they read.
     """
-    observer = _GuardRecorder(ir, universe, shown)
+    observer = _FalseGuardRecorder(ir, universe, shown)
     observer.observe(action, dict(label.parameters), state)
     made = label.choices
     return tuple(g for g in observer.found if g.choices[: len(made)] == made[: len(g.choices)])
@@ -147,7 +147,7 @@ def drawing_guards(action: Action, ir: SpecIR, universe: Universe) -> tuple[Fals
     return tuple(dict.fromkeys(found))
 
 
-class _GuardRecorder(IREvaluator):
+class _FalseGuardRecorder(IREvaluator):
     """An evaluator that records every false guard."""
 
     def __init__(self, spec: SpecIR, universe: Universe, shown: Callable[[Value], str]) -> None:

@@ -17,7 +17,7 @@ from .verification import fits
 
 
 @dataclass(frozen=True)
-class PropertyValues:
+class PropertyOnTrace:
     """A property along a trace; of a claim of progress, its goal for some arguments.
 
     `values[i]` is about state `i`; of a property of steps, or a refinement, about the step that
@@ -31,18 +31,18 @@ class PropertyValues:
 
 def property_values(
     trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe
-) -> tuple[PropertyValues, ...]:
+) -> tuple[PropertyOnTrace, ...]:
     """All properties of the spec along a trace, whose steps are those of the spec."""
     states = trace.states
     found = []
     for item in ir.properties:
         for arguments, _, _ in cases(item, universe):
             values = _of_property(item, arguments, semantics, states)
-            found.append(PropertyValues(case_text(item.name, arguments), item.kind.value, values))
+            found.append(PropertyOnTrace(case_text(item.name, arguments), item.kind.value, values))
     for refinement in ir.refinements:
         steps = _of_refinement(refinement, semantics, universe, states)
         values = tuple(one if isinstance(one, bool) else None for one in steps)
-        found.append(PropertyValues(refinement.name, "refinement", values))
+        found.append(PropertyOnTrace(refinement.name, "refinement", values))
     return tuple(found)
 
 

@@ -19,7 +19,7 @@ from ..formatting import move_text, record_name, show, show_briefly
 from ..trace import Trace
 from .changes import BAD, FAINT, STEP, change_texts, changes_of
 from .events import DiagramEvent, Participants, events_of, lanes, message_of, message_text
-from .fitting import TextWindow, all_wrapped, clipped, first_that_fits, wrapped
+from .fitting import TextSizeLimit, all_wrapped, clipped, first_that_fits, wrapped
 from .glossary import OF_THE_NETWORK
 
 MOST_STEPS = 200
@@ -194,7 +194,7 @@ def _cell(step: Text, notes: Sequence[Text], column: int, space: int) -> list[Te
 
 def sketch(
     trace: Trace,
-    window: TextWindow,
+    window: TextSizeLimit,
     *,
     focus: Collection[str] = (),
     printed: Mapping[int, list[str]] | None = None,

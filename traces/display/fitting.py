@@ -19,7 +19,7 @@ _COLUMN = re.compile(r"(?<=\S)  +(?=\S)")
 _WORD = re.compile(r"\S+")
 
 
-class TextWindow(NamedTuple):
+class TextSizeLimit(NamedTuple):
     """The columns and lines that a text may take. Unless it is `strict`, the height is a wish."""
 
     width: int
@@ -89,7 +89,7 @@ def clipped(line: Line, width: int) -> Text:
     return text
 
 
-def first_that_fits(forms: Iterable[Iterable[Line]], window: TextWindow) -> list[Text]:
+def first_that_fits(forms: Iterable[Iterable[Line]], window: TextSizeLimit) -> list[Text]:
     """The first of several forms of a text that fits, or else the last."""
     lines: list[Text] = []
     for form in forms:

@@ -19,7 +19,7 @@ from ..claims.disabled import false_guards
 from ..claims.lassos import refuting
 from ..formatting import show, step_text
 from ..trace import Trace, TraceError, TraceMeta
-from .reading import ForeignTrace, RecordedStep
+from .reading import ForeignTrace, ImportedStep
 from .values import ForeignValueReader, qualified
 
 _WITNESSES = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
@@ -96,7 +96,7 @@ class _TraceMatcher:
             f"state {index}\n  {told}"
         )
 
-    def _likeness(self, label: Label, arrival: RecordedStep) -> int:
+    def _likeness(self, label: Label, arrival: ImportedStep) -> int:
         """Score a label against the step recorded in the file."""
         if not qualified(label.action, [arrival.action]):
             return 0
@@ -114,7 +114,7 @@ class _TraceMatcher:
         return next(one for one in self.instance.ir.actions if one.name == name)
 
     def _reasons(
-        self, before: State, after: State, steps: Sequence[Transition], arrival: RecordedStep
+        self, before: State, after: State, steps: Sequence[Transition], arrival: ImportedStep
     ) -> list[str]:
         """Explain a missing step by the named action's guards, or by the nearest step."""
         named = [step for step in steps if qualified(step.label.action, [arrival.action])]
@@ -134,7 +134,7 @@ class _TraceMatcher:
         rows = zip(self.names, ours, theirs, strict=True)
         return [f"{name} is {show(a)}, not {show(b)}" for name, a, b in rows if a != b]
 
-    def _false_guards(self, state: State, arrival: RecordedStep) -> list[str]:
+    def _false_guards(self, state: State, arrival: ImportedStep) -> list[str]:
         """List an action's false guards, for the arguments that have the fewest."""
         ir, universe = self.instance.ir, self.instance.universe
         action = next((a for a in ir.actions if qualified(a.name, [arrival.action])), None)

@@ -18,7 +18,7 @@ _IN_LOOP = "__InLoop"
 
 
 @dataclass(frozen=True)
-class RecordedStep:
+class ImportedStep:
     """The action and arguments that a file records for the step to a state."""
 
     action: str = ""
@@ -35,7 +35,7 @@ class ForeignTrace:
     path: str
     tool: str
     states: tuple[Mapping[str, Json], ...]
-    arrivals: tuple[RecordedStep, ...]
+    arrivals: tuple[ImportedStep, ...]
     loop: int | None = None
 
 
@@ -55,7 +55,7 @@ def read_foreign(path: Path) -> ForeignTrace:
     how = list(arrivals)
     if document.loop is not None and states[-1] != states[document.loop]:
         states.append(states[document.loop])  # the step that closes the lasso is one, too
-        how.append(RecordedStep())
+        how.append(ImportedStep())
     loop = _apalache_loop(document.states) if document.loop is None else document.loop
     return ForeignTrace(str(path), document.origin, tuple(states), tuple(how), loop)
 
@@ -65,13 +65,13 @@ def _apalache_loop(states: Sequence[Mapping[str, Json]]) -> int | None:
     return next((at for at, after in enumerate(states[1:]) if after.get(_IN_LOOP) is True), None)
 
 
-def _arrival(state: Mapping[str, Json], about: Mapping[str, Json]) -> RecordedStep:
+def _arrival(state: Mapping[str, Json], about: Mapping[str, Json]) -> ImportedStep:
     """Read the step from Quint's extra variables or from Quorate's state metadata."""
     action = state.get(QUINT_ACTION, about.get("action"))
     picks = state.get(QUINT_PICKS, about.get("parameters"))
     given = picks if isinstance(picks, dict) else {}
     picked = {name: _picked(one) for name, one in given.items()}
-    return RecordedStep(action if isinstance(action, str) else "", picked)
+    return ImportedStep(action if isinstance(action, str) else "", picked)
 
 
 def _picked(item: Json) -> Json:
@@ -90,8 +90,8 @@ def _of_tlc(graph: Mapping[str, Json], path: str) -> ForeignTrace:
     numbers = sorted(states)
     if not numbers or numbers != list(range(1, len(numbers) + 1)):
         raise fail(f"{path}: state", "states with the numbers from 1 on", numbers)
-    arrivals = {1: RecordedStep()}
-    closing: tuple[int, RecordedStep] | None = None
+    arrivals = {1: ImportedStep()}
+    closing: tuple[int, ImportedStep] | None = None
     for edge in _array(graph, "action", path):
         if not isinstance(edge, list) or len(edge) != 3:
             raise fail(f"{path}: action", "[state, action, state]", edge)
@@ -103,7 +103,7 @@ def _of_tlc(graph: Mapping[str, Json], path: str) -> ForeignTrace:
         else:
             closing = target, arrival
     made = [states[number] for number in numbers]
-    how = [arrivals.get(number, RecordedStep()) for number in numbers]
+    how = [arrivals.get(number, ImportedStep()) for number in numbers]
     if closing is None:
         return ForeignTrace(path, "TLC", tuple(made), tuple(how))
     back, arrival = closing
@@ -125,7 +125,7 @@ def _numbered(item: Json, where: str) -> tuple[int, Mapping[str, Json]]:
     raise fail(where, "[number, {variable: value, ...}]", item)
 
 
-def _edge(item: Json, where: str) -> RecordedStep:
+def _edge(item: Json, where: str) -> ImportedStep:
     about = object_at(item, where)
     context = about.get("context", {})
-    return RecordedStep(str(about.get("name", "")), context if isinstance(context, dict) else {})
+    return ImportedStep(str(about.get("name", "")), context if isinstance(context, dict) else {})

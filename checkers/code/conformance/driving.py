@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 import numpy as np
 
 from ....harness.adapter import Adapter
-from ....harness.lockstep.coverage import ComparisonCoverage
+from ....harness.lockstep.coverage import ComparedVariableCounts
 from ....harness.lockstep.session_run import (
     SHORT_WAIT,
     InlineExecutor,
@@ -97,7 +97,7 @@ class WalkResults:
     torn_steps: int = 0
     refused: Counter[str] = field(default_factory=Counter)
     excused: Counter[str] = field(default_factory=Counter)
-    compared: ComparisonCoverage = field(default_factory=ComparisonCoverage)
+    compared: ComparedVariableCounts = field(default_factory=ComparedVariableCounts)
 
     @classmethod
     def empty(cls, moves: int) -> WalkResults:
@@ -121,7 +121,7 @@ class WalkResults:
 
 
 @dataclass
-class WalkDriver:
+class CodeWalkDriver:
     """Drives walks, one after another, in one thread. A walk ends before a move that has failed."""
 
     spec: SpecGraph

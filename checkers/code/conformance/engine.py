@@ -22,7 +22,7 @@ from ....traces.trace import stored
 from ...specs.explorer.bfs.search import SearchEnd
 from ...specs.explorer.queries.graph import StateGraph, graph_of
 from ...specs.second_opinion.graph import python_graph
-from .driving import PlannedWalk, WalkDriver, WalkFailure, WalkResults
+from .driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 from .findings import DivergenceCollector
 from .graph import SpecGraph
 from .moves import Mask, edge_coverage, pairs
@@ -207,7 +207,7 @@ class _ConformanceEngine:
         deadline, patience = self.deadline if done is None else NO_DEADLINE, self.options.step_limit
         done = done or WalkResults(self.done.covered.copy(), self.done.failing.copy())
         about = self.spec, self.adapter, self.parameters, self.options.flaws
-        drive = WalkDriver(*about, patience, done, spare=LONG_WAIT)
+        drive = CodeWalkDriver(*about, patience, done, spare=LONG_WAIT)
         limit = call_limit(patience, self.adapter, self.graph.instance.processes)
         ended = run_with_timeouts(drive, walks, call_limit=limit, deadline=deadline, tell=tell)
         if ended is StopReason.STUCK:

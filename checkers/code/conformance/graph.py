@@ -10,7 +10,7 @@ from ....harness.lockstep.session_run import BY_ENVIRONMENT, UNAIMED, with_strin
 from ....harness.lockstep.torn_steps import states_after_crash
 from ....language.instance import Instance
 from ....language.ir.nodes import Kind, PropertyKind
-from ....language.retries import GrowingEvaluator
+from ....language.retries import AutoCapacityEvaluator
 from ....language.semantics import Semantics
 from ....language.values.core import State
 from ....language.values.labels import Label, Trap, Trapped
@@ -38,7 +38,7 @@ class SpecGraph:
         trusted: Collection[str | Kind] = (),
         larger: Instance | None = None,
     ) -> None:
-        self._larger = None if larger is None else GrowingEvaluator(larger, graph.instance)
+        self._larger = None if larger is None else AutoCapacityEvaluator(larger, graph.instance)
         self.graph = graph
         self.moves = moves
         self.names = tuple(variable.name for variable in graph.instance.ir.variables)
@@ -52,8 +52,8 @@ class SpecGraph:
         self.others = tuple(one for one in every if not {one.kind, one.action} & left_out)
 
     @cached_property
-    def _own(self) -> GrowingEvaluator:
-        return GrowingEvaluator(self.graph.instance, self.graph.instance)
+    def _own(self) -> AutoCapacityEvaluator:
+        return AutoCapacityEvaluator(self.graph.instance, self.graph.instance)
 
     def _state(self, number: int) -> Named:
         return dict(zip(self.names, self.graph.state(number), strict=True))

@@ -81,7 +81,7 @@ def plan_walks(tree: ShortestPathTree, wanted: Mask) -> Iterator[list[int]]:
         np.add.at(lacking, moves.source[entering], lacking[short])
         lacking[short] = 0
     starts = [(int(p), int(lacking[p])) for p in moves.initial if lacking[p] > 0]
-    for run in _WalkAssembler(moves, times, tree).runs(starts):
+    for run in _CoveringWalkBuilder(moves, times, tree).runs(starts):
         yield from _parts(tree, run)
 
 
@@ -121,7 +121,7 @@ def _lacking(moves: CoverageGraph, times: Numbers) -> Numbers:
     return (left - entered).astype(np.int64)
 
 
-class _WalkAssembler:
+class _CoveringWalkBuilder:
     """Assembles runs from a multiset of moves."""
 
     def __init__(self, moves: CoverageGraph, times: Numbers, tree: ShortestPathTree) -> None:

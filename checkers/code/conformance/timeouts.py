@@ -11,7 +11,7 @@ from enum import Enum
 from ....harness.lockstep.session_run import InlineExecutor
 from ....language.base.stack import on_large_stack
 from ....support.limits import NO_DEADLINE, Deadline
-from .driving import PlannedWalk, WalkDriver
+from .driving import CodeWalkDriver, PlannedWalk
 
 _EVERY = 0.1  # polling interval in seconds
 
@@ -26,7 +26,7 @@ class StopReason(Enum):
 
 
 def run_with_timeouts(
-    drive: WalkDriver,
+    drive: CodeWalkDriver,
     walks: Iterable[PlannedWalk],
     *,
     call_limit: float,

@@ -15,7 +15,7 @@ from ....support.errors import UsageError
 from ....support.limits import Limit, LimitReached
 from ...result import Verdict
 from .deciding import FailingPrefixSearch, Linearizer, NoLinearization
-from .explaining import ViolationExplainer
+from .explaining import NonLinearizableExplainer
 from .history import NEVER, History, Operation, before
 from .limits import HistoryBudget
 from .models import MODELS, BadOperation, SequentialModel
@@ -104,11 +104,11 @@ def judge_history(
         except LimitReached as stop:
             found = replace(found, reason=f"{stop} while reading")
         else:
-            found = _HistoryCheck(found, model, budget).run(independent=independent)
+            found = _LinearizabilityCheck(found, model, budget).run(independent=independent)
     return replace(found, configurations=budget.configurations, seconds=time.perf_counter() - began)
 
 
-class _HistoryCheck:
+class _LinearizabilityCheck:
     """One check. `found` is true at any time, and improves."""
 
     def __init__(self, found: HistoryResult, model: SequentialModel, budget: HistoryBudget) -> None:
@@ -232,7 +232,7 @@ class _HistoryCheck:
             self._explain(judge, first[1], first[0])
 
     def _explain(self, judge: Linearizer, refuted: NoLinearization, part: Part) -> None:
-        told = ViolationExplainer(judge, refuted, part)
+        told = NonLinearizableExplainer(judge, refuted, part)
         try:
             told.work()
         finally:

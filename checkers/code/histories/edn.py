@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from typing import Any
 
-from .values import FALSE, TRUE, SpecialValue, frozen
+from .values import FALSE, TRUE, StrictEqualityValue, frozen
 
 _WORD = r'[^\s,;"()\[\]{}\\]'
 _REST_OF_TEXT = re.compile(r'(?:[^"\\]++|\\.)*+"', re.DOTALL)
@@ -19,7 +19,7 @@ _SIMPLE = r'([\w:+\-.]++|"[^"\\]*+"|\[[\w:+\-. ]*+\])'
 _INTEGER = re.compile(r"[+-]?[0-9]{1,4000}N?")
 _FLOAT = re.compile(r"[+-]?[0-9]+(\.[0-9]*)?([eE][+-]?[0-9]+)?M?")
 _CLOSERS = {"(": ")", "[": "]", "{": "}", "#{": "}"}
-_CONSTANTS = {"nil": None, "true": TRUE, "false": FALSE, "##NaN": SpecialValue.NAN}
+_CONSTANTS = {"nil": None, "true": TRUE, "false": FALSE, "##NaN": StrictEqualityValue.NAN}
 _DEEPEST = 100
 _DISCARD = object()
 

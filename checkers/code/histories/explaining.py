@@ -29,7 +29,7 @@ _LONG = 100
 Some = tuple[Operation, ...]
 
 
-class ViolationExplainer:
+class NonLinearizableExplainer:
     """Improves step by step, so that a limit leaves something true."""
 
     def __init__(

@@ -22,7 +22,7 @@ _COST = 100
 _URGENCY = attrgetter("answered", "call")
 
 
-class _PendingOps(NamedTuple):
+class _PendingQueueOps(NamedTuple):
     """The enqueues or dequeues that are left: those before the front, and all from `later` on."""
 
     ready: tuple[Operation, ...] = ()
@@ -32,20 +32,20 @@ class _PendingOps(NamedTuple):
     def front(self) -> int:
         return self.ready[0].answered if self.ready else NEVER
 
-    def without(self, taken: Operation | None, every: Sequence[Operation]) -> _PendingOps:
+    def without(self, taken: Operation | None, every: Sequence[Operation]) -> _PendingQueueOps:
         ready, later = [one for one in self.ready if one is not taken], self.later
         front = ready[0].answered if ready else NEVER
         while later < len(every) and every[later].call < front:
             ready.append(every[later])
             front, later = min(front, every[later].answered), later + 1
-        return _PendingOps(tuple(sorted(ready, key=_URGENCY)), later)
+        return _PendingQueueOps(tuple(sorted(ready, key=_URGENCY)), later)
 
 
 def has_order(operations: Sequence[Operation], budget: HistoryBudget) -> bool:
     """True if some operations, none of them failed, are linearizable. Raises LimitReached."""
     puts = [one for one in budget.each(operations) if one.f == "enqueue"]
     takes = [one for one in budget.each(operations) if one.f != "enqueue"]
-    todo = [(_PendingOps().without(None, puts), _PendingOps().without(None, takes), -1)]
+    todo = [(_PendingQueueOps().without(None, puts), _PendingQueueOps().without(None, takes), -1)]
     seen, reached = set(todo), 0
     try:
         while todo:
@@ -66,7 +66,7 @@ def has_order(operations: Sequence[Operation], budget: HistoryBudget) -> bool:
 
 
 def _next(
-    coming: _PendingOps, going: _PendingOps, latest: int
+    coming: _PendingQueueOps, going: _PendingQueueOps, latest: int
 ) -> Iterator[tuple[Operation | None, Operation]]:
     """The pairs worth trying, the likeliest first. `latest` is the last call of a used dequeue."""
     answered = [one for one in going.ready if one.answered != NEVER]

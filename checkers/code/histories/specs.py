@@ -43,7 +43,7 @@ from ....support.errors import UsageError
 from .history import NEVER, Operation
 from .limits import HistoryBudget
 from .models import NOTHING, BadOperation, Outcome, SequentialModel
-from .values import FALSE, TRUE, HashableMap, SpecialValue, frozen, named, shown, thawed
+from .values import FALSE, TRUE, HashableMap, StrictEqualityValue, frozen, named, shown, thawed
 
 Pairs = Collection[tuple[Any, Any]]
 
@@ -205,7 +205,7 @@ class SpecModel(SequentialModel):
     def _member(self, value: Any, members: Sequence[Any]) -> Any:
         """A member by its name or value. A node stands for its name, or for any one value."""
         found = self._enumerated(value, [one for one in members if isinstance(one, Enum)])
-        if found is not NOTHING or value is None or isinstance(value, SpecialValue):
+        if found is not NOTHING or value is None or isinstance(value, StrictEqualityValue):
             return found
         nodes = [one for one in members if isinstance(one, Node)]
         own = [one for one in nodes if self._nodes.get(one, one.name) == value]

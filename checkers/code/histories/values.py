@@ -12,7 +12,7 @@ from typing import Any
 SCALARS = frozenset({int, str, type(None)})
 
 
-class SpecialValue(Enum):
+class StrictEqualityValue(Enum):
     """Values that Python compares wrongly for our purpose: `True == 1`, and `nan != nan`."""
 
     TRUE = "true"
@@ -20,7 +20,7 @@ class SpecialValue(Enum):
     NAN = "NaN"
 
 
-TRUE, FALSE = SpecialValue.TRUE, SpecialValue.FALSE
+TRUE, FALSE = StrictEqualityValue.TRUE, StrictEqualityValue.FALSE
 
 
 @dataclasses.dataclass(frozen=True)
@@ -30,14 +30,14 @@ class HashableMap:
     pairs: frozenset[tuple[Any, Any]]
 
 
-def truth(holds: bool) -> SpecialValue:
+def truth(holds: bool) -> StrictEqualityValue:
     """A bool as a value."""
     return TRUE if holds else FALSE
 
 
 def frozen(value: Any, other: Callable[[Any], str] | None = None) -> Any:
     """The value for a Python object. A part that is no data goes to `other`, or is a TypeError."""
-    if type(value) in SCALARS or isinstance(value, SpecialValue | HashableMap):
+    if type(value) in SCALARS or isinstance(value, StrictEqualityValue | HashableMap):
         return value
     if isinstance(value, list | tuple):
         return tuple([one if type(one) in SCALARS else frozen(one, other) for one in value])
@@ -48,7 +48,7 @@ def frozen(value: Any, other: Callable[[Any], str] | None = None) -> Any:
     if isinstance(value, float) and value.is_integer() and abs(value) < 1e16:
         return int(value)
     if isinstance(value, int | float | str):
-        return value if value == value else SpecialValue.NAN
+        return value if value == value else StrictEqualityValue.NAN
     if isinstance(value, bytes | bytearray):
         return value.decode(errors="surrogateescape")
     if isinstance(value, Mapping):
@@ -66,7 +66,7 @@ def frozen(value: Any, other: Callable[[Any], str] | None = None) -> Any:
 
 def thawed(value: Any) -> Any:
     """A value as JSON data. A set becomes a sorted list, and the keys of a map become text."""
-    if isinstance(value, SpecialValue):
+    if isinstance(value, StrictEqualityValue):
         return json.loads(value.value)
     if isinstance(value, tuple):
         return [thawed(one) for one in value]

@@ -21,7 +21,7 @@ from ....harness.event_loop.scheduler import (
     AbortKind,
     AbortReason,
     Deadlocked,
-    DecisionMaker,
+    DelayChooser,
     RunAborted,
 )
 from .strategies import BaselineRunSize, RandomDelayChooser
@@ -103,7 +103,7 @@ class _HangDetector:
 
 
 def run(
-    program: Program, chooser: DecisionMaker, *, patience: float, limit: float, traced: bool = False
+    program: Program, chooser: DelayChooser, *, patience: float, limit: float, traced: bool = False
 ) -> ScheduledRun:
     """Run a program as `asyncio.run` would. The process must be `intercepting`, and its own.
 

@@ -22,7 +22,7 @@ from typing import Any, TypeVar
 
 from ....harness.event_loop.intercepting import intercepting
 from ....harness.event_loop.schedule import CANCEL, CRASH, FAULTS, PARTITION, Schedule, duration
-from ....harness.event_loop.scheduler import AbortKind, AbortReason, DecisionMaker
+from ....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser
 from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
 from ....support.memory import usable_cores
@@ -109,7 +109,7 @@ def _require(faults: Sequence[str], **numbers: float | None) -> None:
 
 
 @dataclass
-class _BatchResult:
+class _ScheduleBatchResult:
     """The outcome of some runs. The last of them is `failed`, if one is."""
 
     runs: int = 0
@@ -120,7 +120,7 @@ class _BatchResult:
     functions: set[str] = field(default_factory=set)
     failed: ScheduledRun | None = None
 
-    def add(self, other: _BatchResult) -> None:
+    def add(self, other: _ScheduleBatchResult) -> None:
         self.runs += other.runs
         self.digests |= other.digests
         self.faults += other.faults
@@ -142,7 +142,7 @@ class _ScheduleSearch:
     """True if each run needs a new process."""
 
     def __post_init__(self) -> None:
-        self.limit, self.tally = min(self.time_limit, 120), _BatchResult()
+        self.limit, self.tally = min(self.time_limit, 120), _ScheduleBatchResult()
         self.deadline = Deadline(self.time_limit)
         self.first = ScheduledRun(self.plain)
 
@@ -152,7 +152,7 @@ class _ScheduleSearch:
         """The real seconds for one run."""
         return 10 * self.limit + 30 if traced else self.limit
 
-    def _run(self, chooser: DecisionMaker, *, traced: bool = False) -> ScheduledRun:
+    def _run(self, chooser: DelayChooser, *, traced: bool = False) -> ScheduledRun:
         limit = self._limit(traced=traced)
         found = run(self.program, chooser, patience=self.patience, limit=limit, traced=traced)
         gc.collect(0)
@@ -171,7 +171,7 @@ class _ScheduleSearch:
     def _fresh(
         self, schedule: Schedule, *, traced: bool = False, loud: bool = False
     ) -> ScheduledRun:
-        work = partial(self._run, DecisionMaker(schedule), traced=traced)
+        work = partial(self._run, DelayChooser(schedule), traced=traced)
         try:
             return self._apart(work, self._limit(traced=traced), loud=loud)
         except (ProcessDied, LimitReached) as error:
@@ -185,7 +185,7 @@ class _ScheduleSearch:
         timed_out = found.ending is not None and found.ending.timed_out
         return timed_out and self.max_delay is None and found.schedule.delay > _PATIENT
 
-    def _count(self, tally: _BatchResult, found: ScheduledRun) -> None:
+    def _count(self, tally: _ScheduleBatchResult, found: ScheduledRun) -> None:
         tally.runs += 1
         tally.digests.add(found.digest)
         tally.faults.update(one.kind for one in found.schedule.decisions if one.kind in FAULTS)
@@ -206,8 +206,8 @@ class _ScheduleSearch:
             text = "ended early, as a cancellation reached the main task"
             tally.omissions[OmissionKind.CANCELLED_RUNS.of(text)] += 1
 
-    def _batch(self, numbers: range) -> _BatchResult:
-        tally, budget = _BatchResult(), self.max_delay or MAX_DELAY
+    def _batch(self, numbers: range) -> _ScheduleBatchResult:
+        tally, budget = _ScheduleBatchResult(), self.max_delay or MAX_DELAY
         for number in numbers:
             schedule = replace(self.plain, seed=self.plain.seed + number)
             found = self._run(strategy(schedule, self.first.shape, budget))
@@ -271,7 +271,7 @@ class _ScheduleSearch:
         """See if a process can make several runs: a second plain one must be like the first."""
 
         def second() -> ScheduledRun:
-            return [self._run(DecisionMaker(self.plain)) for _ in range(2)][-1]
+            return [self._run(DelayChooser(self.plain)) for _ in range(2)][-1]
 
         try:
             again = self._apart(second, 2 * self.limit)
@@ -337,7 +337,7 @@ class _ScheduleSearch:
         def fails(schedule: Schedule) -> Schedule | None:
             if not may_run():
                 return None
-            found = self._fresh(schedule) if self.isolated else self._run(DecisionMaker(schedule))
+            found = self._fresh(schedule) if self.isolated else self._run(DelayChooser(schedule))
             is_like = self._fails(found) and found.course[0] == failed.course[0]
             return found.schedule if is_like else None
 

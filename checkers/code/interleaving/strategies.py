@@ -20,7 +20,7 @@ from ....harness.event_loop.schedule import (
     Schedule,
     ScheduleDecision,
 )
-from ....harness.event_loop.scheduler import SLACK, DecisionMaker, PendingEvent
+from ....harness.event_loop.scheduler import SLACK, DelayChooser, PendingEvent
 
 
 class BaselineRunSize(NamedTuple):
@@ -32,7 +32,7 @@ class BaselineRunSize(NamedTuple):
     durations: tuple[float, ...]
 
 
-class RandomDelayChooser(DecisionMaker):
+class RandomDelayChooser(DelayChooser):
     """Delays each event, timer and turn with a chance. All delays together stay within `budget`."""
 
     loop: SimulatedLoop
@@ -56,7 +56,7 @@ class RandomDelayChooser(DecisionMaker):
         self._overtaken: dict[str, int] = {}
 
     def event(self, event: PendingEvent) -> ScheduleDecision | None:
-        """See `DecisionMaker`."""
+        """See `DelayChooser`."""
         if event.is_datagram and self.chance.random() < self.of_loss:
             return self._within(event.key, LOSS, 0, target=event.actor)
         return self._late(event)
@@ -76,7 +76,7 @@ class RandomDelayChooser(DecisionMaker):
         return self._within(event.key, LATE, seconds, turns if how < 0.7 else 0)
 
     def turn(self, key: str, timer: bool) -> ScheduleDecision | None:
-        """See `DecisionMaker`."""
+        """See `DelayChooser`."""
         drawn, scheduler = self.chance.random(), self.loop.scheduler
         if self._overtaken and self._overtaken.get(scheduler.last) == scheduler.since:
             return self._within(key, STALL, 2 * SLACK)

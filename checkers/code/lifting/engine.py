@@ -18,7 +18,7 @@ from ....traces.partial_states import IGNORE
 from ....traces.trace import Outcome, Trace, TraceMeta
 from ...errors import InternalDisagreement
 from .chain import RefinementChain
-from .search import AbstractStages, LiftedRun, LiftingSearch
+from .search import AbstractStateTargets, LiftedRun, LiftingSearch
 
 _OF_A_STATE = ("", "always", "sometimes")
 _OF_A_STEP = ("step", "sometimes_step", "refinement", "assertion")
@@ -54,7 +54,7 @@ class TraceLifter:
         # The last state of each stretch of the trace in which the view stays the same.
         marks = [at for at, view in enumerate(views) if views[at + 1 : at + 2] != [view]]
         shown = cache(self._shows)
-        course = AbstractStages(
+        course = AbstractStateTargets(
             [views[at] for at in marks],
             lambda state: self._view(image(state)),
             lambda states: shown(tuple(map(image, states[-self._span :]))),
@@ -101,7 +101,7 @@ class TraceLifter:
         """True if the trace's claim is true of the mapped end of a run of `chain.concrete`."""
         return self._shows([self.chain.computed(one) for one in run.states[-self._span :]])
 
-    def _confirm(self, run: Trace, found: LiftedRun, course: AbstractStages) -> None:
+    def _confirm(self, run: Trace, found: LiftedRun, course: AbstractStateTargets) -> None:
         spec = self.chain.concrete
         result = replay(run, spec.reference(), ir=spec.ir, universe=spec.universe)
         if result.outcome is not Outcome.REPRODUCED:

@@ -15,7 +15,7 @@ _Place = tuple[State, int | None]
 
 
 @dataclass(frozen=True)
-class AbstractStages:
+class AbstractStateTargets:
     """The values that `view` must take, in order; neighbours differ.
 
     `ends` accepts the last two states of a run, or its only one. It is asked in the last stage and
@@ -43,7 +43,7 @@ class LiftingSearch:
     ended it. Steps that trap are not taken.
     """
 
-    def __init__(self, semantics: Semantics, course: AbstractStages, max_states: int) -> None:
+    def __init__(self, semantics: Semantics, course: AbstractStateTargets, max_states: int) -> None:
         self._semantics, self._course, self._most = semantics, course, max_states
         self._came: dict[_Place, tuple[_Place, Label] | None] = {}
         self._waiting: dict[int | None, deque[_Place]] = {}

@@ -19,7 +19,7 @@ from ....language.instance import Instance
 from ....language.ir.nodes import SourceSpan
 from ....traces.trace import Outcome, Setting, Trace, stored
 from ...specs.explorer.queries.graph import graph_of
-from ..conformance.driving import PlannedWalk, WalkDriver, WalkFailure, WalkResults
+from ..conformance.driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 from ..conformance.graph import SpecGraph
 from ..conformance.moves import CoverageGraph, edge_coverage
 from ..conformance.planning import ShortestPathTree, plan_walks
@@ -60,7 +60,7 @@ class MutantCheck(Protocol):
 
 
 @dataclass(frozen=True)
-class ConformanceSample:
+class MutantConformanceCheck:
     """Runs of an instance, spread over its graph."""
 
     name: str
@@ -96,10 +96,10 @@ class ConformanceSample:
             raise KeyboardInterrupt
         return ended is StopReason.DONE
 
-    def _drive(self) -> WalkDriver:
+    def _drive(self) -> CodeWalkDriver:
         done = WalkResults.empty(self._spec.moves.number)
         flaws = self.instance.flaws
-        return WalkDriver(self._spec, self.adapter(), self._parameters, flaws, STEP, done)
+        return CodeWalkDriver(self._spec, self.adapter(), self._parameters, flaws, STEP, done)
 
     def _copied(self, start: int) -> bool:
         """Return True if sessions can be copied."""
@@ -161,7 +161,7 @@ class ConformanceSample:
 
 
 @dataclass(frozen=True)
-class RecordedReplay:
+class MutantReplayCheck:
     """A stored counterexample, whose replay must end as it does on the unmutated code."""
 
     name: str

@@ -24,14 +24,14 @@ _FAILED = re.compile(r"^(?:FAILED|ERROR) ([^\s:]+)", re.MULTILINE)
 
 
 @dataclass(frozen=True)
-class UnitTestCheck:
+class MutantUnitTestCheck:
     """Paths of tests that pass on the unmutated code. May be empty."""
 
     paths: Sequence[str]
     patience: float
 
     @classmethod
-    def of(cls, paths: Sequence[str], patience: float) -> UnitTestCheck:
+    def of(cls, paths: Sequence[str], patience: float) -> MutantUnitTestCheck:
         """Time the tests on the unmutated code. Raises ValueError if they fail.
 
         A mutant gets ten times as long, plus `patience` seconds.

@@ -30,7 +30,7 @@ from ...specs.mutation.judging import MutantVerdict
 from .checks import MutantCheck, select, turns
 from .import_hook import MutantImportHook
 from .sources import source_mutants
-from .testing import UnitTestCheck
+from .testing import MutantUnitTestCheck
 
 PATIENCE = 10.0
 """Seconds allowed for a trial, on top of ten times the unmutated code's time."""
@@ -155,7 +155,7 @@ def judge_code_mutants(
     Raises ValueError if the unmutated code does not follow its specs.
     """
     say = progress or (lambda _: None)
-    tests = UnitTestCheck.of(code.tests, PATIENCE)
+    tests = MutantUnitTestCheck.of(code.tests, PATIENCE)
     for number, part in enumerate(code.checks, 1):
         say(f"part {number} of {len(code.checks)} of the course")
         part.prepare()

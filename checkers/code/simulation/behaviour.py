@@ -45,7 +45,7 @@ class MatchedSpecRun:
 @growing
 def follow(instance: Instance, start: Named, observed: Sequence[ObservedEvent]) -> MatchedSpecRun:
     """Find the run of a spec that shows the same states, event by event."""
-    search = _EventMatcher(instance)
+    search = _EventToStepMatcher(instance)
     initial = [one for one in instance.evaluator().initial_states() if not isinstance(one, Trap)]
     runs = [ReferenceRun((state,)) for state in initial if not search.differences(state, start)]
     if not runs:
@@ -61,7 +61,7 @@ def follow(instance: Instance, start: Named, observed: Sequence[ObservedEvent]) 
     return MatchedSpecRun(runs[0], tuple(steps))
 
 
-class _EventMatcher:
+class _EventToStepMatcher:
     """Searches for the spec steps that match an event."""
 
     def __init__(self, instance: Instance) -> None:

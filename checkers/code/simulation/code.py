@@ -33,7 +33,7 @@ class UntranslatableExpression(Exception):
     """An expression that has no place in generated code; the text says why."""
 
 
-class PredicateWriter(PythonWriter):
+class PredicateSourceWriter(PythonWriter):
     """Writes predicates over observed states. Raises UntranslatableExpression.
 
     State variables are the locals `now_x` and `before_x`, which the caller must set. A map over

@@ -24,7 +24,7 @@ from ....language.ir.nodes import (
 from ....language.ir.types import NodeType
 from ....language.ir.walk import children, conjuncts, rewritten, state_read
 from ....language.values.universe import Universe
-from .code import PredicateWriter
+from .code import PredicateSourceWriter
 from .monotonic import is_idle, is_symmetric, outlasts, sequences, stays_true
 from .simplifying import plain
 
@@ -51,7 +51,7 @@ class PerNodeConjunct:
 
 
 @dataclass
-class VerifiedPrefixes:
+class CheckedSequencePrefixes:
     """The verified prefix lengths of sequences, keyed by the nodes that own them."""
 
     variables: frozenset[str]
@@ -71,11 +71,11 @@ class IncrementalPredicate:
     item: Property
     universe: Universe
     conjuncts: list[PerNodeConjunct] = field(default_factory=list)
-    checked: dict[str, VerifiedPrefixes] = field(default_factory=dict)
+    checked: dict[str, CheckedSequencePrefixes] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         """Write and compile the functions."""
-        self._code = PredicateWriter(self.universe, steps=self.item.kind.of_steps)
+        self._code = PredicateSourceWriter(self.universe, steps=self.item.kind.of_steps)
         if has_assertions(self.item.predicate):  # Simplifying would drop them as unused.
             whole = rewritten(self.item.predicate, Apply, _unconverted)
             read = frozenset(state_read(whole))
@@ -177,7 +177,7 @@ class IncrementalPredicate:
         if compared or not (stays and outer and all(map(_is_over_nodes, outer))):
             code.write(f"if not {compared or code.expr(whole)}: return False")
             return
-        verified = self.checked.setdefault(binder.name, VerifiedPrefixes(sequences(body)))
+        verified = self.checked.setdefault(binder.name, CheckedSequencePrefixes(sequences(body)))
         name = code.constant(verified.length)
         nodes = "".join(f"{code.names[one.name]}.index, " for one in outer)
         code.write(f"first, last = {name}.get(({nodes}), 0), {code.expr(last)}")

@@ -19,7 +19,7 @@ from .calls import HOST, Endpoint
 from .loopback import require_loopback_text
 from .network import FaultyNetwork
 from .processes import RUN_VARIABLE, ProcessTree, Stream, socket_between
-from .proxies import ProxyNetwork
+from .proxies import FaultProxyNetwork
 from .schedule import CLIENTS, ScheduledFault
 from .target import NodeClient, NodeGroup, StressTarget
 from .templates import NodeClusterView
@@ -205,10 +205,10 @@ def _prepare(node: NodeProcess) -> None:
 class TcpCluster(ProcessCluster):
     """Nodes that listen on ports."""
 
-    network: ProxyNetwork
+    network: FaultProxyNetwork
 
     def __init__(self, target: StressTarget, logs: Path, stack: ExitStack) -> None:
-        self.network = ProxyNetwork(self._caller)
+        self.network = FaultProxyNetwork(self._caller)
         stack.callback(self.network.close)
         super().__init__(target, logs, stack)
         self._memories: dict[int, dict[str, Any]] = {}

@@ -17,7 +17,7 @@ _DIALS = 20
 _ABORT = struct.pack("ii", 1, 0)  # SO_LINGER: close with RST
 
 
-class ProxyNetwork(FaultyNetwork):
+class FaultProxyNetwork(FaultyNetwork):
     """Ports that lead to those of nodes."""
 
     def __init__(self, caller: Callable[[int, int], str | None]) -> None:

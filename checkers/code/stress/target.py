@@ -17,7 +17,7 @@ from .calls import ClientCall, Endpoint, Workload
 from .http_client import FIELDS, HttpRequestTemplate, HttpTemplateClient
 from .loopback import require_loopback_text
 from .schedule import CLIENTS, OF_MESSAGES, USUAL, ProcessFaultRates, only
-from .templates import NodeClusterView, NodeListTemplate
+from .templates import NodeClusterView, PerNodeTextTemplate
 from .workloads import WORKLOADS
 
 MOST_NODES = 32
@@ -82,7 +82,7 @@ class StressTarget:
     rates: Mapping[str, float] = field(default_factory=dict)
     """The faults that are on."""
     folder: Path = Path()
-    values: Mapping[str, str | Sequence[str] | NodeListTemplate] = field(default_factory=dict)
+    values: Mapping[str, str | Sequence[str] | PerNodeTextTemplate] = field(default_factory=dict)
     events: EventLogSettings | None = None
     clients: int = 5
     rate: float = 200.0
@@ -266,8 +266,8 @@ def _request(entry: TomlEntry, refused: Sequence[int]) -> HttpRequestTemplate:
     return replace(request, refused=[*refused, *request.refused])
 
 
-def _listing(entry: TomlEntry, groups: Sequence[NodeGroup]) -> NodeListTemplate:
-    listing = entry.decoded(NodeListTemplate)
+def _listing(entry: TomlEntry, groups: Sequence[NodeGroup]) -> PerNodeTextTemplate:
+    listing = entry.decoded(PerNodeTextTemplate)
     if listing.of not in (allowed := ["others", "all", *(one.name for one in groups)]):
         raise entry.error(unknown("nodes", listing.of, allowed))
     return listing

@@ -16,7 +16,7 @@ FIELD = re.compile(r"(?<!\$)\{([a-z_]\w*(?:\.\w+)?)\}", re.IGNORECASE)
 
 
 @dataclass(frozen=True)
-class NodeListTemplate:
+class PerNodeTextTemplate:
     """A template that is filled for each of some nodes: `others`, `all` or those of a group."""
 
     each: str
@@ -39,7 +39,7 @@ class NodeClusterView:
     viewer: str
     everybody: Sequence[NodeClusterView] = field(repr=False)
     proxy: Callable[[str | None, str, int], int] = field(repr=False)
-    values: Mapping[str, str | Sequence[str] | NodeListTemplate] = field(repr=False)
+    values: Mapping[str, str | Sequence[str] | PerNodeTextTemplate] = field(repr=False)
 
     def port(self, name: str) -> int:
         """The port on which the node listens if it is the viewer, and otherwise a proxy of it."""
@@ -76,7 +76,7 @@ class NodeClusterView:
         own = {"node": self.name, "index": self.index, "data": self.data, "host": HOST}
         known = {**self.values, **own, "python": sys.executable}
         value = known.get(name)
-        if isinstance(value, NodeListTemplate):
+        if isinstance(value, PerNodeTextTemplate):
             inner = {k: v for k, v in self.values.items() if k != name}
             items = [replace(one, values=inner).fill(value.each) for one in self.nodes(value.of)]
             return items if value.join is None else [value.join.join(items)]

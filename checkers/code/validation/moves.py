@@ -47,7 +47,7 @@ class ValidationLimits:
 
 
 @dataclass
-class LogPosition:
+class LogMatchPoint:
     """Events that have happened, and the states that are possible then."""
 
     cut: Cut
@@ -72,7 +72,7 @@ class LogStepper:
     growing: Collection[str] = ()
     deadline: Deadline = NO_DEADLINE
     crowded: bool = False
-    trail: list[LogPosition] = field(default_factory=list)
+    trail: list[LogMatchPoint] = field(default_factory=list)
     possible: States = ()
     effort: int = 0
     _window: float = 0

@@ -32,7 +32,7 @@ _MASK = (1 << 61) - 1
 _FACTOR = 1_000_003
 
 
-class _PositionIndex:
+class _ListLookupIndex:
     """An index of a list that only grows, so that `in` need not walk it."""
 
     def __init__(self) -> None:
@@ -57,7 +57,7 @@ class LongSeq(Sequence[Value]):
     __slots__ = ("_items", "_marks", "_places", "_start", "_stop")
 
     def __init__(
-        self, items: list[Value], start: int, stop: int, marks: list[int], places: _PositionIndex
+        self, items: list[Value], start: int, stop: int, marks: list[int], places: _ListLookupIndex
     ) -> None:
         self._items = items
         self._start = start
@@ -69,7 +69,7 @@ class LongSeq(Sequence[Value]):
     def of(cls, items: Iterable[Value]) -> LongSeq:
         """A sequence of its own."""
         own = list(items)
-        return cls(own, 0, len(own), [0], _PositionIndex())
+        return cls(own, 0, len(own), [0], _ListLookupIndex())
 
     def __len__(self) -> int:
         return self._stop - self._start

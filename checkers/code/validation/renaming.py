@@ -28,7 +28,7 @@ _HERE = "(here)"
 
 
 @dataclass(frozen=True)
-class _DecomposedValue:
+class _ValueSplitByNode:
     """The value of a variable, taken apart.
 
     `alone` has, for each interchangeable node, the elements that name it and no other, with a gap
@@ -41,7 +41,7 @@ class _DecomposedValue:
 
 
 @dataclass(frozen=True)
-class _NodeBlockPositions:
+class _SymmetricNodeGroups:
     """Blocks as the places of their nodes among all that are interchangeable."""
 
     rows: tuple[tuple[int, ...], ...]
@@ -84,9 +84,9 @@ class NodeSymmetry:
         self._nodes = [node for sort in sorts for node in universe.nodes[sort]]
         self._places = {node: place for place, node in enumerate(self._nodes)}
         self._kinds = [not symmetric_sorts(one.type).isdisjoint(sorts) for one in ir.variables]
-        self._values: dict[tuple[int, Value], _DecomposedValue] = {}
+        self._values: dict[tuple[int, Value], _ValueSplitByNode] = {}
         self._elements: dict[Value, tuple[frozenset[Node], Hashable]] = {}
-        self._rows_of: dict[Blocks, _NodeBlockPositions] = {}
+        self._rows_of: dict[Blocks, _SymmetricNodeGroups] = {}
         # The same few are asked for at every state on the way.
         self.alike = lru_cache(REMEMBERED)(self._alike)
         self.shape = lru_cache(REMEMBERED)(self._shape)
@@ -151,16 +151,16 @@ class NodeSymmetry:
         except _UnorderedNodesError:
             return binding
 
-    def _rows(self, blocks: Blocks) -> _NodeBlockPositions:
+    def _rows(self, blocks: Blocks) -> _SymmetricNodeGroups:
         if blocks not in self._rows_of:
             rows = sorted(tuple(sorted(self._places[node] for node in block)) for block in blocks)
             inside = {place: number for number, row in enumerate(rows) for place in row}
             others = tuple(place for place in range(len(self._nodes)) if place not in inside)
             block_of = {self._nodes[place]: number for place, number in inside.items()}
-            self._rows_of[blocks] = _NodeBlockPositions(tuple(rows), others, block_of)
+            self._rows_of[blocks] = _SymmetricNodeGroups(tuple(rows), others, block_of)
         return self._rows_of[blocks]
 
-    def _said(self, state: State) -> list[_DecomposedValue]:
+    def _said(self, state: State) -> list[_ValueSplitByNode]:
         """Describe each variable that can contain interchangeable nodes."""
         found = []
         for place, named in enumerate(self._kinds):
@@ -171,7 +171,7 @@ class NodeSymmetry:
                 found.append(self._values[item])
         return found
 
-    def _apart(self, elements: Iterable[Value]) -> _DecomposedValue:
+    def _apart(self, elements: Iterable[Value]) -> _ValueSplitByNode:
         alone: list[set[Hashable]] = [set() for _ in self._nodes]
         rest, together = set(), []
         for element in elements:
@@ -186,7 +186,7 @@ class NodeSymmetry:
                 alone[self._places[next(iter(nodes))]].add(gap)
             else:
                 together.append(element)
-        return _DecomposedValue(tuple(map(frozenset, alone)), frozenset(rest), tuple(together))
+        return _ValueSplitByNode(tuple(map(frozenset, alone)), frozenset(rest), tuple(together))
 
 
 class _UnorderedNodesError(Exception):

@@ -21,7 +21,7 @@ from ....support.plurals import counted
 from .depth_first import DepthFirstLogSearch
 from .independence import EventIndependence
 from .log import LogEvent
-from .moves import LogPosition, LogStepper, States
+from .moves import LogMatchPoint, LogStepper, States
 from .order import Cut, EventOrder
 from .renaming import NodeSymmetry
 
@@ -62,8 +62,8 @@ class LogMatchSearch(LogStepper):
         if self.unlogged or self.runs.order is not EventOrder.LOG:
             self._cut_short = ""
 
-    def _start(self) -> LogPosition:
-        return LogPosition(self.runs.start, self.steps.initial_states(), 0)
+    def _start(self) -> LogMatchPoint:
+        return LogMatchPoint(self.runs.start, self.steps.initial_states(), 0)
 
     @cached_property
     def independence(self) -> EventIndependence:
@@ -81,7 +81,7 @@ class LogMatchSearch(LogStepper):
             if depth.run():
                 return None
         finally:
-            self.trail = [LogPosition(depth.cut, tuple(depth.states), depth.count)]
+            self.trail = [LogMatchPoint(depth.cut, tuple(depth.states), depth.count)]
             self.possible = ()
         if self._cut_short or self._held_back:
             raise LimitReached(self._cut_short or self._near_only(), Limit.STATES)
@@ -103,11 +103,11 @@ class LogMatchSearch(LogStepper):
             event, cut = head
             states = self.after(here.states, event)
             if states:
-                self._keep(LogPosition(cut, states, here.count + 1))
+                self._keep(LogMatchPoint(cut, states, here.count + 1))
             elif not self._get_past(event):
                 return event
 
-    def _keep(self, position: LogPosition) -> None:
+    def _keep(self, position: LogMatchPoint) -> None:
         if len(position.states) > min(ABREAST, self.limits.states):
             raise _TooManyStatesError
         self.trail.append(position)
@@ -163,7 +163,7 @@ class LogMatchSearch(LogStepper):
         self.possible = possible
         return False
 
-    def _any_path(self, event: LogEvent) -> LogPosition | None:
+    def _any_path(self, event: LogEvent) -> LogMatchPoint | None:
         """The first position behind an event and all before it, in any order from the start."""
         begin = self._start()
         level, count = {begin.cut: dict.fromkeys(begin.states)}, 0
@@ -178,7 +178,7 @@ class LogMatchSearch(LogStepper):
                         behind.setdefault(next_cut, {}).update(dict.fromkeys(after))
             for cut, states in behind.items():
                 if self.runs.is_behind(cut, event):
-                    return LogPosition(cut, tuple(states), count)
+                    return LogMatchPoint(cut, tuple(states), count)
             level = behind
         return None
 
@@ -201,7 +201,7 @@ class LogMatchSearch(LogStepper):
                 found.append((behind, after))
         return found
 
-    def _path(self, begin: LogPosition, event: LogEvent, moved: bool) -> LogPosition | None:
+    def _path(self, begin: LogMatchPoint, event: LogEvent, moved: bool) -> LogMatchPoint | None:
         """The first position behind an event and all before it, with unlogged steps anywhere.
 
         `moved`: whether events may come in any order that is allowed; else as they are sorted.
@@ -221,7 +221,7 @@ class LogMatchSearch(LogStepper):
                     if one is event and cut == self.trail[-1].cut:
                         self.possible = possible
                     if after and self.runs.is_behind(next_cut, event):
-                        return LogPosition(next_cut, after, count)
+                        return LogMatchPoint(next_cut, after, count)
                     if after:
                         behind.setdefault(next_cut, {}).update(dict.fromkeys(after))
             level = behind

@@ -9,7 +9,7 @@ from itertools import accumulate
 
 from ....language.base.kinds import ASSERTIONS, PropertyKind, TrapKind
 from ....language.cpython.machine import SpecMachine
-from ....language.cpython.semantics import ExactState
+from ....language.cpython.semantics import AliasedState
 from ....support.errors import UsageError
 from ....support.limits import LimitReached
 from ....support.memory import peak_memory
@@ -35,7 +35,7 @@ from ...result import (
 from .. import growth
 from ..string_coverage import untried_by
 from . import cycles
-from .search import DecidingRun, InterpretedSearch, PythonSearchLimits, reason_for
+from .search import CPythonStateSearch, EvidenceRun, PythonSearchLimits, reason_for
 
 DEEPEST = 10_000
 """The default limit of depth: a lone counter would otherwise run until the memory is full."""
@@ -68,17 +68,17 @@ def check(
     kinds = [one.kind for one in machine.rules.claims.values() if one.name in names]
     graph = any(kind.of_runs or kind is PropertyKind.ALWAYS_POSSIBLE for kind in kinds)
     limits = limits._replace(depth=limits.depth or DEEPEST)
-    search = InterpretedSearch(machine, names, limits, deadlock=deadlock, graph=graph)
+    search = CPythonStateSearch(machine, names, limits, deadlock=deadlock, graph=graph)
     left = [name for name in known if name not in names]
-    under_way = _InterpretedCheck(search, meta, names, left)
+    under_way = _CPythonModelCheck(search, meta, names, left)
     search.on_tick = lambda: under_way.report(progress, announce)
     with machine.entered():
         return under_way.result()
 
 
-class _InterpretedCheck:
+class _CPythonModelCheck:
     def __init__(
-        self, search: InterpretedSearch, meta: TraceMeta, names: list[str], left: list[str]
+        self, search: CPythonStateSearch, meta: TraceMeta, names: list[str], left: list[str]
     ) -> None:
         self._search, self._meta, self._left = search, meta, left
         self._machine = search.machine
@@ -174,7 +174,7 @@ class _InterpretedCheck:
             elif not found.open:
                 verdicts[claim.name] = PropertyVerdict.HOLDS
 
-    def _add(self, finding: DecidingRun, repeated: int | None = None) -> None:
+    def _add(self, finding: EvidenceRun, repeated: int | None = None) -> None:
         """Note a violation. `repeated` counts the steps in the loop of a lasso."""
         name, kind, path, trap, label, note = finding
         if trap is not None:
@@ -190,7 +190,7 @@ class _InterpretedCheck:
             meta = dataclasses.replace(self._meta, property=name, property_kind=kind, trap=ending)
             meta = dataclasses.replace(meta, note="" if ending else note)
             snapshots, labels = self._search.run_along(path)
-            states = tuple(ExactState.of(self._machine, one) for one in snapshots)
+            states = tuple(AliasedState.of(self._machine, one) for one in snapshots)
             loop = None if repeated is None else len(labels) - repeated
             trace = Trace(self._machine.program.names, states, tuple(labels), meta, loop)
         if all(one.property != name for one in self._violations):

@@ -14,7 +14,7 @@ from ....language.cpython.rules import FairnessRule, Function, PropertyRule
 from ....language.cpython.snapshots import Snapshot
 from ....language.values.labels import Label, Trap, Trapped
 from ...result import MAY_LIE_BEYOND, NEVER_TRUE
-from .search import DecidingRun, InterpretedSearch, PathToState
+from .search import CPythonStateSearch, EvidenceRun, PathToState
 
 Obligation = tuple[FairnessRule, Hashable]
 """One formula of weak or strong fairness."""
@@ -31,7 +31,7 @@ class LivenessVerdict(NamedTuple):
     `loop` counts the steps at the end of the finding's run that repeat for ever.
     """
 
-    finding: DecidingRun | None = None
+    finding: EvidenceRun | None = None
     loop: int | None = None
     open: str = ""
     fair_run: bool | None = None
@@ -42,7 +42,7 @@ class _ClaimRaised(Exception):
     """A method of a claim has raised. The argument is the finding."""
 
 
-def answer(search: InterpretedSearch, claim: PropertyRule) -> LivenessVerdict:
+def answer(search: CPythonStateSearch, claim: PropertyRule) -> LivenessVerdict:
     """Judge a claim of progress or an `always_possible`. Raises LimitReached."""
     try:
         if claim.kind is PropertyKind.ALWAYS_POSSIBLE:
@@ -53,7 +53,7 @@ def answer(search: InterpretedSearch, claim: PropertyRule) -> LivenessVerdict:
 
 
 def _where(
-    search: InterpretedSearch, claim: PropertyRule, function: Function | None, case: Sequence[Any]
+    search: CPythonStateSearch, claim: PropertyRule, function: Function | None, case: Sequence[Any]
 ) -> set[int]:
     """The states in which a method of a claim is true."""
     found = set()
@@ -62,13 +62,13 @@ def _where(
             if search.machine.is_true(function, [state], case):
                 found.add(at)
         except Trapped as trapped:
-            finding = DecidingRun(claim.name, "trap", PathToState(at), trapped.trap)
+            finding = EvidenceRun(claim.name, "trap", PathToState(at), trapped.trap)
             raise _ClaimRaised(finding) from None
         search.require_limits()
     return found
 
 
-def _in_reach(search: InterpretedSearch, claim: PropertyRule) -> LivenessVerdict:
+def _in_reach(search: CPythonStateSearch, claim: PropertyRule) -> LivenessVerdict:
     if search.outside:
         return LivenessVerdict(open="states outside the constraint were not expanded")
     sources: list[list[int]] = [[] for _ in search.states]
@@ -91,14 +91,14 @@ def _in_reach(search: InterpretedSearch, claim: PropertyRule) -> LivenessVerdict
     edges_at = enumerate(search.edges or ())
     cut = {at for at, one in edges_at if any(step.label.action in claim.by for step in one.cut)}
     note = MAY_LIE_BEYOND if min(stuck) in leading_to(cut) else ""
-    finding = DecidingRun(claim.name, claim.kind.value, PathToState(min(stuck)), note=note)
+    finding = EvidenceRun(claim.name, claim.kind.value, PathToState(min(stuck)), note=note)
     return LivenessVerdict(finding)
 
 
 class _LivenessCheck:
     """One claim of progress. A run ends in a strongly connected part, and may stutter anywhere."""
 
-    def __init__(self, search: InterpretedSearch, claim: PropertyRule) -> None:
+    def __init__(self, search: CPythonStateSearch, claim: PropertyRule) -> None:
         assert search.edges is not None
         self._search, self._claim, self._edges = search, claim, search.edges
         self._fairness = [search.machine.rules.fairness[name] for name in claim.fairness]
@@ -267,7 +267,7 @@ class _LivenessCheck:
 
             loop += self._round_trip(entry, part, meets)
         beyond = tuple((label, self._search.states[at]) for at, label in (*walk, *loop))
-        finding = DecidingRun(self._claim.name, self._claim.kind.value, PathToState(start, beyond))
+        finding = EvidenceRun(self._claim.name, self._claim.kind.value, PathToState(start, beyond))
         return LivenessVerdict(finding, len(loop), fair_run=True)
 
     def _round_trip(self, entry: int, part: set[int], wanted: Callable[[int, int], bool]) -> Walk:

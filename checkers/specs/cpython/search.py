@@ -47,7 +47,7 @@ class PathToState(NamedTuple):
     beyond: tuple[tuple[Label | None, Snapshot], ...] = ()
 
 
-class DecidingRun(NamedTuple):
+class EvidenceRun(NamedTuple):
     """A run that decides a property. With a `trap`, that of the step `label` or of the property."""
 
     name: str
@@ -67,7 +67,7 @@ class OutgoingEdges:
     cut: list[PrunedStep] = field(default_factory=list)
 
 
-class InterpretedSearch:
+class CPythonStateSearch:
     """A search, which `run` makes. It finishes the level on which it finds something.
 
     States are numbered as they are met, once for each image that runs to them have. `edges` are
@@ -96,8 +96,8 @@ class InterpretedSearch:
         self.generated = self.expanded = self.outside = 0
         self.coverage = dict.fromkeys(machine.rules.actions, 0)
         self.left_out: Counter[str] = Counter()
-        self.failures: dict[str, DecidingRun] = {}
-        self.witnesses: dict[str, DecidingRun] = {}
+        self.failures: dict[str, EvidenceRun] = {}
+        self.witnesses: dict[str, EvidenceRun] = {}
         self.on_tick: Callable[[], None] = lambda: None
         self.deadline, self._next_check = Deadline(limits.seconds), Deadline(_CHECK_EVERY)
         self._numbers: dict[Snapshot | tuple[Snapshot, Images], int] = {}
@@ -152,7 +152,7 @@ class InterpretedSearch:
         for one in self.machine.initial_states(cuts):
             self.generated += 1
             if isinstance(one, Trap):
-                self._fail(DecidingRun("", "trap", None, one))
+                self._fail(EvidenceRun("", "trap", None, one))
                 continue
             path = PathToState(None, ((None, one),))
             images = self._mapped(None, one, path)
@@ -170,7 +170,7 @@ class InterpretedSearch:
             label, target = step
             self.coverage[label.action] += 1
             if isinstance(target, Trap):
-                self._fail(DecidingRun("", "trap", PathToState(number), target, label))
+                self._fail(EvidenceRun("", "trap", PathToState(number), target, label))
                 continue
             path = PathToState(number, ((label, target),))
             images = self._mapped(number, target, path) if self.refinements else ()
@@ -189,7 +189,7 @@ class InterpretedSearch:
             self.edges.append(edges)
         stuck, actions = self.deadlock and not steps, self.machine.rules.actions
         if stuck and not (edges.cut and self.machine.steps(state, lifted=actions)):
-            self._fail(DecidingRun("deadlock", "deadlock", PathToState(number)))
+            self._fail(EvidenceRun("deadlock", "deadlock", PathToState(number)))
 
     def _store(self, state: Snapshot, images: Images, path: PathToState) -> int:
         """Judge a new state, and give it a number."""
@@ -198,7 +198,7 @@ class InterpretedSearch:
         try:
             allowed = self.machine.allowed(state)
         except Trapped as trapped:
-            self._fail(DecidingRun("the constraint", "trap", path, trapped.trap))
+            self._fail(EvidenceRun("the constraint", "trap", path, trapped.trap))
             allowed = False
         number = len(self.states) if allowed else OUTSIDE
         self._numbers[(state, images) if images else state] = number
@@ -215,9 +215,9 @@ class InterpretedSearch:
         try:
             if self.machine.is_true(claim.function, states) is wanted:
                 found = self.witnesses if wanted else self.failures
-                found.setdefault(claim.name, DecidingRun(claim.name, claim.kind.value, path))
+                found.setdefault(claim.name, EvidenceRun(claim.name, claim.kind.value, path))
         except Trapped as trapped:
-            self._fail(DecidingRun(claim.name, "trap", path, trapped.trap))
+            self._fail(EvidenceRun(claim.name, "trap", path, trapped.trap))
 
     def _mapped(self, before: int | None, state: Snapshot, path: PathToState) -> Images:
         """Judge the refinements on a step, or in an initial state."""
@@ -229,15 +229,15 @@ class InterpretedSearch:
             try:
                 image = abstraction.after(earlier, state)
             except Trapped as trapped:
-                self._fail(DecidingRun(name, "trap", path, trapped.trap))
+                self._fail(EvidenceRun(name, "trap", path, trapped.trap))
                 image = frozenset()
             else:
                 if not image:
-                    self._fail(DecidingRun(name, "refinement", path))
+                    self._fail(EvidenceRun(name, "refinement", path))
             found.append(image)
         return tuple(found)
 
-    def _fail(self, finding: DecidingRun) -> None:
+    def _fail(self, finding: EvidenceRun) -> None:
         key = finding.name if finding.trap is None else f"{finding.name} {finding.trap.kind}"
         self.failures.setdefault(key, finding)
 

@@ -84,9 +84,9 @@ def explore(
     options.validate()
     with ExitStack() as stack:
         if checkpoint or resume or checkpoint_every or cluster or actors is not None:
-            from .resources import CheckpointAndCluster
+            from .resources import CheckpointClusterOptions
 
-            asked = CheckpointAndCluster(checkpoint, checkpoint_every, resume, cluster, actors)
+            asked = CheckpointClusterOptions(checkpoint, checkpoint_every, resume, cluster, actors)
             options = asked.opened(instance, options, stack)
         return check(
             instance,

@@ -20,7 +20,7 @@ from .counterexamples import TraceBuilder
 from .jit.functions import SpecEntryPoints
 from .jit.native import compile_quickly
 from .jit_tiers import JitTierUpgrade
-from .judging.growth import GrowthMonitor
+from .judging.growth import UnboundedGrowthMonitor
 from .judging.properties import PropertyJudge
 from .judging.summary import ENGINE, result_of, unreduced
 from .store.interface import StateStoreError
@@ -75,7 +75,7 @@ def _goals(compiled: CompiledCheck, deadlock: bool) -> SearchGoals:
     )
 
 
-class CheckAttempt:
+class ExplorationAttempt:
     """One search with its judging. A check begins another if its symmetry reduction is in doubt."""
 
     def __init__(self, compiled: CompiledCheck, options: ExplorerOptions, spent: float = 0) -> None:
@@ -117,7 +117,7 @@ class CheckAttempt:
         witness = TraceBuilder(compiled, ENGINE)
         self.judge = PropertyJudge(compiled, self.search, witness, options.witness_traces)
         may_be_huge = bool(options.checkpoint or options.team or options.limits.max_states)
-        self.growth = GrowthMonitor(
+        self.growth = UnboundedGrowthMonitor(
             compiled, self.search, measures=not options.once, may_be_huge=may_be_huge
         )
 
@@ -126,9 +126,9 @@ class CheckAttempt:
         if options.team is None:
             return None
         from .distributed.driver import DistributedStateStore
-        from .distributed.shard import PortableCode
+        from .distributed.shard import PortableLlvmCode
 
-        program, memory = PortableCode.of(functions, self._code), options.limits.memory_bytes
+        program, memory = PortableLlvmCode.of(functions, self._code), options.limits.memory_bytes
         folder = options.checkpoint.folder if options.checkpoint else None
         return DistributedStateStore(options.team, program, options.workers, memory, folder)
 
@@ -201,7 +201,7 @@ def check(
             chosen_by["partial order reduction"] = options.partial_order
             if not fits(options.checkpoint, compiled, chosen_by, len(doubted)):
                 attempt = replace(options, checkpoint=None)
-        under_way = CheckAttempt(compiled, attempt, spent)
+        under_way = ExplorationAttempt(compiled, attempt, spent)
         try:
             return under_way.run()
         except SymmetryUnsound as doubt:

@@ -12,10 +12,10 @@ from numpy.typing import NDArray
 
 from ....language.ir.capacity import has_built_strings, is_open
 from ....language.ir.types import RecordType, SetType, UnionType
-from ....language.schema.bound_proposals import ObservedRanges
+from ....language.schema.bound_proposals import ObservedValueRanges
 from ....language.values.core import State
 from ..growth import growing_variables, is_deep_enough
-from .bfs.expansion import BatchExpander, Rows, rows_of
+from .bfs.expansion import Rows, StateExpander, rows_of
 from .bfs.search import BreadthFirstSearch
 from .compiled import CompiledCheck
 from .states.layout import (
@@ -37,7 +37,7 @@ Places = NDArray[np.intp]
 
 def proposed(compiled: CompiledCheck, search: BreadthFirstSearch) -> dict[str, str]:
     """Annotations with the bounds of all stored states, by variable or `Record.field`."""
-    scan, expand = _ExtremeValueScan(compiled), BatchExpander(compiled.native)
+    scan, expand = _ExtremeValueScan(compiled), StateExpander(compiled.native)
     for states in search.space.every_state():
         scan.add(part := rows_of(states, compiled.native.words))
         if search.figures.cut:  # states outside the constraint are not stored, but must fit
@@ -88,10 +88,10 @@ class _ExtremeValueScan:
                 part = self._compiled.native.codec.layout.parts[variable.name]
                 self._visit(part, np.arange(len(self._rows)), variable.name)
 
-    def seen(self) -> ObservedRanges:
+    def seen(self) -> ObservedValueRanges:
         shape = self._compiled.instance.shape
         assert shape is not None
-        return ObservedRanges(shape, self.states())
+        return ObservedValueRanges(shape, self.states())
 
     def states(self) -> list[State]:
         return [self._compiled.unpack(row) for row in {row for _, row in self._best.values()}]

@@ -27,7 +27,7 @@ _FARTHEST = 6  # times the depth so far; the line says nothing about a later end
 _DRIFT = 1.5  # factor by which the speed and the bytes of a state may still change
 
 
-class ForecastRange(NamedTuple):
+class SearchForecastRange(NamedTuple):
     """The likely ends of a figure. `high` is infinite while no end of the search is in sight."""
 
     low: float
@@ -37,9 +37,9 @@ class ForecastRange(NamedTuple):
 class SearchForecast(NamedTuple):
     """The figures of a whole search that finds nothing and stays in memory, from its start."""
 
-    states: ForecastRange
-    seconds: ForecastRange
-    memory_bytes: ForecastRange
+    states: SearchForecastRange
+    seconds: SearchForecastRange
+    memory_bytes: SearchForecastRange
 
 
 def forecast(now: SearchProgress, before: SearchProgress | None = None) -> SearchForecast:
@@ -54,24 +54,24 @@ def forecast(now: SearchProgress, before: SearchProgress | None = None) -> Searc
         pace = (now.seconds - before.seconds) / (done - _expanded(before))
     each = max(now.engine_bytes, 1) / max(now.distinct, 1)
 
-    def extended(so_far: float, states: int, cost: float) -> ForecastRange:
+    def extended(so_far: float, states: int, cost: float) -> SearchForecastRange:
         least, most = (low - states) * cost, (high - states) * cost
-        return ForecastRange(so_far + least / _DRIFT, so_far + most * _DRIFT)
+        return SearchForecastRange(so_far + least / _DRIFT, so_far + most * _DRIFT)
 
     seconds = extended(now.seconds, done, pace)
     memory = extended(now.memory_bytes, now.distinct, each)
-    return SearchForecast(ForecastRange(low, high), seconds, memory)
+    return SearchForecast(SearchForecastRange(low, high), seconds, memory)
 
 
-def total_states(levels: Sequence[int]) -> ForecastRange:
+def total_states(levels: Sequence[int]) -> SearchForecastRange:
     """The likely number of all states, given the sizes of the first levels."""
     seen = sum(levels)
     rest = _rest(levels) if len(levels) >= _FEWEST_LEVELS else None
     if rest is None:
         rising = len(levels) > 1 and levels[-1] > levels[-2]
-        return ForecastRange(2 * seen if rising else seen, math.inf)
+        return SearchForecastRange(2 * seen if rising else seen, math.inf)
     # The farther the line is extended, the more likely are steps that have not begun to matter.
-    return ForecastRange(seen + rest / 3, seen + 2 * rest * (1 + rest / seen))
+    return SearchForecastRange(seen + rest / 3, seen + 2 * rest * (1 + rest / seen))
 
 
 def _rest(levels: Sequence[int]) -> float | None:

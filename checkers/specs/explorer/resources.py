@@ -17,7 +17,7 @@ MOST_ACTORS = 1024
 
 
 @dataclass(frozen=True)
-class CheckpointAndCluster:
+class CheckpointClusterOptions:
     """The parameters of `explore` with these names."""
 
     checkpoint: str | PathLike[str] | None

@@ -32,7 +32,7 @@ from ....language.ir.nodes import (
 from ....language.ir.types import BOOL, IntType
 from ....language.ir.walk import locals_bound, mapped, rewritten, with_sorts
 from ....language.symmetry.errors import asymmetry_error
-from ....language.symmetry.order_dependence import OrderDependence, dependences, symmetric_sorts
+from ....language.symmetry.order_dependence import SymmetryBreak, dependences, symmetric_sorts
 from ....language.values.labels import Trap
 from ...errors import AsymmetricSpec
 from ...result import SymmetryObstacle
@@ -73,8 +73,8 @@ class SymmetryReduction:
         certain = [asymmetry_error(one) for one in found if one.trouble and one.trouble.surely]
         if certain:
             raise AsymmetricSpec(_each_once(certain))
-        left: list[OrderDependence] = []
-        claims: list[OrderDependence] = []
+        left: list[SymmetryBreak] = []
+        claims: list[SymmetryBreak] = []
         for one in found:
             (left if one.claim is None or _is_in(one.loop, doubted) else claims).append(one)
         sorts = frozenset(name for one in left for name in one.sorts)
@@ -142,7 +142,7 @@ def _is_in(loop: For | None, loops: Sequence[For | Fairness]) -> bool:
     return any(loop is other for other in loops)
 
 
-def _watching(ir: SpecIR, claims: Mapping[str, OrderDependence]) -> SpecIR:
+def _watching(ir: SpecIR, claims: Mapping[str, SymmetryBreak]) -> SpecIR:
     """The spec with a statement before each of the loops, which fails where its claim does."""
     checks = {id(one.loop): _check(label, one) for label, one in claims.items()}
 
@@ -153,7 +153,7 @@ def _watching(ir: SpecIR, claims: Mapping[str, OrderDependence]) -> SpecIR:
     return cast(SpecIR, change(ir))
 
 
-def _check(label: str, found: OrderDependence) -> Bind:
+def _check(label: str, found: SymmetryBreak) -> Bind:
     """A local that has no value unless the claim is true of any two elements."""
     assert found.loop is not None
     assert found.claim is not None

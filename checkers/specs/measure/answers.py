@@ -11,7 +11,7 @@ from ....support.errors import FileError, UsageError
 from ....support.omissions import OmissionKind
 from . import boundaries
 from .chain import MarkovChain
-from .figures import PERCENTILES, IntervalCause, MeasureQuery, MeasureResult, MetricValue
+from .figures import PERCENTILES, InexactReason, MarkovQuery, MarkovResult, MetricValue
 from .rates import INSTANT
 from .rewards import RewardInputs, complete_share, holds
 from .solving.elimination import Flags, UnsolvableChain, sum_at
@@ -25,7 +25,7 @@ _FASTER = 1.01
 class _RenewalCycles:
     """Runs from the start until they enter `ended`, one after the other."""
 
-    def __init__(self, answers: _FigureCalculator, ended: Flags) -> None:
+    def __init__(self, answers: _MarkovMetricCalculator, ended: Flags) -> None:
         process = answers.process
         self.hopeless = ~np.isfinite(process.distances(ended, back=True))
         self.ended = ended = ended | self.hopeless
@@ -55,7 +55,7 @@ class _RenewalCycles:
             # A schedule under which a run never ends does not show in a ratio to the runs that do.
             low = _RenewalCycles(answers, self.ended | endless).probability(nodes).low
             high = answers.ratio(self.process, *rewards, signs=(1,)).high
-            found = MetricValue(low, high, IntervalCause.SCHEDULES)
+            found = MetricValue(low, high, InexactReason.SCHEDULES)
             found = MetricValue(low, high) if is_point(ValueBounds(low, high)) else found
         return replace(found, high=min(found.high, 1.0))
 
@@ -65,12 +65,12 @@ class _RenewalCycles:
         return self._answers.ratio(self.process, time, RewardStructure(self.ended))
 
 
-class _FigureCalculator:
+class _MarkovMetricCalculator:
     def __init__(
-        self, chain: MarkovChain, process: MarkovProcess, ir: SpecIR, question: MeasureQuery
+        self, chain: MarkovChain, process: MarkovProcess, ir: SpecIR, question: MarkovQuery
     ) -> None:
         self.chain, self.process, self.ir, self.question = chain, process, ir, question
-        self.found = MeasureResult(question)
+        self.found = MarkovResult(question)
 
     def ratio(
         self,
@@ -88,7 +88,7 @@ class _FigureCalculator:
             what = f"no range can be given ({why}) for"
             raise self.chain.undecided(process.reachable & process.decides, what) from None
         ranging = process.is_open and not is_point(interval)
-        cause = IntervalCause.SCHEDULES if ranging else IntervalCause.ROUNDING
+        cause = InexactReason.SCHEDULES if ranging else InexactReason.ROUNDING
         return MetricValue(*interval, cause)
 
     def long_run(self) -> None:
@@ -114,7 +114,7 @@ class _FigureCalculator:
                 raise UsageError(f"--per {self.question.per}: that never happens in the long run")
         complete_share(found.figures)
 
-    def _refuse(self, end: boundaries.ChainBoundary) -> None:
+    def _refuse(self, end: boundaries.MarkovCutoff) -> None:
         figures, runs = self.found.figures, _RenewalCycles(self, end.nodes)
         how = "can reach"
         if not runs.process.is_open:
@@ -181,7 +181,7 @@ class _FigureCalculator:
             lost = runs.probability(beyond)
             found.figures.setdefault("bound_probability", lost)
             found.figures["reach_eventually"] = _doubtful(runs.probability(goal), lost)
-            chance = "up to " * (lost.cause is IntervalCause.SCHEDULES) + f"{lost.high:.6g}"
+            chance = "up to " * (lost.cause is InexactReason.SCHEDULES) + f"{lost.high:.6g}"
             first = f"with probability {chance} the chain first reaches {end.text}"
             found.refusals.append(f"no mean time until {self.question.reach}: {first}")
 
@@ -191,7 +191,7 @@ class _FigureCalculator:
         runs: _RenewalCycles,
         goal: Flags,
         beyond: Flags,
-        end: boundaries.ChainBoundary | None,
+        end: boundaries.MarkovCutoff | None,
     ) -> None:
         chain, found = self.chain, self.found
         if runs.process.is_open:
@@ -207,15 +207,15 @@ class _FigureCalculator:
 def _doubtful(chance: MetricValue, lost: MetricValue) -> MetricValue:
     """A probability, to which the runs that are lost at a bound may add."""
     wider = ValueBounds(chance.low, min(chance.high + lost.high, 1.0))
-    matters = lost.low or lost.cause is IntervalCause.SCHEDULES
-    cause = IntervalCause.BOUND if matters and not is_point(wider) else chance.cause
+    matters = lost.low or lost.cause is InexactReason.SCHEDULES
+    cause = InexactReason.BOUND if matters and not is_point(wider) else chance.cause
     return MetricValue(*wider, cause)
 
 
 def _figures(
-    chain: MarkovChain, process: MarkovProcess, ir: SpecIR, question: MeasureQuery
-) -> _FigureCalculator:
-    answers = _FigureCalculator(chain, process, ir, question)
+    chain: MarkovChain, process: MarkovProcess, ir: SpecIR, question: MarkovQuery
+) -> _MarkovMetricCalculator:
+    answers = _MarkovMetricCalculator(chain, process, ir, question)
     if question.is_long_run:
         answers.long_run()
     if question.reach:
@@ -233,7 +233,7 @@ def require_time_passes(chain: MarkovChain, process: MarkovProcess) -> None:
         raise entry.error(f"instant steps of {names} can go on for ever: give one a duration")
 
 
-def computed(chain: MarkovChain, ir: SpecIR, question: MeasureQuery) -> MeasureResult:
+def computed(chain: MarkovChain, ir: SpecIR, question: MarkovQuery) -> MarkovResult:
     """The answers. Raises UsageError, UnsolvableChain, LimitReached."""
     process = chain.process()
     require_time_passes(chain, process)
@@ -252,7 +252,7 @@ def computed(chain: MarkovChain, ir: SpecIR, question: MeasureQuery) -> MeasureR
                 change = 100 * (faster.figures[name].high / usual - 1)
                 changes[rule.entry.key] = round(change, 4) + 0.0
         found.sensitivity = dict(sorted(changes.items(), key=lambda one: -abs(one[1])))
-        if found.figures[name].cause is not IntervalCause.ROUNDING:
+        if found.figures[name].cause is not InexactReason.ROUNDING:
             note = "the sensitivity is that of the upper end of the range"
             found.omit(OmissionKind.NO_FIGURE, note)
     elif question.sensitivity:

@@ -24,7 +24,7 @@ _BATCH = 256
 
 
 @dataclass(frozen=True)
-class ChainBoundary:
+class MarkovCutoff:
     """Nodes from which on the chain says nothing about the system, and the words for them."""
 
     nodes: Flags
@@ -37,7 +37,7 @@ def bound_text(ir: SpecIR, action: str) -> str:
     return f"the bound in {action}" + (f" ({', '.join(sorted(beyond))})" if beyond else "")
 
 
-def declared(chain: MarkovChain, ir: SpecIR, reached: Flags) -> ChainBoundary | None:
+def declared(chain: MarkovChain, ir: SpecIR, reached: Flags) -> MarkovCutoff | None:
     """The reached nodes that are behind a `within` or outside the constraint."""
     nodes = chain.bound & reached
     if not nodes.any():
@@ -45,7 +45,7 @@ def declared(chain: MarkovChain, ir: SpecIR, reached: Flags) -> ChainBoundary | 
     cut = {one.action for one in chain.effects(reached[chain.source]) if one.cut}
     names = [bound_text(ir, one) for one in sorted(cut)]
     names += ["the constraint"] if nodes[: chain.start].any() else []
-    return ChainBoundary(nodes, " or ".join(names))
+    return MarkovCutoff(nodes, " or ".join(names))
 
 
 def has_budget(action: Action) -> bool:
@@ -70,7 +70,7 @@ def dying(chain: MarkovChain, process: MarkovProcess, ir: SpecIR) -> list[tuple[
 
 def end_of(
     chain: MarkovChain, process: MarkovProcess, ir: SpecIR, omissions: list[Omission]
-) -> ChainBoundary | None:
+) -> MarkovCutoff | None:
     """The end that a long-run figure would depend on. Raises FileError for several parts.
 
     A budget that is written with `require` shows as an action that dies out. An action of start-up
@@ -82,7 +82,7 @@ def end_of(
     dead = dying(chain, process, ir)
     for action, nodes in dead:
         if has_budget(action):
-            return ChainBoundary(nodes, _after(f"{action.name} never happens"))
+            return MarkovCutoff(nodes, _after(f"{action.name} never happens"))
     if len(process.closed(process.reachable)) > 1:
         raise _several_parts(chain, process)
     names = " or ".join(action.name for action, _ in dead)
@@ -90,11 +90,11 @@ def end_of(
     frozen = (late.all(axis=0) & ~ever.all(axis=0)) | (~late.any(axis=0) & ever.any(axis=0))
     if not process.lasting[chain.source].any():
         text = f"a state without steps, where it stops ({_state(chain, process.lasting)})"
-        return ChainBoundary(process.lasting, text)
+        return MarkovCutoff(process.lasting, text)
     unread = not chain.mover.stepper.instance.compiled
     faults = any(action.kind.is_fault for action, _ in dead)
     if dead and (unread or frozen.any() or faults or _comes_late(chain, process, dead)):
-        return ChainBoundary(process.lasting, _after(f"{names} never happens"))
+        return MarkovCutoff(process.lasting, _after(f"{names} never happens"))
     if dead:
         text = f"long-run figures are of the time after the last {names}"
         omissions.append(OmissionKind.OUT_OF_SCOPE.of(text))
@@ -177,7 +177,7 @@ def _counts(value: object) -> bool:
 
 def _used_up(
     chain: MarkovChain, process: MarkovProcess, ir: SpecIR, actions: Sequence[Action]
-) -> ChainBoundary | None:
+) -> MarkovCutoff | None:
     """The end of a budget that stops only some steps of an action, such as those that lose.
 
     It shows as a number, or a variable in a guard, that the action changes only for a while.
@@ -199,11 +199,11 @@ def _used_up(
     for name, at in _changes(chain, early, among):
         if (name, at) in suspects:
             text = _after(f"{name} never changes {ir.variables[at].name}")
-            return ChainBoundary(process.lasting, text)
+            return MarkovCutoff(process.lasting, text)
     return None
 
 
-def _without_budget(chain: MarkovChain, process: MarkovProcess, ir: SpecIR) -> ChainBoundary | None:
+def _without_budget(chain: MarkovChain, process: MarkovProcess, ir: SpecIR) -> MarkovCutoff | None:
     """The end of a fault that has a rate, and a budget of 0."""
     rates, happen = chain.mover.rates, {one.action for one in chain.effects(chain.effect >= 0)}
     for action in ir.actions:
@@ -212,7 +212,7 @@ def _without_budget(chain: MarkovChain, process: MarkovProcess, ir: SpecIR) -> C
         if action.kind.is_fault and action.name not in happen and has_rate and has_budget(action):
             states = process.reachable & (np.arange(process.size) < chain.start)
             advice = 'if that is meant, its rate is "never"'
-            return ChainBoundary(states, f"a bound at which {action.name} never happens ({advice})")
+            return MarkovCutoff(states, f"a bound at which {action.name} never happens ({advice})")
     return None
 
 

@@ -30,7 +30,7 @@ _UP, _DOWN = 0, 1
 
 
 @dataclass(frozen=True)
-class SystemComponent:
+class AvailabilityComponent:
     """A part works if it has not failed itself and `at_least` of its `needs` work.
 
     `down` is the share of time in which it has failed itself; None if that is `MEASURED`.
@@ -43,7 +43,7 @@ class SystemComponent:
 
 
 @dataclass(frozen=True)
-class TopLevelComponent:
+class TopServiceAvailability:
     """A part that no other needs. `cuts` are the minimal sets of failures that stop it."""
 
     name: str
@@ -71,7 +71,7 @@ def _down(entry: TomlEntry, keys: dict[str, TomlEntry]) -> float | None:
     return 0.0
 
 
-def _part(entry: TomlEntry, names: dict[str, TomlEntry]) -> SystemComponent:
+def _part(entry: TomlEntry, names: dict[str, TomlEntry]) -> AvailabilityComponent:
     keys = entry.table(_KEYS)
     needs = keys.take("needs", list[str], ())
     for name in needs:
@@ -86,10 +86,10 @@ def _part(entry: TomlEntry, names: dict[str, TomlEntry]) -> SystemComponent:
             example = f"{len(needs) // 2 + 1} of {len(needs)}"
             wanted = f'a number from 1 to {len(needs)}, or "{example}"'
             raise keys["at_least"].error(f"`needs` lists {len(needs)} parts, so write {wanted}")
-    return SystemComponent(entry, needs, at_least, _down(entry, keys))
+    return AvailabilityComponent(entry, needs, at_least, _down(entry, keys))
 
 
-class DependencyGraph:
+class AvailabilityDiagram:
     """The table `[dependencies]`. Raises FileError, also for a circle."""
 
     def __init__(self, table: TomlEntry) -> None:
@@ -107,7 +107,7 @@ class DependencyGraph:
         """Stages whose parts need only those of earlier stages."""
         return [sorted(one) for one in networkx.topological_generations(self._graph.reverse())]
 
-    def wholes(self, measured: MetricValue | None) -> list[TopLevelComponent]:
+    def wholes(self, measured: MetricValue | None) -> list[TopServiceAvailability]:
         """Judge each part that no other needs. `measured` is the model's unavailability."""
         for part in self.parts.values():
             if part.down is None and measured is None:
@@ -115,10 +115,10 @@ class DependencyGraph:
         tops = (name for name, needed in self._graph.in_degree if not needed)
         return [self._whole(name, measured or MetricValue(0, 0)) for name in tops]
 
-    def _whole(self, top: str, measured: MetricValue) -> TopLevelComponent:
+    def _whole(self, top: str, measured: MetricValue) -> TopServiceAvailability:
         # A part comes right after those that it needs, which keeps the diagram small.
         names = list(networkx.dfs_postorder_nodes(self._graph, top))
-        diagram, down = _DecisionDiagram(), dict[str, int]()
+        diagram, down = _FailureDecisionDiagram(), dict[str, int]()
         for number, name in enumerate(names):
             part = self.parts[name]
             lost = len(part.needs) - part.at_least + 1
@@ -139,10 +139,10 @@ class DependencyGraph:
         cuts = [tuple(sorted(names[at] for at in one)) for one in found]
         listed = sorted(cuts[:LISTED], key=lambda one: (len(one), one))
         alone = sorted(name for at, name in enumerate(names) if diagram.is_down(down[top], {at}))
-        return TopLevelComponent(top, figure, tuple(listed), len(cuts) > LISTED, tuple(alone))
+        return TopServiceAvailability(top, figure, tuple(listed), len(cuts) > LISTED, tuple(alone))
 
 
-class _DecisionDiagram:
+class _FailureDecisionDiagram:
     """Monotone conditions on failures. A node is a part, and the conditions if it works or not."""
 
     def __init__(self) -> None:

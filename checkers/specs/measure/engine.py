@@ -12,7 +12,7 @@ from ....support.limits import Limit
 from ....support.omissions import OmissionKind
 from .answers import computed
 from .chain import MarkovChain, chain_of
-from .figures import MeasureQuery, MeasureResult, property_of
+from .figures import MarkovQuery, MarkovResult, property_of
 from .rates import RateTables
 from .simulation import simulated
 from .solving import clock
@@ -25,7 +25,7 @@ MOST_STATES_OF_CPYTHON = 200_000
 
 
 @dataclass(frozen=True)
-class MeasureOptions:
+class MarkovAnalysisOptions:
     """`on_chain` is given the chain before it is solved."""
 
     symmetry: bool = True
@@ -36,15 +36,15 @@ class MeasureOptions:
 
 
 def measure(
-    instance: Instance, rates: RateTables, question: MeasureQuery, options: MeasureOptions
-) -> MeasureResult:
+    instance: Instance, rates: RateTables, question: MarkovQuery, options: MarkovAnalysisOptions
+) -> MarkovResult:
     """Answer a question. The instance has each of its methods as the property `property_of(...)`.
 
     Raises UsageError for rates that do not fit the spec, SpecProblem for a step that fails.
     """
     rates.require_known(instance.ir.actions)
 
-    def attempt(symmetry: bool) -> MeasureResult:
+    def attempt(symmetry: bool) -> MarkovResult:
         work = partial(_measured, instance, rates, question, options, symmetry)
         found = with_capacity(instance, work)
         found.omissions += rates.without_effect(instance.ir.actions)
@@ -57,16 +57,16 @@ def measure(
             except AsymmetricStep:
                 return attempt(False)
         except Limit.TIME.reached() as late:
-            return MeasureResult(question, refusals=[str(late)])
+            return MarkovResult(question, refusals=[str(late)])
 
 
 def _measured(
     instance: Instance,
     rates: RateTables,
-    question: MeasureQuery,
-    options: MeasureOptions,
+    question: MarkovQuery,
+    options: MarkovAnalysisOptions,
     symmetry: bool,
-) -> MeasureResult:
+) -> MarkovResult:
     methods = [property_of(one) for one in question.methods]
     mover = RateAssigner(stepper_of(instance, rates, methods, symmetry=symmetry), rates)
     most = options.max_states or (MOST_STATES if instance.compiled else MOST_STATES_OF_CPYTHON)

@@ -10,16 +10,16 @@ import numpy as np
 from ....support.errors import UsageError
 from .answers import require_time_passes
 from .chain import MarkovChain
-from .figures import MeasureQuery
+from .figures import MarkovQuery
 from .rewards import holds
 from .solving.elimination import eliminate_states
 from .solving.process import MarkovProcess, RewardStructure
 
 
-class _ExportableChain:
+class _ExportedMarkovChain:
     """A chain of timed states alone. A counter is a reward for each second in a state."""
 
-    def __init__(self, chain: MarkovChain, question: MeasureQuery) -> None:
+    def __init__(self, chain: MarkovChain, question: MarkovQuery) -> None:
         process, counters = chain.process(), chain.mover.rates.counters
         require_time_passes(chain, process)
         passing = ~chain.timed
@@ -58,7 +58,7 @@ class _ExportableChain:
             yield list(zip(target[at], rate[at], strict=True)) or [(state, 1.0)]
 
 
-def _require_start_forgotten(process: MarkovProcess, question: MeasureQuery) -> None:
+def _require_start_forgotten(process: MarkovProcess, question: MarkovQuery) -> None:
     if question.reach or len(process.closed(process.reachable)) > 1:
         what = "--reach" if question.reach else "the long run"
         raise UsageError(
@@ -67,7 +67,7 @@ def _require_start_forgotten(process: MarkovProcess, question: MeasureQuery) -> 
         )
 
 
-def _require_goal_seen(chain: MarkovChain, process: MarkovProcess, question: MeasureQuery) -> None:
+def _require_goal_seen(chain: MarkovChain, process: MarkovProcess, question: MarkovQuery) -> None:
     goal = holds(question, question.reach, chain.truth)
     passed = (goal & ~chain.timed & process.reachable)[chain.source] & ~goal[chain.target]
     passed &= (chain.source != chain.start) & (chain.target < chain.start)
@@ -93,7 +93,7 @@ def _among(states: Sequence[int]) -> str:
     return f"({_among(states[:half])} | {_among(states[half:])})"
 
 
-def _prism(chain: _ExportableChain) -> Iterator[str]:
+def _prism(chain: _ExportedMarkovChain) -> Iterator[str]:
     yield from ("ctmc", "module chain", f"  s : [0..{max(chain.rates.shape[0] - 1, 1)}];")
     for state, row in enumerate(chain.rows()):
         yield f"  [] s={state} -> " + " + ".join(f"{rate!r}:(s'={to})" for to, rate in row) + ";"
@@ -105,7 +105,7 @@ def _prism(chain: _ExportableChain) -> Iterator[str]:
         yield from (f'rewards "{name}"', *(earning or ["  true : 0;"]), "endrewards")
 
 
-def _drn(chain: _ExportableChain) -> Iterator[str]:
+def _drn(chain: _ExportedMarkovChain) -> Iterator[str]:
     size = chain.rates.shape[0]
     yield from ("@type: CTMC", "@parameters", "", "@reward_models", " ".join(chain.rewards))
     yield from ("@nr_states", str(size), "@nr_choices", str(size), "@model")
@@ -119,7 +119,7 @@ def _drn(chain: _ExportableChain) -> Iterator[str]:
         yield from (f"\t\t{to} : {rate!r}" for to, rate in row)
 
 
-def export_chain(chain: MarkovChain, question: MeasureQuery, *, drn: bool) -> str:
+def export_chain(chain: MarkovChain, question: MarkovQuery, *, drn: bool) -> str:
     """The text of a chain, with a label for each method. Raises UsageError if it cannot be had."""
-    lines = (_drn if drn else _prism)(_ExportableChain(chain, question))
+    lines = (_drn if drn else _prism)(_ExportedMarkovChain(chain, question))
     return "// Rates and rewards are per second.\n" + "\n".join(lines) + "\n"

@@ -22,7 +22,7 @@ def property_of(method: str) -> str:
 
 
 @dataclass(frozen=True)
-class MeasureQuery:
+class MarkovQuery:
     """The figures that are asked for. A condition is a method's name, perhaps behind `not`.
 
     `share`, `recovery` and `reach` are conditions; `by` is in seconds. Costs are given for each
@@ -49,7 +49,7 @@ class MeasureQuery:
         return bool(self.share or self.recovery or self.per)
 
 
-class IntervalCause(Enum):
+class InexactReason(Enum):
     """The reason why a figure is an interval."""
 
     ROUNDING = "rounding"
@@ -64,13 +64,13 @@ class MetricValue:
 
     low: float
     high: float
-    cause: IntervalCause = IntervalCause.ROUNDING
+    cause: InexactReason = InexactReason.ROUNDING
     estimate: float | None = None
 
     @property
     def value(self) -> float | None:
         """The number; None for a range."""
-        return (self.low + self.high) / 2 if self.cause is IntervalCause.ROUNDING else self.estimate
+        return (self.low + self.high) / 2 if self.cause is InexactReason.ROUNDING else self.estimate
 
     def scaled(self, factor: float, offset: float = 0.0) -> MetricValue:
         """The figure times a factor, plus an offset."""
@@ -80,14 +80,14 @@ class MetricValue:
 
 
 @dataclass
-class MeasureResult:
+class MarkovResult:
     """The answers to a question. Each of the `refusals` says why some figure is missing.
 
     `sensitivity` has, for each rate, the percent by which the `headline` changes if that rate is
     1 % higher. A simulation has `steps`, and no `states`.
     """
 
-    question: MeasureQuery
+    question: MarkovQuery
     figures: dict[str, MetricValue] = field(default_factory=dict)
     refusals: list[str] = field(default_factory=list)
     omissions: list[Omission] = field(default_factory=list)

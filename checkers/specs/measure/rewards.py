@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
-from .figures import MeasureQuery, MetricValue, method_of
+from .figures import MarkovQuery, MetricValue, method_of
 from .solving.elimination import Flags, Floats
 from .solving.process import RewardStructure
 from .units import YEAR
 
 
-def holds(question: MeasureQuery, condition: str, truth: Flags) -> Flags:
+def holds(question: MarkovQuery, condition: str, truth: Flags) -> Flags:
     """The value of a condition, from a column of values for each method."""
     column = truth[:, question.methods.index(method_of(condition))]
     return ~column if condition.startswith("not ") else column
@@ -21,7 +21,7 @@ def holds(question: MeasureQuery, condition: str, truth: Flags) -> Flags:
 class RewardInputs:
     """Nodes, and edges with the values of the methods `before` and `after` them."""
 
-    question: MeasureQuery
+    question: MarkovQuery
     counters: Sequence[str]
     timed: Flags
     truth: Flags

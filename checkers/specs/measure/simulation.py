@@ -24,9 +24,9 @@ from .chain import unweighed
 from .figures import (
     CONFIDENCE,
     PERCENTILES,
-    IntervalCause,
-    MeasureQuery,
-    MeasureResult,
+    InexactReason,
+    MarkovQuery,
+    MarkovResult,
     MetricValue,
 )
 from .rates import RACE, START
@@ -42,7 +42,7 @@ _EVENTS = 100  # of a kind, below which the spread of the runs says too little
 _KINDS = 8  # of moves with one effect
 
 
-class _SampledSteps(NamedTuple):
+class _MonteCarloSteps(NamedTuple):
     """A step of each run. One that has none is `stuck`, and waits for ever."""
 
     time: Floats
@@ -54,7 +54,7 @@ class _SampledSteps(NamedTuple):
     kind: Ints
 
 
-class _SimulatedRuns:
+class _MonteCarloRuns:
     """The states of some runs."""
 
     def __init__(self, mover: RateAssigner, count: int, random: np.random.Generator) -> None:
@@ -81,7 +81,7 @@ class _SimulatedRuns:
                 names = sorted({self.mover.effects.items[one].action for one in pairs})
                 self._require(not names, names[0] if names and among is moves.open else RACE, names)
 
-    def step(self) -> _SampledSteps:
+    def step(self) -> _MonteCarloSteps:
         """Move all runs on."""
         mover, count = self.mover, len(self.rows)
         moves = mover(self.rows)
@@ -103,7 +103,7 @@ class _SimulatedRuns:
         before, (inside, self.truth) = self.truth, mover.stepper.judged(self.rows)
         cut = np.array([one.cut for one in effects] + [False])[np.where(total > 0, effect, -1)]
         kind = moves.effect * _KINDS + np.clip(-np.log10(weight), 0, _KINDS - 1).astype(int)
-        return _SampledSteps(time, effect, before, total == 0, cut | ~inside, kind, kind[chosen])
+        return _MonteCarloSteps(time, effect, before, total == 0, cut | ~inside, kind, kind[chosen])
 
     def keep(self, which: Flags) -> None:
         """End all other runs."""
@@ -111,7 +111,7 @@ class _SimulatedRuns:
 
 
 @dataclass
-class _BatchTotals:
+class _MonteCarloTotals:
     """The sums of each run over some steps, and how often things happened in all."""
 
     sums: dict[str, Floats] = field(default_factory=dict)
@@ -130,7 +130,7 @@ def _ratio(gain: Floats, per: Floats) -> MetricValue:
     value, count = float(gain.sum() / per.sum()), len(gain)
     error = (gain - value * per).std(ddof=1) / per.mean() / math.sqrt(count)
     width = float(special.stdtrit(count - 1, 1 - _TAIL) * error)
-    return MetricValue(max(value - width, 0), value + width, IntervalCause.SAMPLING, value)
+    return MetricValue(max(value - width, 0), value + width, InexactReason.SAMPLING, value)
 
 
 def _persists(before: Floats, last: Floats) -> bool:
@@ -145,7 +145,7 @@ def _proportion(hits: int, count: int) -> MetricValue:
     """The interval of Clopper and Pearson."""
     low = special.betaincinv(hits, count - hits + 1, _TAIL) if hits else 0
     high = special.betaincinv(hits + 1, count - hits, 1 - _TAIL) if hits < count else 1
-    return MetricValue(float(low), float(high), IntervalCause.SAMPLING, hits / count)
+    return MetricValue(float(low), float(high), InexactReason.SAMPLING, hits / count)
 
 
 def _is_precise(figure: MetricValue) -> bool:
@@ -157,21 +157,21 @@ class _CannotEstimate(Exception):
 
 
 class _MonteCarloEstimator:
-    def __init__(self, mover: RateAssigner, ir: SpecIR, question: MeasureQuery, seed: int) -> None:
+    def __init__(self, mover: RateAssigner, ir: SpecIR, question: MarkovQuery, seed: int) -> None:
         self.mover, self.ir, self.question = mover, ir, question
-        self.random, self.found = np.random.default_rng(seed), MeasureResult(question)
+        self.random, self.found = np.random.default_rng(seed), MarkovResult(question)
         compiled = mover.stepper.instance.compiled
         self.count, self.budget = (256, _MOST_STEPS) if compiled else (48, _MOST_STEPS // 20)
         self.steps = 0
         self.seen: set[str] = set()  # the actions that have been possible
 
-    def _step(self, runs: _SimulatedRuns) -> _SampledSteps:
+    def _step(self, runs: _MonteCarloRuns) -> _MonteCarloSteps:
         clock.check_deadline()
         self.steps += len(runs.rows)
         return runs.step()
 
-    def _period(self, runs: _SimulatedRuns, steps: int, down: Floats) -> _BatchTotals:
-        period, question, effects = _BatchTotals(), self.question, self.mover.effects.items
+    def _period(self, runs: _MonteCarloRuns, steps: int, down: Floats) -> _MonteCarloTotals:
+        period, question, effects = _MonteCarloTotals(), self.question, self.mover.effects.items
         counters = list(self.mover.rates.counters)
         for _ in range(steps):
             taken = self._step(runs)
@@ -198,7 +198,7 @@ class _MonteCarloEstimator:
                 down[holds(question, question.recovery, runs.truth)] = 0
         return period
 
-    def _doubt(self, before: _BatchTotals, last: _BatchTotals, steps: int) -> str:
+    def _doubt(self, before: _MonteCarloTotals, last: _MonteCarloTotals, steps: int) -> str:
         """The reason not to trust the figures of the last period, if there is one."""
         effects, figures, earlier = self.mover.effects.items, last.figures(), before.figures()
         for kind, possible in last.possible.items():
@@ -220,8 +220,8 @@ class _MonteCarloEstimator:
         return ""
 
     def long_run(self) -> None:
-        runs, down = _SimulatedRuns(self.mover, self.count, self.random), np.zeros(self.count)
-        length, doubt, last = 50, "the time limit was reached", _BatchTotals()
+        runs, down = _MonteCarloRuns(self.mover, self.count, self.random), np.zeros(self.count)
+        length, doubt, last = 50, "the time limit was reached", _MonteCarloTotals()
         with Limit.TIME.suppressed():
             while 2 * length * self.count <= self.budget:
                 before, last = last, self._period(runs, length, down)
@@ -250,13 +250,13 @@ class _MonteCarloEstimator:
             width = max(shorter.high * len(outages) - middle, least) + 1
             if width <= middle < len(outages) - width:
                 low, value, high = (float(outages[int(middle + n * width)]) for n in (-1, 0, 1))
-                figure = MetricValue(low, high, IntervalCause.SAMPLING, value)
+                figure = MetricValue(low, high, InexactReason.SAMPLING, value)
                 self.found.figures[f"recovery_p{percent}"] = figure
 
     def _arrivals(self, count: int, most: int) -> tuple[Floats, int]:
         """The time at which each run arrives, and the number of runs that end at a bound."""
         question, by = self.question, self.question.by or math.inf
-        runs, times, lost = _SimulatedRuns(self.mover, count, self.random), np.zeros(count), 0
+        runs, times, lost = _MonteCarloRuns(self.mover, count, self.random), np.zeros(count), 0
         going = np.flatnonzero(~holds(question, question.reach, runs.truth))
         runs.keep(~holds(question, question.reach, runs.truth))
         while len(going):
@@ -286,7 +286,7 @@ class _MonteCarloEstimator:
         chance = _proportion(hits, len(times))
         if lost:
             at_most = _proportion(hits + lost, len(times)).high
-            chance = MetricValue(chance.low, at_most, IntervalCause.BOUND)
+            chance = MetricValue(chance.low, at_most, InexactReason.BOUND)
             name = "bound_probability_by" if self.question.by else "bound_probability"
             figures[name] = _proportion(lost, len(times))
         if self.question.by or hits < len(times):
@@ -297,7 +297,7 @@ class _MonteCarloEstimator:
             raise _CannotEstimate("some runs first reach a bound")
 
 
-def simulated(mover: RateAssigner, ir: SpecIR, question: MeasureQuery, seed: int) -> MeasureResult:
+def simulated(mover: RateAssigner, ir: SpecIR, question: MarkovQuery, seed: int) -> MarkovResult:
     """Estimates of the answers. The time limit only widens their intervals. Raises FileError."""
     simulation = _MonteCarloEstimator(mover, ir, question, seed)
     found = simulation.found

@@ -22,7 +22,7 @@ from ....language.values.core import State
 from ....language.values.labels import Label, Trap, Trapped
 from ....support.limits import Limit, LimitReached
 from ...errors import AsymmetricSpec, InternalDisagreement, SpecProblem
-from ..explorer.bfs.expansion import BatchExpander, Rows, states_found_by
+from ..explorer.bfs.expansion import Rows, StateExpander, states_found_by
 from ..explorer.bfs.search import SearchEnd
 from ..explorer.compiled import CompiledCheck
 from ..explorer.queries.graph import no_next_state
@@ -251,7 +251,7 @@ class NativeBatchStepper(BatchStepper):
         """See `BatchStepper`."""
         if not self._actions or (self._detailed and self._labelled is None):
             return super().__call__(rows)
-        expand = BatchExpander(self._stepping)
+        expand = StateExpander(self._stepping)
         targets, counts = expand(rows)
         if expand.trapped:
             return self._trapped(rows)

@@ -35,7 +35,7 @@ NOTHING = "changes nothing that can be reached in these bounds"
 
 
 @dataclass(frozen=True)
-class ExpectedResults:
+class MutationBaseline:
     """An instance that the correct spec passes, with its expected results.
 
     `properties` hold and `witnesses` are reached. Counts come from the manifest; None if it has
@@ -76,7 +76,7 @@ class MutantVerdict:
     by_tests: bool = False
 
 
-class _Trial(NamedTuple):
+class _MutantDetection(NamedTuple):
     """The checks that detect a mutant in one instance, or else a hint at what it changes."""
 
     noticed: tuple[str, ...] = ()
@@ -85,7 +85,7 @@ class _Trial(NamedTuple):
 
 
 def judge_mutants(
-    instances: Sequence[ExpectedResults],
+    instances: Sequence[MutationBaseline],
     *,
     elsewhere: frozenset[str] = frozenset(),
     progress: Callable[[str], None] | None = None,
@@ -106,7 +106,7 @@ def judge_mutants(
             yield judged
 
 
-def _judged(mistake: SpecMutation, order: Sequence[ExpectedResults]) -> MutantVerdict | None:
+def _judged(mistake: SpecMutation, order: Sequence[MutationBaseline]) -> MutantVerdict | None:
     """Check one mutant; None if it does not change the spec."""
     hint, is_undecided = "", False
     place = place_of(mistake.span)
@@ -118,7 +118,7 @@ def _judged(mistake: SpecMutation, order: Sequence[ExpectedResults]) -> MutantVe
         with suppress(SpecErrors):  # it may lack the guard that a parameter is drawn from
             if expected.reachable.alike(wrong):
                 continue
-        trial = _Trial()
+        trial = _MutantDetection()
         if any(to_try(action) > WIDE for action in wrong.actions):
             only_counts = replace(expected, properties=(), witnesses=(), deadlock=False)
             trial = _in_time(only_counts, mistake)
@@ -131,17 +131,17 @@ def _judged(mistake: SpecMutation, order: Sequence[ExpectedResults]) -> MutantVe
     return MutantVerdict(mistake.kind, place, (), "", hint, is_undecided) if hint else None
 
 
-def _in_time(expected: ExpectedResults, mistake: SpecMutation) -> _Trial:
+def _in_time(expected: MutationBaseline, mistake: SpecMutation) -> _MutantDetection:
     """Run `_noticed` in a process that is ended at the deadline."""
     pool = ProcessPool(time_limit=lambda _: DEADLINE)
     (trial,) = pool.run(partial(_noticed, expected), [mistake])
     try:
         return trial.result()
     except Limit.TIME.reached():
-        return _Trial((), f"too much to search: no verdict after {DEADLINE:.0f} s", True)
+        return _MutantDetection((), f"too much to search: no verdict after {DEADLINE:.0f} s", True)
 
 
-def _noticed(expected: ExpectedResults, mistake: SpecMutation) -> _Trial:
+def _noticed(expected: MutationBaseline, mistake: SpecMutation) -> _MutantDetection:
     try:
         seen = explore(
             expected.instance.edited(lambda ir: mistake.made_in(ir) or ir),
@@ -154,25 +154,25 @@ def _noticed(expected: ExpectedResults, mistake: SpecMutation) -> _Trial:
             once=True,
         ).ended()
     except (SpecErrors, SpecProblem, UsageError) as error:
-        return _Trial((f"refused: {str(error).splitlines()[0]}",))
+        return _MutantDetection((f"refused: {str(error).splitlines()[0]}",))
     except InternalDisagreement:
         if not expected.symmetry:
             raise
         # A step may leave a bound before its guard fails, or after, as the nodes are numbered: the
         # wrong spec is not symmetric, and the reference takes another step than the search.
-        return _Trial(("symmetry",))
+        return _MutantDetection(("symmetry",))
     if seen.verdict is Verdict.ERROR:
-        return _Trial(("bounds",))
+        return _MutantDetection(("bounds",))
     missing = tuple(f"witness {v.property}" for v in seen.violations if v.kind == "sometimes")
     broken = dict.fromkeys(v.property for v in seen.violations if v.kind != "sometimes")
     if broken:
-        return _Trial(tuple(broken))
+        return _MutantDetection(tuple(broken))
     empty = (f"{name} (empty)" for name, fair in seen.fair_runs.items() if not fair)
     noticed = *missing, *empty, *_counts(expected, seen)
-    return _Trial(noticed, _changed(expected, seen), seen.verdict is Verdict.INCONCLUSIVE)
+    return _MutantDetection(noticed, _changed(expected, seen), seen.verdict is Verdict.INCONCLUSIVE)
 
 
-def _counts(expected: ExpectedResults, seen: CheckResult) -> Iterator[str]:
+def _counts(expected: MutationBaseline, seen: CheckResult) -> Iterator[str]:
     """Yield the expected counts that have changed."""
     found = {
         "count of distinct states": (expected.distinct, seen.distinct_states or 0),
@@ -185,7 +185,7 @@ def _counts(expected: ExpectedResults, seen: CheckResult) -> Iterator[str]:
             yield what
 
 
-def _changed(expected: ExpectedResults, seen: CheckResult) -> str:
+def _changed(expected: MutationBaseline, seen: CheckResult) -> str:
     if seen.is_open_for(expected.properties):
         return f"undecided: {seen.reason}"
     if seen.verdict is Verdict.INCONCLUSIVE:

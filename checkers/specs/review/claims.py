@@ -11,8 +11,8 @@ from ....support.files import from_here
 from ....support.plurals import counted
 from ..mutation.sites import place_of
 from .inputs import ReviewedInstance
-from .result import ClaimRating, ClaimStrength, FindingKind
-from .reviewer import BaselineCheck, InstanceReviewer, Version
+from .result import ClaimStrength, ClaimStrengthRating, FindingKind
+from .reviewer import InstanceReviewer, UnmutatedSpecCheck, Version
 from .session import NO_TIME, ReviewScheduler
 from .violations import KillReport
 
@@ -49,7 +49,7 @@ class ClaimStrengthReview:
     session: ReviewScheduler
     case: ReviewedInstance
     hints: SharedReviewHints
-    base: BaselineCheck = field(default_factory=lambda: BaselineCheck(reason=NO_TIME))
+    base: UnmutatedSpecCheck = field(default_factory=lambda: UnmutatedSpecCheck(reason=NO_TIME))
     tested: dict[str, Version] = field(default_factory=dict)
     empty: dict[str, tuple[FindingKind, str]] = field(default_factory=dict)
     _changes: dict[str, bool | None] = field(default_factory=dict)  # by flaw
@@ -265,7 +265,7 @@ class ClaimStrengthReview:
     def _undone(self, name: str) -> list[Version]:
         return [one for one in self._versions() if name not in self._kept.get(one, ())]
 
-    def rating(self, name: str) -> ClaimRating:
+    def rating(self, name: str) -> ClaimStrengthRating:
         """The worth of a claim, as far as it is known."""
         worth, why = ClaimStrength.UNDECIDED, self.base.reason
         if name in self.base.failed:
@@ -281,7 +281,7 @@ class ClaimStrengthReview:
         elif name in self.base.holding:
             every = counted(len(self._versions()), "flaw or mutant", "flaws and mutants")
             why = f"{len(self._undone(name))} of {every} not searched to the end"
-        return ClaimRating(name, self.case.name, worth, why)
+        return ClaimStrengthRating(name, self.case.name, worth, why)
 
 
 def described(version: Version) -> str:

@@ -14,7 +14,7 @@ from ....language.instance import Instance
 from ....language.ir.nodes import Action, Const, For, If, Require, SourceSpan, SpecIR, Stmt
 from ....language.ir.types import BOOL
 from ....language.ir.walk import conjuncts
-from ..explorer.bfs.expansion import BatchExpander
+from ..explorer.bfs.expansion import StateExpander
 from ..explorer.queries.variants import ReachableStates
 from ..line_coverage import compile_with_flags, count_flags, set_flag
 from ..mutation.schema import supplying_guards
@@ -22,7 +22,7 @@ from ..mutation.schema import supplying_guards
 _PART = 1 << 12  # states that are expanded at once
 
 
-class ProbeEvent(Enum):
+class CoverPoint(Enum):
     """Something that can happen at a place of an action."""
 
     REFUSES = "is never false"
@@ -34,13 +34,13 @@ class ProbeEvent(Enum):
     def mutation(self) -> str:
         """The kind of mutant that changes nothing where the event never happens."""
         return {
-            ProbeEvent.REFUSES: "a guard is missing",
-            ProbeEvent.THEN: "the condition is never taken for true",
-            ProbeEvent.ELSE: "the condition is always taken for true",
+            CoverPoint.REFUSES: "a guard is missing",
+            CoverPoint.THEN: "the condition is never taken for true",
+            CoverPoint.ELSE: "the condition is always taken for true",
         }.get(self, "")
 
 
-Site = tuple[SourceSpan, ProbeEvent]
+Site = tuple[SourceSpan, CoverPoint]
 
 
 @dataclass
@@ -56,10 +56,10 @@ class CoverageProbes:
     def seen(self, *, symmetry: bool) -> set[Site]:
         """The sites at which the event happens in some reachable state."""
         ir, states = self.instance.ir, ReachableStates.of(self.instance, symmetry).states
-        flags = [name for (_, event), name in self.names.items() if event is not ProbeEvent.REFUSES]
+        flags = [name for (_, event), name in self.names.items() if event is not CoverPoint.REFUSES]
         spec = SpecIR(ir.name, ir.sorts, ir.variables, self._actions)
         native = compile_with_flags(spec, flags, self.instance.universe)
-        expand = BatchExpander(native)
+        expand = StateExpander(native)
         steps = (expand(states[at : at + _PART])[0] for at in range(0, len(states), _PART))
         counts = count_flags(native, flags, steps) + expand.left_out
         return {site for site, name in self.names.items() if counts[name]}
@@ -74,31 +74,31 @@ class CoverageProbes:
             match stmt:
                 case Require(condition, beyond=""):
                     for part in conjuncts(condition):
-                        name = "" if id(part) in kept else self._name(part.span, ProbeEvent.REFUSES)
+                        name = "" if id(part) in kept else self._name(part.span, CoverPoint.REFUSES)
                         yield Require(part, stmt.span, name)
                 case If(condition, then, orelse):
                     span = condition.span
                     is_last_case = not orelse and _is_case(span)
                     yield replace(
                         stmt,
-                        then=self._block(then, span, ProbeEvent.THEN),
-                        orelse=() if is_last_case else self._block(orelse, span, ProbeEvent.ELSE),
+                        then=self._block(then, span, CoverPoint.THEN),
+                        orelse=() if is_last_case else self._block(orelse, span, CoverPoint.ELSE),
                     )
                 case For(binder, inner):
-                    block = self._block(inner, binder.source.span, ProbeEvent.LOOP)
+                    block = self._block(inner, binder.source.span, CoverPoint.LOOP)
                     yield replace(stmt, body=block)
                 case _:
                     yield stmt
 
     def _block(
-        self, body: Sequence[Stmt], span: SourceSpan | None, event: ProbeEvent
+        self, body: Sequence[Stmt], span: SourceSpan | None, event: CoverPoint
     ) -> tuple[Stmt, ...]:
         if any(isinstance(one, Require) and one.condition == Const(BOOL, False) for one in body):
             return tuple(body)  # it is written to be in no step
         name = self._name(span, event)
         return (*([set_flag(name)] if name else []), *self._body(body, frozenset()))
 
-    def _name(self, span: SourceSpan | None, event: ProbeEvent) -> str:
+    def _name(self, span: SourceSpan | None, event: CoverPoint) -> str:
         if span is None or span.is_empty:
             return ""
         return self.names.setdefault((span, event), f"probe {len(self.names)}")

@@ -8,9 +8,9 @@ from dataclasses import replace
 
 from .claims import ClaimStrengthReview, SharedReviewHints
 from .inputs import ReviewedModel
-from .result import ClaimRating, ClaimStrength, FindingKind, ReviewFinding, ReviewResult
+from .result import ClaimStrength, ClaimStrengthRating, FindingKind, ReviewFinding, ReviewResult
 from .session import ReviewScheduler, ReviewTask
-from .usage import UnusedPartFinder
+from .usage import UnusedSpecPartFinder
 
 _RATE = 50_000
 """States a second, roughly. A large instance waits until the others have had its check's time."""
@@ -33,7 +33,7 @@ def review(
     session = ReviewScheduler(subject, time_limit, workers)
     hints = SharedReviewHints()
     claims = [ClaimStrengthReview(session, case, hints) for case in subject.cases]
-    usage = UnusedPartFinder(session, sorted(claims, key=lambda one: one.case.states))
+    usage = UnusedSpecPartFinder(session, sorted(claims, key=lambda one: one.case.states))
     parts = [
         ReviewTask(one.case.name, one.run(), min(rank, _LEAD) + one.case.states / _RATE, one.weight)
         for rank, one in enumerate(usage.claims)
@@ -83,7 +83,7 @@ def _merged(claims: Sequence[ClaimStrengthReview]) -> Iterator[ReviewFinding]:
 
 
 def _unfinished(
-    claims: Sequence[ClaimStrengthReview], ratings: Sequence[ClaimRating]
+    claims: Sequence[ClaimStrengthReview], ratings: Sequence[ClaimStrengthRating]
 ) -> Iterator[str]:
     unchecked: dict[str, list[str]] = {}
     for one in claims:

@@ -11,7 +11,7 @@ from .inputs import Parameters, ReviewedParameter
 
 
 @dataclass(frozen=True)
-class EnabledOption:
+class EnabledFeature:
     """A switch away from its default, or a number above 0 (no `value`) that elsewhere is 0."""
 
     name: str
@@ -27,16 +27,16 @@ class EnabledOption:
 
 
 @dataclass(frozen=True)
-class UntestedOptions:
+class UntestedFeatures:
     """One feature or two that no instance has. `tries` are parameters that would have them."""
 
-    features: tuple[EnabledOption, ...]
+    features: tuple[EnabledFeature, ...]
     tries: tuple[Parameters, ...]
 
 
 def gaps(
     options: Sequence[ReviewedParameter], settings: Sequence[Parameters]
-) -> Iterator[UntestedOptions]:
+) -> Iterator[UntestedFeatures]:
     """The features that no instance has, then the pairs of the others that none has."""
     named = {option.name: option for option in options}
     features = [one for option in options for one in _features(option, settings)]
@@ -44,7 +44,7 @@ def gaps(
     for one in features:
         if not (having[one] or named[one.name].bases or named[one.name].assumed):
             value = 1 if one.value is None else one.value
-            yield UntestedOptions((one,), tuple({**each, one.name: value} for each in settings))
+            yield UntestedFeatures((one,), tuple({**each, one.name: value} for each in settings))
     # A number that is above 0 exactly where a switch is on is only the bound of that switch.
     switches = [having[one] for one in features if one.value is not None]
     used = [
@@ -60,12 +60,12 @@ def gaps(
                 for first, second in ((one, other), (other, one))
                 for each in having[first]
             )
-            yield UntestedOptions((one, other), tuple(tries))
+            yield UntestedFeatures((one, other), tuple(tries))
 
 
-def _features(option: ReviewedParameter, settings: Sequence[Parameters]) -> list[EnabledOption]:
+def _features(option: ReviewedParameter, settings: Sequence[Parameters]) -> list[EnabledFeature]:
     if option.values == (False, True) and option.default is not True:
-        return [EnabledOption(option.name, True)]
+        return [EnabledFeature(option.name, True)]
     if option.values:
-        return [EnabledOption(option.name, one) for one in option.values if one != option.default]
-    return [EnabledOption(option.name)] if any(not each[option.name] for each in settings) else []
+        return [EnabledFeature(option.name, one) for one in option.values if one != option.default]
+    return [EnabledFeature(option.name)] if any(not each[option.name] for each in settings) else []

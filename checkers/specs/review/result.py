@@ -111,7 +111,7 @@ class ReviewFinding:
 
 
 @dataclass(frozen=True)
-class ClaimRating:
+class ClaimStrengthRating:
     """A claim in an instance. `why` names what violates it, or says why nothing is known to."""
 
     claim: str
@@ -132,7 +132,7 @@ class ReviewResult:
     model: str
     instances: tuple[str, ...] = ()
     findings: tuple[ReviewFinding, ...] = ()
-    ratings: tuple[ClaimRating, ...] = ()
+    ratings: tuple[ClaimStrengthRating, ...] = ()
     unfinished: tuple[str, ...] = ()
     seconds: float = 0.0
     interrupted: bool = False

@@ -57,7 +57,7 @@ Version = MutantName | str
 
 
 @dataclass(frozen=True)
-class BaselineCheck:
+class UnmutatedSpecCheck:
     """The check of an instance as it is.
 
     `holding` are the claims that hold, and `idle` says of a claim why it demands nothing. `failed`
@@ -85,7 +85,7 @@ class InstanceReviewer:
 
     def __init__(self, subject: ReviewedModel, case: ReviewedInstance) -> None:
         self._subject, self._case = subject, case
-        self.base = BaselineCheck()  # to be set for a process that has not run the check
+        self.base = UnmutatedSpecCheck()  # to be set for a process that has not run the check
         self._flawed: dict[str, Instance | None] = {}
         self._hunters: dict[type[ViolationFinder], ViolationFinder | None] = {}  # of the schema
         self._counts: tuple[object, ...] = ()
@@ -138,7 +138,7 @@ class InstanceReviewer:
 
     # The instance itself
 
-    def baseline(self, effort: CheckBudget) -> BaselineCheck:
+    def baseline(self, effort: CheckBudget) -> UnmutatedSpecCheck:
         """Check the claims and look for their premises. Raises UsageError, SpecErrors."""
         instance, claims = self._instance, self._case.claims
         probed, premises = instance, {}
@@ -159,7 +159,7 @@ class InstanceReviewer:
         idle |= dict.fromkeys(unfair, "no run satisfies its assumptions")
         failed = {one.property: one.message for one in result.violations if one.kind != "sometimes"}
         ir = instance.ir
-        self.base = BaselineCheck(
+        self.base = UnmutatedSpecCheck(
             holding=tuple(holding),
             idle=idle,
             failed=failed,

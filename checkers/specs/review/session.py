@@ -13,7 +13,7 @@ from ....support.limits import Deadline, Limit, LimitReached
 from ....support.processes import ForkedWorker, ProcessDied, ProcessPool
 from ..explorer.jit.native import NativeCompileError
 from .inputs import ReviewedInstance, ReviewedModel
-from .reviewer import BaselineCheck, InstanceReviewer
+from .reviewer import InstanceReviewer, UnmutatedSpecCheck
 from .violations import CheckBudget
 
 P = ParamSpec("P")
@@ -58,10 +58,10 @@ class ReviewScheduler:
             answer = step(self._benches[name], *args, **kwargs)
         return answer, time.process_time() - begun
 
-    def baseline(self, case: ReviewedInstance) -> BaselineCheck:
+    def baseline(self, case: ReviewedInstance) -> UnmutatedSpecCheck:
         """Check an instance as it is."""
         found = self.ask(InstanceReviewer.baseline, case, self.effort())
-        found = found or BaselineCheck(reason="the check of the instance has reached a limit")
+        found = found or UnmutatedSpecCheck(reason="the check of the instance has reached a limit")
         self._benches[case.name].base = found
         return found
 

@@ -11,7 +11,7 @@ from ....language.ir.nodes import SourceSpan
 from ....support.files import from_here
 from ..mutation.sites import place_of
 from .claims import ClaimStrengthReview
-from .coverage import ProbeEvent, Site
+from .coverage import CoverPoint, Site
 from .inputs import ReviewedParameter
 from .options import gaps
 from .result import FindingKind, ReviewFinding
@@ -24,7 +24,7 @@ _TRIES = 6
 
 
 @dataclass
-class UnusedPartFinder:
+class UnusedSpecPartFinder:
     """The findings about all instances together.
 
     `claims` has the instances, the smallest first. Nothing is found unless all their checks end.
@@ -77,7 +77,7 @@ class UnusedPartFinder:
             yield
         self.findings += self._idle_actions()
         for span, event in sorted(sites.keys() - seen, key=_in_order):
-            kind = FindingKind.GUARD if event is ProbeEvent.REFUSES else FindingKind.BRANCH
+            kind = FindingKind.GUARD if event is CoverPoint.REFUSES else FindingKind.BRANCH
             place = place_of(span)
             if not self.session.subject.is_explained(place, event.mutation):
                 # Where parameters decide a condition, the compiler leaves no site to watch.

@@ -18,7 +18,7 @@ from ....language.evaluation.evaluator import IREvaluator
 from ....language.instance import Instance
 from ....language.ir.nodes import Refinement
 from ....language.reference import same_failure
-from ....language.retries import GrowingEvaluator
+from ....language.retries import AutoCapacityEvaluator
 from ....language.values.core import State
 from ....language.values.labels import Label, Trap, Trapped
 from ....support.limits import LimitReached
@@ -28,11 +28,11 @@ from ...result import SecondOpinion
 from .aliasing import cause_of
 from .compiled import MemoizedEvaluator, Numbers
 from .steps import (
-    AbstractStepComparer,
+    AbstractCrossChecker,
     CrossCheckUnavailable,
     SemanticsMismatch,
     StatePair,
-    StepComparer,
+    StepCrossChecker,
 )
 
 _BY_LEVELS = 0.8  # of the time; random runs get the rest
@@ -54,8 +54,8 @@ class CompilerCrossCheck:
         self._of_states = [one for one in claims if not one.kind.of_steps]
         self._fair = any(one.fairness for one in claims)
         self._refinements = [one for one in instance.ir.refinements if one.name in asked]
-        self._compiled = MemoizedEvaluator(instance.ir, GrowingEvaluator(instance, instance))
-        self._abstract: dict[str, AbstractStepComparer] = {}
+        self._compiled = MemoizedEvaluator(instance.ir, AutoCapacityEvaluator(instance, instance))
+        self._abstract: dict[str, AbstractCrossChecker] = {}
         self._allowed: dict[Snapshot, bool] = {}
         self._states: set[Numbers] = set()
         self._at: StatePair | None = None
@@ -80,7 +80,7 @@ class CompilerCrossCheck:
         difference = obstacle = ""
         with self._machine.entered():
             try:
-                self._comparer = StepComparer(self._machine, self._compiled)
+                self._comparer = StepCrossChecker(self._machine, self._compiled)
                 work()
                 self._failed |= self._comparer.ended
             except SemanticsMismatch as differs:
@@ -195,7 +195,7 @@ class CompilerCrossCheck:
             if name not in self._abstract:
                 evaluator = IREvaluator(refinement.abstract, self._instance.universe)
                 compiled = MemoizedEvaluator(refinement.abstract, lambda work: work(evaluator))
-                self._abstract[name] = AbstractStepComparer(StepComparer(machine, compiled))
+                self._abstract[name] = AbstractCrossChecker(StepCrossChecker(machine, compiled))
             return self._abstract[name].comparer.values(snapshot)
 
         image = self._agreed(name, own, self._compiled.value("abstract", name, [visit.state]))

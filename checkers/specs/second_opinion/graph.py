@@ -6,13 +6,13 @@ from dataclasses import dataclass, field
 
 import numpy as np
 
-from ....language.cpython.semantics import ExactState
+from ....language.cpython.semantics import AliasedState
 from ....language.instance import Instance
 from ....language.outline import SpecOutline
 from ....language.values.core import State
 from ....language.values.labels import Label
 from ...result import INTERRUPTED
-from ..cpython.search import NO_MEMORY, OUTSIDE, InterpretedSearch, PythonSearchLimits
+from ..cpython.search import NO_MEMORY, OUTSIDE, CPythonStateSearch, PythonSearchLimits
 from ..explorer.bfs.search import SearchEnd
 from ..explorer.queries.graph import StateGraph, no_next_state
 
@@ -41,7 +41,7 @@ def python_graph(
     """`graph_of` for an instance that is not compiled."""
     assert isinstance(instance.ir, SpecOutline)
     machine = instance.ir.semantics.machine
-    search = InterpretedSearch(
+    search = CPythonStateSearch(
         machine, (), PythonSearchLimits(max_states, None, time_limit), graph=True
     )
     with instance.ir.semantics.guard(), machine.entered():
@@ -72,6 +72,6 @@ def python_graph(
         np.array([actions.index(label.action) for _, label in steps], np.int64),
         None,  # type: ignore[arg-type]
         None,  # type: ignore[arg-type]
-        [ExactState.of(machine, one) for one in numbers],
+        [AliasedState.of(machine, one) for one in numbers],
         [label for _, label in steps],
     )

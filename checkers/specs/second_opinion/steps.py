@@ -37,7 +37,7 @@ class CrossCheckUnavailable(Exception):
     """CPython cannot be asked. The argument says why."""
 
 
-class StepComparer:
+class StepCrossChecker:
     """One spec, compiled and under CPython. Raises SemanticsMismatch, CrossCheckUnavailable."""
 
     def __init__(self, machine: SpecMachine, compiled: MemoizedEvaluator) -> None:
@@ -144,13 +144,13 @@ class StepComparer:
         return f"the state is {show_briefly(ours)} under CPython, and another when compiled"
 
 
-class AbstractStepComparer:
+class AbstractCrossChecker:
     """The two sides of an abstract spec, compared in every state that has mapped values.
 
     Several states under CPython can have the same values, and share different objects.
     """
 
-    def __init__(self, comparer: StepComparer) -> None:
+    def __init__(self, comparer: StepCrossChecker) -> None:
         self.comparer = comparer
         self._mapped: set[Numbers] = set()
         self._met: set[Snapshot] = set()

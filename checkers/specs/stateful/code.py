@@ -20,7 +20,7 @@ class CompiledCodeTrapped(Exception):
         self.of_step = of_step
 
 
-class NativeCalls:
+class CompiledSpecCaller:
     """Calls the functions of one compiled spec. Not thread-safe.
 
     Every method raises CompiledCodeTrapped on a trap.

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from operator import itemgetter
 
 from ....support.plurals import counted
-from ...result import RandomCoverage
+from ...result import RandomSearchCoverage
 from .stepper import CompiledStepper
 from .walk import RandomWalk
 
@@ -23,7 +23,7 @@ _FEW_STEPS = 2
 
 
 @dataclass
-class _RestartPoint:
+class _WalkRestartPoint:
     """A short path to an abstract state, and the number of runs continued from it."""
 
     walk: RandomWalk
@@ -45,7 +45,7 @@ class AbstractStateCoverage:
     steps: int = 0
     latest: int = 0
     taken: Counter[int] = field(default_factory=Counter)
-    _places: dict[int, _RestartPoint] = field(default_factory=dict)
+    _places: dict[int, _WalkRestartPoint] = field(default_factory=dict)
     _order: list[int] = field(default_factory=list)
 
     def begin(self, chance: random.Random) -> RandomWalk | None:
@@ -72,22 +72,22 @@ class AbstractStateCoverage:
             name = self.stepper.abstract(walk.states[length - 1])
             place = self._places.get(name)
             if place is None:
-                self._places[name] = _RestartPoint(walk, length)
+                self._places[name] = _WalkRestartPoint(walk, length)
                 self._order.append(name)
                 self.latest = self.runs
             elif length < place.length:
                 place.walk, place.length = walk, length
 
-    def reach(self) -> RandomCoverage:
+    def reach(self) -> RandomSearchCoverage:
         """Summarise the coverage, with warnings where it is poor."""
         missed = tuple(str(branch) for branch in self.stepper.branches_left())
         branches = len(self.stepper.noted.branches)
         places = len(self._places)
-        reach = RandomCoverage(self.runs, self.steps, places, self.latest, branches, missed)
+        reach = RandomSearchCoverage(self.runs, self.steps, places, self.latest, branches, missed)
         return replace(reach, warnings=(*poor_sample(reach), *never_taken(missed, branches)))
 
 
-def poor_sample(reach: RandomCoverage, *, more_runs: bool = True) -> Iterator[str]:
+def poor_sample(reach: RandomSearchCoverage, *, more_runs: bool = True) -> Iterator[str]:
     """The warnings that the runs are too short and, with `more_runs`, too few."""
     if reach.steps < _FEW_STEPS * reach.runs:
         yield f"the runs are nearly empty: {reach.steps / reach.runs:.1f} steps each, on average"

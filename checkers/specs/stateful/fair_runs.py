@@ -63,7 +63,7 @@ class _PredicateValues:
     trapped: bool = False
 
 
-class FairRunTester:
+class LivenessFuzzer:
     """Tests the claims in turn, each time for random arguments and for `steps` fair steps."""
 
     def __init__(

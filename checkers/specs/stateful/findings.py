@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from ....harness.adapter import AnyAdapter
-from ....harness.lockstep.coverage import ComparisonCoverage, pending_work
+from ....harness.lockstep.coverage import ComparedVariableCounts, pending_work
 from ....harness.replay import ReplayResult, follow
 from ....language.instance import Instance
 from ....language.ir.nodes import Property, SpecIR
@@ -53,7 +53,7 @@ class FailureShrinker:
         self._stepper = walker.stepper
         self._against = against
         self._confirmed = TraceConfirmer(instance, engine, ir.properties, ir.refinements)
-        self._compared: ComparisonCoverage | None = None
+        self._compared: ComparedVariableCounts | None = None
 
     def unseen(self) -> list[Omission]:
         """The doubts about variables that the implementation never showed."""
@@ -98,7 +98,7 @@ class FailureShrinker:
         result = follow(trace, adapter, ir=self._instance.ir, flaws=flaws)
         if result.outcome is Outcome.ADAPTER_ERROR:
             raise UsageError(f"the adapter fails at step {result.step}: {result.reason}")
-        self._compared = self._compared or ComparisonCoverage()
+        self._compared = self._compared or ComparedVariableCounts()
         self._compared.add(result.compared)
         return result
 

@@ -33,7 +33,7 @@ from ..capacity import retries_with_capacity
 from ..explorer.compiled import restricted_to
 from .code import CompiledCodeTrapped
 from .coverage import AbstractStateCoverage
-from .fair_runs import FairRunTester
+from .fair_runs import LivenessFuzzer
 from .findings import ENGINE, FailureShrinker, ImplementationUnderTest
 from .stepper import WITNESSES, CompiledStepper, PropertyHit
 from .walk import RandomWalk, RandomWalker
@@ -106,7 +106,7 @@ class RandomSearch:
         claims = [item for item in asked if item.kind.of_runs]
         self.claims = [item.name for item in claims]
         steps = self.walker.length - self.uncounted
-        self.fair = FairRunTester(instance, claims, self.walker, self.engine, budget.seed, steps)
+        self.fair = LivenessFuzzer(instance, claims, self.walker, self.engine, budget.seed, steps)
         self.witnesses: dict[PropertyHit, int] = {}
         self.longest = 0
         self._stuck_at = ""  # the place of an inconclusive comparison
@@ -254,7 +254,7 @@ def judged(
 ) -> tuple[SpecIR, tuple[str, ...]]:
     """The spec with the properties of states and steps, and the names of those that no run shows.
 
-    Claims of progress are in neither: see `FairRunTester`.
+    Claims of progress are in neither: see `LivenessFuzzer`.
     """
     wanted = restricted_to(ir, properties)
     left = tuple(p.name for p in wanted.properties if p.kind is PropertyKind.ALWAYS_POSSIBLE)

@@ -20,7 +20,7 @@ from ....language.values.universe import Universe
 from ..explorer.jit.native import compile_quickly
 from ..explorer.states.codec import StateCodec
 from ..explorer.states.layout import FieldPosition, LayoutError
-from .code import NativeCalls
+from .code import CompiledSpecCaller
 from .instrumentation import BranchArm, noted
 from .projection import projection
 
@@ -79,8 +79,8 @@ class CompiledStepper:
         except LayoutError as error:
             advice = "give it tighter bounds: between(...), at_most(...)"
             raise SpecErrors([Diagnostic(Code.SIZE, str(error), error.span, advice)]) from None
-        self._native, self._code = native, NativeCalls(native)
-        self._refined = [NativeCalls(one) for one in abstract]
+        self._native, self._code = native, CompiledSpecCaller(native)
+        self._refined = [CompiledSpecCaller(one) for one in abstract]
         self._names = [f"expand_by_{number}" for number in range(len(subsets))]
         named = {item.name: item for item in ir.properties}
         self._states = _PropertyBitDecoder([named[name] for name in native.predicate_names])

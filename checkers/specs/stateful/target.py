@@ -14,7 +14,7 @@ from ....traces import itf
 from ....traces.claims.lassos import finite_runs_note
 from ....traces.display.code import as_code
 from ....traces.trace import Outcome, Trace
-from ...result import RandomCoverage, Violation
+from ...result import RandomSearchCoverage, Violation
 from .coverage import AbstractStateCoverage, never_taken, poor_sample
 from .findings import CONFORMANCE, FailureShrinker, ImplementationUnderTest
 from .search import LENGTH, judged
@@ -86,7 +86,7 @@ class HypothesisTarget:
             found = self._findings.parted(walk, result)
             raise UnshrunkFailure(ImplementationDiverged(self._told(found)))
 
-    def reach(self) -> RandomCoverage:
+    def reach(self) -> RandomSearchCoverage:
         """Summarise the coverage, without the advice to take more runs."""
         reach = self.coverage.reach()
         names = [action.name for action in self.instance.ir.actions]

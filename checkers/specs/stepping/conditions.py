@@ -49,7 +49,7 @@ def condition(text: str, instance: Instance, spec: type) -> Callable[..., Any]:
     attributes = {*meanings, *_METHODS, *itertools.chain(*fields)}
     meanings |= {name: {name} for name in ("self", *classes)}
     methods = {name for name in dir(spec) if inspect.isroutine(getattr(spec, name, None))}
-    body = ast.unparse(_NameResolver(meanings, attributes, methods).visit(tree))
+    body = ast.unparse(_ConditionNameResolver(meanings, attributes, methods).visit(tree))
     return witness(_defined(f"def {NAME}(self):\n    return {body}\n", classes))
 
 
@@ -62,7 +62,7 @@ def _defined(source: str, classes: dict[str, type]) -> Callable[..., Any]:
     return function
 
 
-class _NameResolver(ast.NodeTransformer):
+class _ConditionNameResolver(ast.NodeTransformer):
     """Writes names out. It refuses all that the spec does not declare, or that has two meanings."""
 
     def __init__(

@@ -57,7 +57,7 @@ class SmtScope:
 
 
 @dataclass(frozen=True, eq=False)
-class ConditionalTrap:
+class SmtErrorCondition:
     """A trap, and when it is run into: where nothing before it ended the run."""
 
     condition: Bit
@@ -90,13 +90,13 @@ class ExpressionEncoder:
     def __init__(self, types: TypeEncoder) -> None:
         self.types = types
         self.path = PathCondition()
-        self.failures: list[ConditionalTrap] = []
+        self.failures: list[SmtErrorCondition] = []
         self.operators = OperatorEncoder(types, self.trap)
 
     def trap(self, kind: TrapKind, node: Apply | Comprehension | Assign | Mutate, bad: Bit) -> None:
         """Note a trap that is run into where `bad` holds and this place is reached."""
         if bad is not False and (condition := self.path.holds(bad)) is not False:
-            self.failures.append(ConditionalTrap(condition, trap_at(kind, node)))
+            self.failures.append(SmtErrorCondition(condition, trap_at(kind, node)))
 
     def value(self, expr: Expr, frame: SmtScope) -> Symbolic:
         """The value of an expression; raises LimitReached."""

@@ -41,7 +41,7 @@ from .conjuncts import PropertyConjunct, conjuncts
 from .crosscheck import cross_checked
 from .queries import SmtSolver, SolverAnswer
 from .selection import PropertySelection, select
-from .steps import BrokenConjunct, InductionStepChecker, judged, left_bounds
+from .steps import InductionFailure, InductionStepChecker, judged, left_bounds
 from .unrolling import TransitionUnrolling
 
 ENGINE = "induction"
@@ -143,7 +143,7 @@ class _InductionProof:
 
     def _steps(self) -> None:
         """Each action and each conjunct: can the one break the other? A step for each property."""
-        broken: dict[str, BrokenConjunct] = {}
+        broken: dict[str, InductionFailure] = {}
         try:
             for number, action in enumerate(self.instance.ir.actions):
                 self._say(action.name)
@@ -163,7 +163,7 @@ class _InductionProof:
             ProofObligation(part.item.name, part.text, part.place, action, answer.of_a_proof)
         )
 
-    def _judge(self, broken: Sequence[BrokenConjunct]) -> None:
+    def _judge(self, broken: Sequence[InductionFailure]) -> None:
         """Find the counterexamples to induction that start in reachable states."""
         if broken:
             self._say("asking the explorer")

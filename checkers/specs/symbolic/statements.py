@@ -44,7 +44,7 @@ class SmtChoice:
 
 
 @dataclass(frozen=True, eq=False)
-class ActionTrap:
+class SmtActionError:
     """A trap that ends a body where `condition` holds, after so many of the choices."""
 
     condition: Bit
@@ -65,7 +65,7 @@ class SmtActionEffect:
     enabled: Bit = True
     fits: list[Bit] = field(default_factory=list)
     choices: list[SmtChoice] = field(default_factory=list)
-    endings: list[ActionTrap] = field(default_factory=list)
+    endings: list[SmtActionError] = field(default_factory=list)
     cuts: list[tuple[Bit, Bit]] = field(default_factory=list)
 
 
@@ -116,7 +116,7 @@ class StatementEncoder:
         for failure in self._expressions.failures:
             condition = bits.both(made.enabled, failure.condition)
             if condition is not False:
-                made.endings.append(ActionTrap(condition, failure.trap, len(made.choices)))
+                made.endings.append(SmtActionError(condition, failure.trap, len(made.choices)))
                 made.enabled = bits.both(made.enabled, bits.negation(failure.condition))
         self._expressions.failures.clear()
 

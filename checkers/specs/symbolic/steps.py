@@ -36,7 +36,7 @@ REACH_SECONDS = 30.0
 
 
 @dataclass(frozen=True)
-class BrokenConjunct:
+class InductionFailure:
     """A conjunct that an action does not keep, with a run that shows it (k + 1 states)."""
 
     conjunct: PropertyConjunct
@@ -92,7 +92,7 @@ class InductionStepChecker:
         purpose = f"{name}: {self.parts[part].text}"
         return self._solver.ask(purpose, self._taken[action], self._fails[part])
 
-    def shown(self, action: int, part: int) -> BrokenConjunct:
+    def shown(self, action: int, part: int) -> InductionFailure:
         """A step that shows what `breaks` has just found.
 
         It is out of a state as near to an initial one as could be found: greedily, value by value,
@@ -114,7 +114,7 @@ class InductionStepChecker:
                 model = solver.model()
                 kept.append(alike)
         states = [self.formulas.read(level, model) for level in range(1, self.k + 2)]
-        return BrokenConjunct(conjunct, self._action(action), self._run(states, conjunct))
+        return InductionFailure(conjunct, self._action(action), self._run(states, conjunct))
 
     def _likenesses(self) -> list[Bit]:
         """Equalities between the parts of the first state and those of an initial state."""
@@ -197,7 +197,7 @@ def _seconds(deadline: Deadline) -> float:
 
 
 def judged(
-    found: Sequence[BrokenConjunct], confirmed: TraceConfirmer, deadline: Deadline
+    found: Sequence[InductionFailure], confirmed: TraceConfirmer, deadline: Deadline
 ) -> list[Violation]:
     """Turn counterexamples to induction into results.
 
@@ -227,7 +227,7 @@ def judged(
     ]
 
 
-def _violation(found: BrokenConjunct, confirmed: TraceConfirmer, run: ReferenceRun) -> Violation:
+def _violation(found: InductionFailure, confirmed: TraceConfirmer, run: ReferenceRun) -> Violation:
     """A step that breaks a property, out of a state that a run leads to."""
     for label, state in zip(found.run.labels, found.run.states[1:], strict=True):
         run = run.then(label, state)
@@ -240,7 +240,7 @@ def _violation(found: BrokenConjunct, confirmed: TraceConfirmer, run: ReferenceR
     return Violation(item.name, item.kind.value, trace, trace.claim)
 
 
-def unproved(found: BrokenConjunct, confirmed: TraceConfirmer, *, unreachable: bool) -> Violation:
+def unproved(found: InductionFailure, confirmed: TraceConfirmer, *, unreachable: bool) -> Violation:
     """The result for a counterexample to induction that is not known to be reachable."""
     name = found.conjunct.item.name
     known = "the first state is not reachable in this instance"

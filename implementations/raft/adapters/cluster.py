@@ -32,7 +32,7 @@ class ReconfiguringCluster(RaftSession):
             super().step(given)
             return
         known, shown = self.meanings, self.common["configurations"]
-        self.meanings = sessions.ValueBindings(dict(known.of), dict(known.value))
+        self.meanings = sessions.OpaqueValueBindings(dict(known.of), dict(known.value))
         try:
             self._bind_values(given)
             self.common["configurations"] = shown | self.meanings.of

@@ -41,13 +41,13 @@ class SpecAttribute(NamedTuple):
     name: str
 
 
-class UnknownRoot(Enum):
+class UnknownWriteTarget(Enum):
     """The root of an effect whose place is not known."""
 
     ANYWHERE = auto()
 
 
-ANYWHERE = UnknownRoot.ANYWHERE
+ANYWHERE = UnknownWriteTarget.ANYWHERE
 
 
 class WriteEffect(NamedTuple):
@@ -56,7 +56,7 @@ class WriteEffect(NamedTuple):
     A string is the name of a local. A choice or a guard has no root.
     """
 
-    root: str | SpecAttribute | UnknownRoot | None
+    root: str | SpecAttribute | UnknownWriteTarget | None
     depth: int = 0
 
 

@@ -65,20 +65,20 @@ def _steps(path: Expr) -> list[object]:
 @contextlib.contextmanager
 def each_round(unit: CompileUnit, turn: LoopElement | None) -> Iterator[None]:
     """Translate one pass through the body of a loop."""
-    outer = unit[LoopElements].around
+    outer = unit[EnclosingLoopElements].around
     if turn:
         turn.earlier, turn.now = turn.earlier | turn.now, set()
-        unit[LoopElements].around = [*outer, turn]
+        unit[EnclosingLoopElements].around = [*outer, turn]
     try:
         yield
     finally:
-        unit[LoopElements].around = outer
+        unit[EnclosingLoopElements].around = outer
 
 
 @contextlib.contextmanager
 def changing(body: Builder, path: ast.expr) -> Iterator[None]:
     """Translate a change of a path."""
-    around = body.unit[LoopElements].around
+    around = body.unit[EnclosingLoopElements].around
     named = body.names.get(getattr(root_of(path), "id", "")) if around else None
     own = [t for t in around if isinstance(named, Expr) and not t.active and t.has(named)]
     for turn in own:
@@ -90,7 +90,7 @@ def changing(body: Builder, path: ast.expr) -> Iterator[None]:
             turn.active = False
 
 
-class LoopElements:
+class EnclosingLoopElements:
     """The elements of the loops around the statement at hand."""
 
     def __init__(self) -> None:

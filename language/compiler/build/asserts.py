@@ -14,7 +14,7 @@ from ..core import construct
 from ..core.builder import Builder
 from ..dispatch.tables import STATEMENTS
 from ..functions import assertions
-from ..values.eager_operands import RetainedChecks
+from ..values.eager_operands import ChecksKeptFromFolding
 
 
 @STATEMENTS.entry(ast.Assert, ast.Raise)
@@ -23,7 +23,7 @@ def claim(body: Builder, node: ast.Assert | ast.Raise) -> list[Stmt]:
     if isinstance(node, LoopLimitCheck):
         limit = str(body.shape.while_limits[body.file.path, node.lineno])
         return [assertions.check(body, body.condition(node.test), node, TrapKind.LIMIT, limit)]
-    body.unit[RetainedChecks].assertions += 1
+    body.unit[ChecksKeptFromFolding].assertions += 1
     said = [node.msg] if isinstance(node, ast.Assert) else [node.exc, node.cause]
     assertions.require_text(body, said)
     test = node.test if isinstance(node, ast.Assert) else ast.Constant(False)

@@ -31,7 +31,7 @@ from ..core.typing_rules import is_table
 from ..dispatch import hooks, refusals
 from ..dispatch.tables import EXPRESSIONS
 from ..values import constants, eager_operands, enumerations, fields, none_checks, ranges
-from ..values.eager_operands import RetainedChecks
+from ..values.eager_operands import ChecksKeptFromFolding
 from ..values.node_order import members
 from ..variables import revisions
 
@@ -57,7 +57,7 @@ def translate(body: Builder, node: ast.expr, expected: Type | None) -> Expr:
     """Translate an expression; `expected` is a hint for displays and None, not a demand."""
     if translator := EXPRESSIONS.get(type(node)):
         unit, form = body.unit, type(node)
-        claims = unit[RetainedChecks].assertions + unit[RetainedChecks].late_reads
+        claims = unit[ChecksKeptFromFolding].assertions + unit[ChecksKeptFromFolding].late_reads
         value = translator(body, node, expected)
         if SpecFeature.CHAINS in body.shape.resolver.features:
             value = hooks.outermost_level(body, value, node)
@@ -69,7 +69,7 @@ def translate(body: Builder, node: ast.expr, expected: Type | None) -> Expr:
             value = aliases.looked_up(body, value, node)
         if unit[OrderTracker].loosened:
             ordering.check(body, node, value)
-        if unit[RetainedChecks].assertions + unit[RetainedChecks].late_reads > claims:
+        if unit[ChecksKeptFromFolding].assertions + unit[ChecksKeptFromFolding].late_reads > claims:
             value = eager_operands.keeping_claims(body, node, value)
         if type(value.type) in classes.TRACKED and form not in (ast.Name, ast.Attribute):
             classes.note(body, node, value)
@@ -158,7 +158,7 @@ def _name(body: Builder, node: ast.Name, expected: Type | None) -> Expr:
     found = body.names.get(node.id) or body.meaning(node)
     if isinstance(found, Local):
         read = _local(body, found.name, found, node)
-        late = found.name in body.unit[RetainedChecks].late
+        late = found.name in body.unit[ChecksKeptFromFolding].late
         return revisions.present(body, read, node) if late else read
     match found:
         case None if node.id in assigned_names(body.node):

@@ -47,7 +47,7 @@ def block(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> tuple[lis
     structured.
     """
     out: list[Stmt] = []
-    released = body.states[retyping.RetypedNames].names
+    released = body.states[retyping.RetypedLocals].names
     dead, count = body.unit.dead, len(released)
     try:
         for position, written in enumerate(nodes):

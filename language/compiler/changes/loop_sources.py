@@ -43,7 +43,7 @@ class LoopChecks:
         self.by_line: dict[int, Callable[[ast.For | ast.While], list[Stmt]]] = {}
 
 
-class IndexedCollection(NamedTuple):
+class LoopIndexSource(NamedTuple):
     """The collection whose keys or indexes a loop runs over."""
 
     whole: ast.expr
@@ -51,7 +51,7 @@ class IndexedCollection(NamedTuple):
     excused: frozenset[SourceSpan] = frozenset()  # the changes of it that the loop allows for
 
 
-INDEXED = SyntaxFact[IndexedCollection]()
+INDEXED = SyntaxFact[LoopIndexSource]()
 
 
 def _live_path(body: Builder, value: Expr) -> Expr | None:
@@ -127,7 +127,7 @@ def by_index(body: Builder, node: ast.For) -> ast.For:
     count = blocks.PureBlock(body, source).below(construct.size(path))[0].source
     counter, indexes = edited(index, ctx=ast.Store()), symbols.named(body, count, node.iter)
     made = edited(node, target=counter, iter=indexes, body=[*first, *node.body])
-    return noted(made, INDEXED, IndexedCollection(source))
+    return noted(made, INDEXED, LoopIndexSource(source))
 
 
 def _changes_parts(body: Builder, node: ast.For) -> bool:

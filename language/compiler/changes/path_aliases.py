@@ -14,7 +14,7 @@ from ...syntax.nodes import WANT, AddressMode
 from ...syntax.scopes import parents_in
 from ...syntax.templates import edited, located, noted, root_of, with_root
 from ..analysis import aliases
-from ..analysis.loop_elements import LoopElements
+from ..analysis.loop_elements import EnclosingLoopElements
 from ..core import symbols
 from ..core.alias_facts import FROZEN, SAME, STORED, AliasTable, has_other_name
 from ..core.builder import Builder
@@ -128,7 +128,7 @@ def require_own(body: Builder, node: ast.Name, depth: int) -> Local:
     if symbols.is_stand_in(body, name) and isinstance(found, Local):
         name = body.shown(found.name)
     facts = aliases.facts_of(unit, value) - aliases.itself(getattr(found, "name", ""))
-    facts = facts.difference(*(turn.apart() for turn in unit[LoopElements].around))
+    facts = facts.difference(*(turn.apart() for turn in unit[EnclosingLoopElements].around))
     make = getattr(value.type, "spelled", "") or {"SetType": "set"}.get(type(value.type).__name__)
     make = {"frozenset": "set", "tuple": "list", None: "list"}.get(make, make)
     advice = f"change the state by its own name, or work on a copy: `{name} = {make}({name})`"

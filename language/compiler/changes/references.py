@@ -28,7 +28,7 @@ BY_NAME = SyntaxFact[bool]()
 """A loop is written out for each name in a display."""
 
 
-class _SelectionLoops:
+class _LoopsOverSelections:
     """The loops of a function over picked elements, each with the number of changes at the pick."""
 
     def __init__(self) -> None:
@@ -58,7 +58,7 @@ def by_key(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> a
                 form = "K = set(S)" if picked.of_dict else "K = S"
                 emit(written(form, value, K=keys, S=picked.keys))
                 entry = picked._replace(keys=keys), len(body.unit[AliasTable].changes)
-                body.states[_SelectionLoops].loops.update(dict.fromkeys(users, entry))
+                body.states[_LoopsOverSelections].loops.update(dict.fromkeys(users, entry))
         case ast.Assign([ast.Tuple(left) | ast.List(left)], ast.IfExp() as either):
             changed = any(
                 effects.is_changed(body, n, body.node) or _is_augmented(body, n) for n in left
@@ -80,8 +80,8 @@ def by_key(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> a
                 rounds = ([written("T = V", target, T=target, V=n), *node.body] for n in names)
                 every = [one for turn in rounds for one in turn]
                 return located(ast.If(ast.Constant(True), every, []), node)
-        case ast.For() if node in body.states[_SelectionLoops].loops:
-            return _loop(node, *body.states[_SelectionLoops].loops[node])
+        case ast.For() if node in body.states[_LoopsOverSelections].loops:
+            return _loop(node, *body.states[_LoopsOverSelections].loops[node])
         case ast.For(target, ast.ListComp() | ast.Call(ast.Name("list"), [ast.Attribute()])):
             if effects.is_changed(body, target, node) and (picked := _picked(body, node.iter)):
                 return _loop(node, picked, len(body.unit[AliasTable].changes))
@@ -139,7 +139,7 @@ def _loop(node: ast.For, picked: SelectedElements, since: int) -> ast.For:
     first = templates.written("T = V", node.target, T=node.target, V=picked.value)
     key = edited(picked.key, ctx=ast.Store())
     made = edited(node, target=key, iter=picked.keys, body=[first, *node.body])
-    return noted(made, loop_sources.INDEXED, loop_sources.IndexedCollection(picked.whole, since))
+    return noted(made, loop_sources.INDEXED, loop_sources.LoopIndexSource(picked.whole, since))
 
 
 def _is_augmented(body: Builder, target: ast.expr) -> bool:

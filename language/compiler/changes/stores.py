@@ -12,7 +12,7 @@ from ...ir.types import DictType, MapType, RecordType, SeqType, Type, is_mutable
 from ...syntax.scopes import attributes_in
 from ...syntax.templates import edited, root_of
 from ..analysis import aliases, narrowing, ordering
-from ..analysis.loop_elements import LoopElements
+from ..analysis.loop_elements import EnclosingLoopElements
 from ..checks import sharing
 from ..core import symbols
 from ..core.alias_facts import RESIZES, UNKNOWN, AliasTable, Facts, LocalRoot, Position
@@ -78,7 +78,7 @@ def _rebound(
         unit.endless = True
     unit[AliasTable].changes.append((at, (*body.site, block.span)))
     aliases.note_change(unit, at, block.span)
-    for turn in unit[LoopElements].around if aliases.roots_in(gains) else ():
+    for turn in unit[EnclosingLoopElements].around if aliases.roots_in(gains) else ():
         turn.note_gain(at[:1])
     sharing.check_change(body, at, block.node)
     kept, before = dict(unit[AliasTable].facts), unit[AliasTable].facts.get(local.name, frozenset())

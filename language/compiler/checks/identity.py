@@ -29,7 +29,7 @@ from ..core.context import CompileUnit
 from ..core.typing_rules import is_table
 from . import sharing
 from .class_uses import CollectionUses
-from .sharing import ConstantObjects, CopyingStores
+from .sharing import ClassesOfConstants, CopyingAssignments
 
 _ANEW = "build each value anew: `[[] for _ in ...]`, `copy.deepcopy(...)`, or a line for each"
 _BY_KEY = "keep the object in one place and its key or index in the other, or store a copy"
@@ -39,7 +39,7 @@ _OR_DECLARE = (
 )
 
 
-class IdentityTests:
+class IsOperatorUses:
     """The forms of the objects that one round compares with `is`."""
 
     def __init__(self) -> None:
@@ -48,7 +48,7 @@ class IdentityTests:
 
 def note_identity(body: Builder, kind: Type, node: ast.expr) -> None:
     """Note an `is` that compares places."""
-    body.unit[IdentityTests].identified |= dict.fromkeys(sharing.own_forms(kind), body.span(node))
+    body.unit[IsOperatorUses].identified |= dict.fromkeys(sharing.own_forms(kind), body.span(node))
 
 
 class AliasingReport:
@@ -72,9 +72,9 @@ class AliasingReport:
         unit = body.unit
         self._boxed = self._boxed or unit[CollectionUses].boxes_mutable
         self._hashed = self._hashed or unit[CollectionUses].hashes_tagged
-        self._identified |= unit[IdentityTests].identified
-        self._constants |= unit[ConstantObjects].classes
-        for (site, forms, _), token in unit[CopyingStores].tokens.items():
+        self._identified |= unit[IsOperatorUses].identified
+        self._constants |= unit[ClassesOfConstants].classes
+        for (site, forms, _), token in unit[CopyingAssignments].tokens.items():
             if len(unit[AliasTable].places.get(token, ())) > 1:
                 self._possible |= dict.fromkeys(forms, site[-1])
                 evident = sharing.stays_twice(body, token, forms, starting=unit is self.start)

@@ -60,7 +60,7 @@ Forms = frozenset[str]
 _ELSEWHERE: Position = (UNKNOWN,)  # a constant, or another key of a place that is listed
 
 
-class CopyingStores:
+class CopyingAssignments:
     """The stores of one round that have copied an object."""
 
     def __init__(self) -> None:
@@ -72,7 +72,7 @@ class CopyingStores:
         self.conversions: set[tuple[Forms, Forms]] = set()
 
 
-class ConstantObjects:
+class ClassesOfConstants:
     """The plain classes of the constants that one round reads."""
 
     def __init__(self) -> None:
@@ -161,11 +161,11 @@ def forms_changed(body: Builder, at: Position) -> Forms:
 
 def _with_converted(unit: CompileUnit, forms: Forms) -> Forms:
     """Some forms, and those that the same objects had before `converted`."""
-    return forms.union(*(old for new, old in unit[CopyingStores].conversions if new & forms))
+    return forms.union(*(old for new, old in unit[CopyingAssignments].conversions if new & forms))
 
 
 def _tokens(unit: CompileUnit, forms: Forms) -> list[CopiedObjects]:
-    tokens = unit[CopyingStores].tokens.values()
+    tokens = unit[CopyingAssignments].tokens.values()
     return [one for one in tokens if one.forms & forms and one in unit[AliasTable].places]
 
 
@@ -244,7 +244,7 @@ class _StateWrite:
             if isinstance(root, str)
             for place in [place for place in places if place[0] == root] or [(root,)]
         }
-        table, stores = unit[AliasTable], unit[CopyingStores]
+        table, stores = unit[AliasTable], unit[CopyingAssignments]
         for token in _tokens(unit, forms):
             if token in roots or _overlap(table.places[token], sources):
                 moved = here == self.old and here in sources and token in self.before
@@ -261,7 +261,7 @@ class _StateWrite:
         key = self.site, forms, self.parts
         token = stores.tokens.setdefault(key, CopiedObjects(len(stores.tokens), forms))
         stores.homes.setdefault(token, {})[here] = len(table.changes)
-        for turn in unit[loop_elements.LoopElements].around:
+        for turn in unit[loop_elements.EnclosingLoopElements].around:
             turn.note_store(token, at, self.stored)
         _give(unit, token, roots - {UNKNOWN})
         table.places[token] = table.places.get(token, frozenset()) | sources | {here}
@@ -275,7 +275,7 @@ def converted(body: Builder, old: Expr, new: Expr, kind: Type, node: ast.expr) -
     """A value that was rebuilt for the type `kind`. To Python it is still the old object."""
     if aliases.is_new(body.unit, old):
         return new
-    body.unit[CopyingStores].conversions.add((own_forms(kind), own_forms(old.type)))
+    body.unit[CopyingAssignments].conversions.add((own_forms(kind), own_forms(old.type)))
     return aliases.marked(body, new, node, aliases.facts_of(body.unit, old))
 
 
@@ -356,7 +356,7 @@ def may_repeat(unit: CompileUnit, token: CopiedObjects) -> bool:
 def stays_twice(body: Builder, token: CopiedObjects, forms: Forms, *, starting: bool) -> bool:
     """True if a step leaves objects in two places, unless it may have moved them out of one."""
     unit = body.unit
-    homes = unit[CopyingStores].homes[token]
+    homes = unit[CopyingAssignments].homes[token]
     losses = [
         (at, index)
         for index, (at, _) in enumerate(unit[AliasTable].changes)
@@ -385,11 +385,11 @@ def holds(body: Builder, local: str, at: Position) -> bool:
 
 def check_change(body: Builder, at: Position, node: ast.AST) -> None:
     """Refuse a change in place that plain Python would show in another part of the state."""
-    unit, tokens = body.unit, body.unit[CopyingStores].tokens
+    unit, tokens = body.unit, body.unit[CopyingAssignments].tokens
     forms = _with_converted(unit, forms_changed(body, at)) if tokens else frozenset()
     held = unit[AliasTable].facts.get(local_of(at[0]), frozenset())
     for token in _tokens(unit, forms):
-        if any(token in turn.apart() for turn in unit[loop_elements.LoopElements].around):
+        if any(token in turn.apart() for turn in unit[loop_elements.EnclosingLoopElements].around):
             continue
         places = unit[AliasTable].places[token]
         if token not in held and not any(_is_within(at[:-1], one) for one in places):

@@ -61,7 +61,7 @@ LoopKey = tuple[SourceSpan | None, str]
 S = TypeVar("S")
 
 
-class PersistentAnalysis:
+class CrossRoundAnalysis:
     """The base of a state that an analysis keeps from one round of a unit to the next."""
 
 
@@ -100,8 +100,8 @@ class CompileUnit(AnalysisStates):
         self.begin()
 
     def begin(self) -> None:
-        """Start a round. Each analysis starts anew, unless it is a `PersistentAnalysis`."""
-        for kind in [kind for kind in self if not issubclass(kind, PersistentAnalysis)]:
+        """Start a round. Each analysis starts anew, unless it is a `CrossRoundAnalysis`."""
+        for kind in [kind for kind in self if not issubclass(kind, CrossRoundAnalysis)]:
             del self[kind]
         self.grown: list[str] = []  # a local for each store that widened its type
         self.endless = False  # a type will grow in every round
@@ -234,7 +234,7 @@ class LazyIterable(NamedTuple):
 
 
 @dataclass
-class SuspectLoops:
+class OrderRiskLoops:
     """The loops that need a check.
 
     `orders`: their rounds may not commute. `guards`: they do, but a false guard in one may hide an
@@ -248,7 +248,7 @@ class SuspectLoops:
 class LoopOrderVerdicts(NamedTuple):
     """The outcome for the loops over sets in a unit. Statements are given by their identity."""
 
-    doubts: SuspectLoops
+    doubts: OrderRiskLoops
     checks: dict[int, list[Stmt]]  # by the statement that they precede
     filters: dict[int, Expr]  # by loop: elements whose rounds do nothing need not be permuted
 

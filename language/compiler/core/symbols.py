@@ -22,7 +22,7 @@ from ...syntax.templates import root_of
 from ...values.mutable_records import original_class
 from .alias_facts import ITEM, LocalRoot, Position
 from .builder import Builder
-from .context import FloatFormula, LoadTimeConstant, PersistentAnalysis, SpecReference
+from .context import CrossRoundAnalysis, FloatFormula, LoadTimeConstant, SpecReference
 from .typing_rules import describe, is_table, typed_dict
 
 
@@ -110,7 +110,7 @@ def constant_named(body: Builder, node: ast.expr) -> Any:
     return value if value is not None and is_table(value) else None
 
 
-class _GeneratedNames(PersistentAnalysis):
+class _GeneratedNames(CrossRoundAnalysis):
     """The names that `named` has made up."""
 
     def __init__(self) -> None:

@@ -9,7 +9,7 @@ from enum import Enum
 from typing import Any, NoReturn, TypeVar
 
 from ...base.hooks import hook
-from ...ir.analysis.commutativity import LoopIterations
+from ...ir.analysis.commutativity import LoopOrderAnalysis
 from ...ir.analysis.definedness import KnownFacts
 from ...ir.nodes import Assign, Binder, Expr, For, Local, Op, SourceSpan, Stmt, Var
 from ...ir.types import RecordType, Type, UnionType
@@ -31,8 +31,8 @@ from ..core.context import (
     LoopOrderVerdicts,
     Meaning,
     OrderedKeys,
+    OrderRiskLoops,
     PatternMatch,
-    SuspectLoops,
 )
 from ..core.typing_rules import has_default, typed_dict, without_none
 from . import blocks
@@ -483,7 +483,7 @@ def operator_from_table(body: Builder, node: ast.Call) -> Expr | None:
 
 
 @hook("order_trials")
-def try_orders(body: Builder, root: N, doubts: SuspectLoops) -> N:
+def try_orders(body: Builder, root: N, doubts: OrderRiskLoops) -> N:
     """A unit with the checks."""
 
 
@@ -694,7 +694,7 @@ def check_dict_loops(body: Builder, root: object) -> None:
 def judge_ties(
     body: Builder,
     loop: For,
-    rounds: LoopIterations,
+    rounds: LoopOrderAnalysis,
     carried: frozenset[str],
     known: KnownFacts,
     verdicts: LoopOrderVerdicts,

@@ -33,7 +33,7 @@ Outcome = tuple[list[Stmt], Expr | None]
 DictChange = Callable[[Builder, Expr, ast.expr, ast.Call], Outcome | None]
 
 
-class MutationResult(NamedTuple):
+class MutatorResult(NamedTuple):
     """A collection after a change, the value of the call, and the facts of its new elements."""
 
     new: Expr
@@ -45,7 +45,7 @@ class MutatingMethod(NamedTuple):
     """A method that changes a list or a set, and the numbers of arguments that it takes."""
 
     counts: range
-    compute: Callable[[blocks.PureBlock, Expr, str, ast.Call], MutationResult]
+    compute: Callable[[blocks.PureBlock, Expr, str, ast.Call], MutatorResult]
     of_deques: bool = False
 
 

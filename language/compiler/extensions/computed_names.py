@@ -12,7 +12,7 @@ from ...ir.types import Type
 from ...syntax import dispatch, rewrites
 from ...syntax.dispatch import is_pure
 from ...syntax.forms import keep_text
-from ...syntax.nodes import KnownName
+from ...syntax.nodes import OneOfNamesExpr
 from ...syntax.templates import cloned
 from ..core import construct
 from ..core.builder import Builder
@@ -58,7 +58,7 @@ class _GetattrRewriter(ast.NodeTransformer):
         )
         cases: list[tuple[ast.expr, ast.expr]] = []
         for name in names if is_pure(text) else ():
-            key = KnownName.__new__(KnownName)
+            key = OneOfNamesExpr.__new__(OneOfNamesExpr)
             key.value, key.names, self.changed = cloned(text), names, True
             test = ast.Compare(key, [ast.Eq()], [ast.Constant(name)])
             cases.append((test, ast.copy_location(ast.Attribute(spec, name, ctx), node)))
@@ -133,7 +133,7 @@ def by_name(function: ast.FunctionDef, helpers: tuple[str, ...]) -> ast.Function
                     others = (one for one in helpers if one != function.name)
                     names = tuple(one for one in others if one.startswith(start))
                     if names and is_pure(text):
-                        key = KnownName.__new__(KnownName)
+                        key = OneOfNamesExpr.__new__(OneOfNamesExpr)
                         key.value, key.names = text, names
                         table = ast.Dict(
                             [ast.Constant(one) for one in names],
@@ -148,8 +148,8 @@ def by_name(function: ast.FunctionDef, helpers: tuple[str, ...]) -> ast.Function
     return made if found else function
 
 
-@EXPRESSIONS.entry(KnownName)
-def known_name(body: Builder, node: KnownName, _: Type | None) -> Expr:
+@EXPRESSIONS.entry(OneOfNamesExpr)
+def known_name(body: Builder, node: OneOfNamesExpr, _: Type | None) -> Expr:
     """The name of a method for `getattr`."""
     block = blocks.PureBlock(body, node)
     text = block.let(body.expression(node.value))

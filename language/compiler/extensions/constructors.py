@@ -25,7 +25,7 @@ from ..variables import revisions
 _ASSEMBLE = "_assemble_"
 
 
-class RawConstructor(Intrinsic):
+class RawRecordConstructor(Intrinsic):
     """Stands for a function that makes a record of its fields, without the author's code."""
 
     def __init__(self, kind: RecordType) -> None:
@@ -67,7 +67,7 @@ def run(
             message = f"here some fields of {kind.name} may have no value"
             child.fail(Code.NAME, message, made, f"set every field first in {method.__name__}")
         child.node = revisions.latest(body.unit, made)
-        child.names |= {**held, _ASSEMBLE: LoadTimeConstant(RawConstructor(kind))}
+        child.names |= {**held, _ASSEMBLE: LoadTimeConstant(RawRecordConstructor(kind))}
 
     call = edited(node, args=[located(ast.Constant(0), node), *node.args])  # in place of `self`
     target = InlineTarget(method, None, None, prepare=prepare)

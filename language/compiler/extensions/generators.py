@@ -41,7 +41,7 @@ _DELEGATES = SyntaxFact[bool]()
 """A loop or a call stands for `yield from`."""
 
 
-class YieldCondition(ast.expr):
+class YieldedValueTest(ast.expr):
     """The caller's test of a yielded value."""
 
     _fields = ("value",)
@@ -49,8 +49,8 @@ class YieldCondition(ast.expr):
     test: Callable[[Expr], Expr]
 
 
-@EXPRESSIONS.entry(YieldCondition)
-def wanted(body: Builder, node: YieldCondition, expected: Type | None) -> Expr:
+@EXPRESSIONS.entry(YieldedValueTest)
+def wanted(body: Builder, node: YieldedValueTest, expected: Type | None) -> Expr:
     """Translate the caller's test."""
     return node.test(body.expression(node.value))
 
@@ -116,7 +116,7 @@ def _inlined(
     then: ast.stmt = ast.Expr(ast.Call(ast.Attribute(found, "append", ast.Load()), [item], []))
     first = [ast.Assign([edited(found, ctx=ast.Store())], ast.List([], ast.Load()))]
     if test is not None:
-        asked = edited(YieldCondition.__new__(YieldCondition), value=item, test=test)
+        asked = edited(YieldedValueTest.__new__(YieldedValueTest), value=item, test=test)
         first, then = [], ast.If(asked, [ast.Return(ast.Constant(True))], [])
     end, made = at if test else found, cloned(child.node)
     _YieldRewriter(child, item, then, end).generic_visit(made)

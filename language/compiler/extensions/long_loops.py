@@ -30,10 +30,10 @@ def extrapolate(
     left: int,
 ) -> Callable[[widening.Types], bool]:
     """Extend the ranges of the locals that a loop only adds to."""
-    return _LinearGrowth(unit, before, _summed(loop, names), left).still
+    return _LoopRangeExtrapolator(unit, before, _summed(loop, names), left).still
 
 
-class _LinearGrowth:
+class _LoopRangeExtrapolator:
     """Locals that are taken to grow by no more than `growth` in each of the rounds left."""
 
     def __init__(

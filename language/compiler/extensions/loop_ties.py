@@ -15,7 +15,7 @@ from typing import cast
 from ...base.diagnostics import Code
 from ...evaluation.traps import TIE
 from ...ir import walk
-from ...ir.analysis.commutativity import AccessSet, LoopIterations, is_key_of
+from ...ir.analysis.commutativity import IterationAccesses, LoopOrderAnalysis, is_key_of
 from ...ir.analysis.definedness import KnownFacts
 from ...ir.analysis.order_conditions import CommuteCondition, commute_condition
 from ...ir.nodes import Apply, Assign, Bind, Change, Do, Expr, For, If, Local, Mutate, Op, Stmt
@@ -23,7 +23,7 @@ from ...ir.types import SeqType
 from ..analysis.ordering import OrderTracker
 from ..core import construct
 from ..core.builder import Builder
-from ..core.context import LoopOrderVerdicts, SuspectLoops, loop_key
+from ..core.context import LoopOrderVerdicts, OrderRiskLoops, loop_key
 from ..core.ir_paths import store_of
 from ..dispatch import blocks, hooks
 from ..passes import set_loops
@@ -33,7 +33,7 @@ from ..passes import set_loops
 def judge(
     body: Builder,
     loop: For,
-    rounds: LoopIterations,
+    rounds: LoopOrderAnalysis,
     carried: frozenset[str],
     known: KnownFacts,
     verdicts: LoopOrderVerdicts,
@@ -52,10 +52,10 @@ def judge(
 def _judge(
     body: Builder,
     loop: For,
-    rounds: LoopIterations,
+    rounds: LoopOrderAnalysis,
     carried: frozenset[str],
     known: KnownFacts,
-    doubts: SuspectLoops,
+    doubts: OrderRiskLoops,
 ) -> list[tuple[Stmt, list[Stmt]]] | None:
     """The checks to put before statements of a loop. None if it has to be tried in every order."""
     source, _ = body.unit[OrderTracker].loose_loops[loop_key(loop)]
@@ -94,7 +94,7 @@ def _refuse(body: Builder, loop: For, name: str) -> None:
     body.sink.error(Code.ORDER, message, span, advice)
 
 
-def _is_unconditional(touched: AccessSet, loop: For) -> bool:
+def _is_unconditional(touched: IterationAccesses, loop: For) -> bool:
     """True if every round changes the same place, and none looks at it."""
     stops = set_loops.stops_of(loop)
     return not touched.reads and all(
@@ -104,7 +104,7 @@ def _is_unconditional(touched: AccessSet, loop: For) -> bool:
     )
 
 
-def _picks(loop: For, claim: CommuteCondition, rounds: LoopIterations) -> bool:
+def _picks(loop: For, claim: CommuteCondition, rounds: LoopOrderAnalysis) -> bool:
     """True if a loop is there to pick one element, so that a tie shows its order."""
     if claim.same or not claim.tests:
         return bool(claim.same)
@@ -119,7 +119,7 @@ def _picks(loop: For, claim: CommuteCondition, rounds: LoopIterations) -> bool:
     return bool(held) or all(map(_is_only_stored, changed))
 
 
-def _wears_out(touched: AccessSet, rounds: LoopIterations) -> bool:
+def _wears_out(touched: IterationAccesses, rounds: LoopOrderAnalysis) -> bool:
     """True if a round that succeeds as the first one may fail after others."""
     repeats = isinstance(rounds.loop.binder.source.type, SeqType)
     if touched.reads and touched.writes and (repeats or set_loops.changes_bag(rounds.loop)):
@@ -131,7 +131,7 @@ def _wears_out(touched: AccessSet, rounds: LoopIterations) -> bool:
     return bool(taking)
 
 
-def _is_only_stored(touched: AccessSet) -> bool:
+def _is_only_stored(touched: IterationAccesses) -> bool:
     """True if rounds overwrite a whole variable or local under a test, and never read it."""
     plain = (one.form == "store" and one.guards and not one.steps for one in touched.writes)
     return all(plain) and not touched.reads

@@ -25,7 +25,7 @@ from ..core.typing_rules import BLANK_LIST
 from ..dispatch import hooks
 from ..dispatch.tables import STATEMENTS
 from ..functions import assertions
-from ..values.eager_operands import RetainedChecks
+from ..values.eager_operands import ChecksKeptFromFolding
 
 RECURSION_LIMIT, DEEPEST = 6, 20
 """The default `recursion_limit`, and the largest."""
@@ -65,7 +65,7 @@ def enter(body: Builder, child: Builder, node: ast.Call) -> None:
 def trap(body: Builder, node: RecursionCutoff) -> list[Stmt]:
     """The check that fails in a call beyond the limit."""
     label = f"{body.shape.while_limits[body.file.path, node.lineno]}{CALLS}{body.node.name}"
-    body.unit[RetainedChecks].assertions += 1
+    body.unit[ChecksKeptFromFolding].assertions += 1
     return [assertions.check(body, construct.truth(False), node, TrapKind.LIMIT, label)]
 
 

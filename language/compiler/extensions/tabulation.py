@@ -80,7 +80,7 @@ def tabulated(
             usual = (all(type(one) is not int or one >= 0 for one in row) for row in rows)
             if len(made := set(itertools.compress(results, usual)) - {_FAILS}) <= FEW:
                 resolver.capacities.related.add(frozenset(made))
-    return block.done(_DecisionTree(block, kind, good[0]).of(operands, results))
+    return block.done(_LookupTreeBuilder(block, kind, good[0]).of(operands, results))
 
 
 def _joined(block: blocks.PureBlock, operands: list[_TabulatedOperand]) -> Expr:
@@ -92,7 +92,7 @@ def _joined(block: blocks.PureBlock, operands: list[_TabulatedOperand]) -> Expr:
     sums = (a + b for a, b in itertools.product(*(one.values for one in operands)))
     results = [one if one in known else None for one in sums]
     kind = types.strings(one or "" for one in results)
-    found = block.let(_DecisionTree(block, types.OptionType(kind), None).of(operands, results))
+    found = block.let(_LookupTreeBuilder(block, types.OptionType(kind), None).of(operands, results))
     missing = block.body.require_int(Apply(types.BOOL, Op.IS_NONE, (found,)), block.node)
     allowed = types.IntType(0, Capacity(0, StringFact.JOINED))
     block.local(Apply(allowed, Op.COERCE, (missing,), span=block.span))
@@ -103,7 +103,7 @@ def _joined(block: blocks.PureBlock, operands: list[_TabulatedOperand]) -> Expr:
 def selected(block: blocks.PureBlock, index: Expr, values: list[Any], kind: types.Type) -> Expr:
     """The constant at an index that is known to be valid."""
     operand = _TabulatedOperand(values, lambda at: construct.calculated(Op.LT, index, at))
-    return _DecisionTree(block, kind, values[0]).of([operand], values)
+    return _LookupTreeBuilder(block, kind, values[0]).of([operand], values)
 
 
 def _result(block: blocks.PureBlock, function: Callable[..., Any], row: Sequence[Any]) -> Any:
@@ -180,7 +180,7 @@ def _either(block: blocks.PureBlock, cases: list[tuple[Expr, Expr]]) -> _Tabulat
     return _TabulatedOperand(values, tests.__getitem__)
 
 
-class _DecisionTree(NamedTuple):
+class _LookupTreeBuilder(NamedTuple):
     """Builds the decisions. `sample` is any value of the type `kind`."""
 
     block: blocks.PureBlock

@@ -20,7 +20,7 @@ from ..core.alias_facts import AliasTable
 from ..core.builder import Builder
 from ..core.context import SkipStatement
 from ..dispatch import hooks
-from ..values.eager_operands import RetainedChecks
+from ..values.eager_operands import ChecksKeptFromFolding
 from . import assertions, searches
 
 _UNUSED = Const(BOOL, False)
@@ -122,9 +122,9 @@ def _implicit_return(function: ast.FunctionDef) -> ast.stmt:
 
 def asserting(body: Builder) -> Do:
     """The value of an invariant that returns nothing: True, unless one of its assertions fails."""
-    count = body.unit[RetainedChecks].assertions
+    count = body.unit[ChecksKeptFromFolding].assertions
     made, _ = body.block(body.node.body, None)
-    if body.unit[RetainedChecks].assertions == count and not body.errors:
+    if body.unit[ChecksKeptFromFolding].assertions == count and not body.errors:
         message = f"{body.node.name}() neither returns nor asserts anything"
         body.fail(Code.EFFECT, message, body.node, "write `return ...` or `assert ...`")
     return Do(BOOL, tuple(made), construct.truth(True), body.span(body.node))

@@ -12,7 +12,7 @@ from typing import Any, TypeVar, cast
 
 from ...evaluation.traps import may_overflow
 from ...ir import walk
-from ...ir.analysis.commutativity import AccessSet, LoopIterations
+from ...ir.analysis.commutativity import IterationAccesses, LoopOrderAnalysis
 from ...ir.analysis.definedness import FITS, KnownFacts
 from ...ir.capacity import is_open
 from ...ir.nodes import (
@@ -44,13 +44,13 @@ from ..analysis import aliases
 from ..analysis.ordering import OrderTracker
 from ..core import construct
 from ..core.builder import Builder
-from ..core.context import LoopOrderVerdicts, SuspectLoops, loop_key
+from ..core.context import LoopOrderVerdicts, OrderRiskLoops, loop_key
 from ..dispatch import hooks
 
 N = TypeVar("N")
 
 
-def judged(body: Builder, root: N, doubts: SuspectLoops) -> N:
+def judged(body: Builder, root: N, doubts: OrderRiskLoops) -> N:
     """A translated unit with its checks for ties. Other loops become doubts, or errors."""
     loose = body.unit[OrderTracker].loose_loops
     verdicts = LoopOrderVerdicts(doubts, defaultdict(list), {})
@@ -60,7 +60,7 @@ def judged(body: Builder, root: N, doubts: SuspectLoops) -> N:
             if loop_key(loop) not in loose:
                 continue
             filled = body.unit[OrderTracker].filled_loosely[loop_key(loop)]
-            rounds = LoopIterations(_simplified(loop, filled), carried, known)
+            rounds = LoopOrderAnalysis(_simplified(loop, filled), carried, known)
             accesses = rounds.touched.items()
             rounds.touched = dict(part for one in accesses for part in _by_field(*one))
             trouble = rounds.trouble()
@@ -89,10 +89,10 @@ def may_hide(loop: For, carried: frozenset[str], known: KnownFacts) -> bool:
         wide = node.op is Op.COERCE and node.type == INT and may_overflow(node.args[0])
         return replace(node, label=FITS) if wide else node
 
-    return LoopIterations(walk.rewritten(loop, Apply | Mutate, roomy), carried, known).may_fail()
+    return LoopOrderAnalysis(walk.rewritten(loop, Apply | Mutate, roomy), carried, known).may_fail()
 
 
-def _by_field(name: str, touched: AccessSet) -> Iterator[tuple[str, AccessSet]]:
+def _by_field(name: str, touched: IterationAccesses) -> Iterator[tuple[str, IterationAccesses]]:
     """Split the accesses to a variable by the first step that is a string in every change."""
     for at in range(min((len(one.keys) for one in touched.writes), default=0)):
         fields = [_field(one.keys, at) for one in touched.writes]
@@ -100,7 +100,7 @@ def _by_field(name: str, touched: AccessSet) -> Iterator[tuple[str, AccessSet]]:
             for field in dict.fromkeys(fields):
                 reads = [one for one in touched.reads if _field(one[0], at) in (None, field)]
                 writes = [one for one in touched.writes if _field(one.keys, at) == field]
-                yield f"{field!r} in {name}", AccessSet(reads, writes)
+                yield f"{field!r} in {name}", IterationAccesses(reads, writes)
             return
     yield name, touched
 
@@ -111,7 +111,7 @@ def _field(keys: tuple[Expr, ...], at: int) -> str | None:
 
 
 def _simplified(loop: For, filled: frozenset[str]) -> For:
-    """The loop in terms that `LoopIterations` knows. The result is not well-typed.
+    """The loop in terms that `LoopOrderAnalysis` knows. The result is not well-typed.
 
     Indexes and fields are keys. The element is an entry of a set. Appending to a local in
     `filled` is a union, because that list is loose afterwards.

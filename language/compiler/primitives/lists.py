@@ -14,11 +14,11 @@ from ..core.builder import Builder
 from ..core.construct import calculated, integer, size
 from ..core.typing_rules import most_elements
 from ..dispatch import blocks, hooks
-from ..dispatch.tables import CHANGES, METHODS, MutatingMethod, MutationResult
+from ..dispatch.tables import CHANGES, METHODS, MutatingMethod, MutatorResult
 from ..values import arguments, selection, slices, streams, tuples
 
 
-def _popped(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
+def _popped(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutatorResult:
     body = block.body
     loose = ordering.is_loose(body.unit, old) and not hooks.computes_closure(body, node)
     at_end = all(ast.unparse(one) in ("0", "-1") for one in node.args)
@@ -39,7 +39,7 @@ def _popped(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> Mu
         index, new = integer(0), block.drop(old, integer(1))
     taken = aliases.bind_removed(body, block.at(old, index), block.out, node)
     sharing.note_taken(body.unit, taken, old)
-    return MutationResult(new, taken)
+    return MutatorResult(new, taken)
 
 
 def _position(block: blocks.PureBlock, items: Expr, node: ast.Call) -> Expr:
@@ -53,7 +53,7 @@ def _position(block: blocks.PureBlock, items: Expr, node: ast.Call) -> Expr:
     return calculated(Op.ADD, skipped, slices.first_index(block, part, wanted))
 
 
-def _extended(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
+def _extended(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutatorResult:
     body = block.body
     if name == "extendleft":
         ordering.require_fixed(body, old, node)
@@ -61,10 +61,10 @@ def _extended(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> 
     streams.require_apart(body, node.args[0], more, old)
     gains = aliases.elements_of(body.unit, more)
     parts = (old, more) if name == "extend" else (slices.backwards(block, more), old)
-    return MutationResult(block.joined(*parts), gains=gains)
+    return MutatorResult(block.joined(*parts), gains=gains)
 
 
-def _added(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
+def _added(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutatorResult:
     body = block.body
     if name != "append":
         ordering.require_fixed(body, old, node)
@@ -72,36 +72,36 @@ def _added(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> Mut
     gains = aliases.elements_of(body.unit, more)
     if name != "insert":
         parts = (old, more) if name == "append" else (more, old)
-        return MutationResult(block.joined(*parts), gains=gains)
+        return MutatorResult(block.joined(*parts), gains=gains)
     at = block.let(body.int_expression(node.args[0]))
     whole = block.joined(block.take(old, at), more, block.drop(old, at))
-    return MutationResult(block.within(whole, most_elements(old.type) + 1), gains=gains)
+    return MutatorResult(block.within(whole, most_elements(old.type) + 1), gains=gains)
 
 
-def _cleared(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
-    return MutationResult(Apply(old.type, Op.SEQ, span=block.span))
+def _cleared(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutatorResult:
+    return MutatorResult(Apply(old.type, Op.SEQ, span=block.span))
 
 
-def _reversed(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
+def _reversed(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutatorResult:
     ordering.require_fixed(block.body, old, node)
-    return MutationResult(slices.backwards(block, old))
+    return MutatorResult(slices.backwards(block, old))
 
 
-def _sorted(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
-    return MutationResult(selection.in_order(block, streams.over(block, old), node))
+def _sorted(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutatorResult:
+    return MutatorResult(selection.in_order(block, streams.over(block, old), node))
 
 
-def _removed(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
+def _removed(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutatorResult:
     item = arguments.item(block.body, node.args[0], arguments.element_hint(old))
-    return MutationResult(slices.with_item(block, old, slices.first_index(block, old, item), None))
+    return MutatorResult(slices.with_item(block, old, slices.first_index(block, old, item), None))
 
 
-def _rotated(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
+def _rotated(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutatorResult:
     ordering.require_fixed(block.body, old, node)
     steps = block.body.int_expression(node.args[0]) if node.args else integer(1)
     at = block.let(calculated(Op.MOD, calculated(Op.NEG, steps), calculated(Op.MAX, size(old), 1)))
     whole = block.joined(block.drop(old, at), block.take(old, at))
-    return MutationResult(block.within(whole, most_elements(old.type)))
+    return MutatorResult(block.within(whole, most_elements(old.type)))
 
 
 CHANGES.add((list, "append"), MutatingMethod(range(1, 2), _added))

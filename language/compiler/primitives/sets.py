@@ -20,7 +20,7 @@ from ..core.construct import integer
 from ..core.context import LazyIterable
 from ..core.typing_rules import BLANK_SET
 from ..dispatch import blocks
-from ..dispatch.tables import CHANGES, FUNCTIONS, METHODS, MutatingMethod, MutationResult
+from ..dispatch.tables import CHANGES, FUNCTIONS, METHODS, MutatingMethod, MutatorResult
 from ..functions.signatures import without_keywords
 from ..values import arguments, initial, ranges, streams
 from ..values.arguments import ANY_COUNT
@@ -104,25 +104,25 @@ def _unbound(body: Builder, node: ast.Call, expected: Type | None) -> Expr | Non
     return ordering.marked(body.unit, made, loose=True)
 
 
-def _popped(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
+def _popped(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutatorResult:
     text = ast.unparse(cast(ast.Attribute, node.func).value)
     advice = f"take any element: `x = choose({text})`, then `{text}.remove(x)`"
     block.body.fail(Code.ORDER, "a set has no first element to pop", node, advice)
 
 
-def _cleared(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
-    return MutationResult(Apply(old.type, Op.SET, span=block.span))
+def _cleared(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutatorResult:
+    return MutatorResult(Apply(old.type, Op.SET, span=block.span))
 
 
-def _updated(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
+def _updated(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutatorResult:
     body = block.body
     for given in node.args:
         if body.is_lazy(given) and ordering.is_loose(body.unit, old):
             streams.require_apart(body, given, as_set(body, given), old)
-    return MutationResult(_combined(block, old, name.removesuffix("_update"), node))
+    return MutatorResult(_combined(block, old, name.removesuffix("_update"), node))
 
 
-def _with_one(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutationResult:
+def _with_one(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> MutatorResult:
     body = block.body
     one = arguments.item(body, node.args[0], arguments.element_hint(old))
     class_uses.hashed(body, one, node.args[0], old, lookup=name != "add")
@@ -130,7 +130,7 @@ def _with_one(block: blocks.PureBlock, old: Expr, name: str, node: ast.Call) -> 
     if name == "remove":
         block.require(body.ordered(Op.LE, single, old, node), "set")
     sign = ast.BitOr() if name == "add" else ast.Sub()
-    return MutationResult(body.binary(sign, old, single, node))
+    return MutatorResult(body.binary(sign, old, single, node))
 
 
 CHANGES.add((set, "add"), MutatingMethod(range(1, 2), _with_one))

@@ -12,7 +12,7 @@ from ...declare.computed import parts_of
 from ...declare.records import has_identity, own_method
 from ...ir.nodes import Expr
 from ...ir.types import EnumType, is_string
-from ..checks.sharing import ConstantObjects
+from ..checks.sharing import ClassesOfConstants
 from ..core import symbols
 from ..core.builder import Builder
 from ..core.typing_rules import COLLECTIONS, is_object
@@ -27,7 +27,7 @@ def note_objects(body: Builder, value: object, node: ast.expr) -> bool:
         advice = "refer to the other object by its index or key"
         body.fail(Code.TYPE, "this constant contains itself", node, advice)
     found = [cls for cls in classes if has_identity(cls) or own_method(cls, "__call__")]
-    body.unit[ConstantObjects].classes.update(body.record(cls, node).name for cls in found)
+    body.unit[ClassesOfConstants].classes.update(body.record(cls, node).name for cls in found)
     return bool(found)
 
 

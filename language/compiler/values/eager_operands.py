@@ -15,7 +15,7 @@ from ..core.builder import Builder
 _FAILING = Op.AT, Op.CHECK, Op.FLOORDIV, Op.MOD
 
 
-class RetainedChecks:
+class ChecksKeptFromFolding:
     """The checks of one round that have to survive constant folding."""
 
     def __init__(self) -> None:
@@ -47,13 +47,13 @@ def _checks_type(part: Apply) -> bool:
 
 def keeping_claims(body: Builder, node: ast.expr, value: Expr) -> Expr:
     """Put back operands with assertions that were folded away, as in `isinstance(f(x), A)`."""
-    known, kept = body.unit[RetainedChecks].claiming, locals_bound(value)
+    known, kept = body.unit[ChecksKeptFromFolding].claiming, locals_bound(value)
     operands = [known.pop(one) for one in _strict(node) if one in known]
     lost = [
         one
         for one in operands
         if not locals_bound(one) <= kept
-        or (body.unit[RetainedChecks].late and _unbound(one) - _unbound(value))
+        or (body.unit[ChecksKeptFromFolding].late and _unbound(one) - _unbound(value))
     ]
     known[node] = after(body, lost, value)
     return known[node]

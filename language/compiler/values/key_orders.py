@@ -48,7 +48,7 @@ def in_order(body: Builder, whole: Expr, node: ast.expr) -> Expr | None:
     return hooks.ordered_keys(body, whole, node)
 
 
-class DictOrderNeeds:
+class DictsNeedingOrder:
     """Collects the dicts whose order the units of a spec may need."""
 
     def __init__(self, shape: SpecSchema) -> None:

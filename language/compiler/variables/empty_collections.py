@@ -15,12 +15,12 @@ from ...ir.nodes import Apply, Comprehension, Expr, Fold, Local, Op
 from ..analysis import aliases, class_flow
 from ..core import construct
 from ..core.builder import Builder
-from ..core.context import LoadTimeConstant, PersistentAnalysis, Retranslate
+from ..core.context import CrossRoundAnalysis, LoadTimeConstant, Retranslate
 from ..core.typing_rules import has_blank, is_blank, join, without_none
 from ..dispatch import blocks
 
 
-class ElementTypes(PersistentAnalysis):
+class ElementTypes(CrossRoundAnalysis):
     """The types that later stores have shown, by the place of the empty collection."""
 
     def __init__(self) -> None:

@@ -1,7 +1,7 @@
 """Types `x = None` by the next value that is stored to `x`.
 
 Until then the local is blank: it can only be None, so code that needs a value is skipped. The first
-other value is noted in `OptionalTypes`, and the translation starts again.
+other value is noted in `InferredOptionalTypes`, and the translation starts again.
 """
 
 from __future__ import annotations
@@ -13,13 +13,13 @@ from ...ir.nodes import Const, Expr, Local, SourceSpan, Stmt
 from ...ir.types import BOOL, OptionType, Type
 from ..core import construct
 from ..core.builder import Builder
-from ..core.context import PersistentAnalysis, Retranslate
+from ..core.context import CrossRoundAnalysis, Retranslate
 from ..core.typing_rules import with_none
 
 _UNKNOWN = OptionType(BOOL)
 
 
-class OptionalTypes(PersistentAnalysis):
+class InferredOptionalTypes(CrossRoundAnalysis):
     """The types that later stores have shown, by the place of the first None."""
 
     def __init__(self) -> None:
@@ -41,13 +41,13 @@ def typed(body: Builder, local: str, value: Expr, node: ast.expr) -> Expr:
         value = construct.none(_UNKNOWN, value.span)
     if not (isinstance(value, Const) and value.type == _UNKNOWN) or local in unit.hints:
         if local in unit.blank:
-            unit[OptionalTypes].known[unit.blank[local]] = value.type
+            unit[InferredOptionalTypes].known[unit.blank[local]] = value.type
             raise Retranslate
         return value
     # The numbers in the names of locals change when skipped code comes back.
     key = (*body.site, body.span(node), getattr(node, "id", ""))
-    known: Type | None = unit[OptionalTypes].known.get(key) or unit.types.get(local)
-    if known is None or (key not in unit[OptionalTypes].known and local not in unit.bound):
+    known: Type | None = unit[InferredOptionalTypes].known.get(key) or unit.types.get(local)
+    if known is None or (key not in unit[InferredOptionalTypes].known and local not in unit.bound):
         unit.blank[local] = key
         return value
     return construct.none(with_none(known), value.span)

@@ -22,7 +22,7 @@ from ..core.typing_rules import join
 from .empty_collections import ElementTypes
 
 
-class RetypedNames:
+class RetypedLocals:
     """The names of a function that were taken from their locals, each with its earlier meaning."""
 
     def __init__(self) -> None:
@@ -40,7 +40,7 @@ def release(body: Builder, target: ast.Name, value: Expr) -> None:
         return
     old = body.unit.type_of(found.name, found.type)
     if aliases.may_be_live(old) and join(old, value.type) is None and _is_top_level(body, target):
-        body.states[RetypedNames].names.append((target.id, body.names.pop(target.id)))
+        body.states[RetypedLocals].names.append((target.id, body.names.pop(target.id)))
 
 
 def as_source(body: Builder, target: ast.Name, value: Expr) -> Expr:

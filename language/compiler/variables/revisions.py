@@ -21,8 +21,8 @@ from ...syntax.forms import TEXT, text_of
 from ...syntax.scopes import assigned_in, own_statements, parents_in
 from ...syntax.templates import edited, located, noted
 from ..core.builder import Builder
-from ..core.context import CompileUnit, PersistentAnalysis, Retranslate
-from ..values.eager_operands import RetainedChecks
+from ..core.context import CompileUnit, CrossRoundAnalysis, Retranslate
+from ..values.eager_operands import ChecksKeptFromFolding
 
 _LATE = SyntaxFact[str]()
 """A target gives this name its first None, which stands for no value."""
@@ -30,7 +30,7 @@ _POSITION = SyntaxFact[bool]()
 """A subscript only picks a position for `by_position`."""
 
 
-class RewrittenFunctions(PersistentAnalysis):
+class RewrittenFunctions(CrossRoundAnalysis):
     """The latest form of each function that was rewritten."""
 
     def __init__(self) -> None:
@@ -114,9 +114,9 @@ def _refuse(body: Builder, node: ast.Name) -> NoReturn:
 def note_store(body: Builder, local: str, value: Expr, target: ast.expr) -> None:
     """Keep a None of the author's out of a local in which None stands for no value."""
     if isinstance(target, ast.Name) and _LATE.get(target):
-        body.unit[RetainedChecks].late[local] = target
-    elif local in body.unit[RetainedChecks].late and isinstance(value.type, OptionType):
-        _refuse(body, body.unit[RetainedChecks].late[local])
+        body.unit[ChecksKeptFromFolding].late[local] = target
+    elif local in body.unit[ChecksKeptFromFolding].late and isinstance(value.type, OptionType):
+        _refuse(body, body.unit[ChecksKeptFromFolding].late[local])
 
 
 def present(body: Builder, value: Expr, node: ast.Name) -> Expr:
@@ -126,7 +126,7 @@ def present(body: Builder, value: Expr, node: ast.Name) -> Expr:
     if not isinstance(value.type, OptionType):
         return value
     # Like an assertion, the read has to survive constant folding.
-    body.unit[RetainedChecks].late_reads += 1
+    body.unit[ChecksKeptFromFolding].late_reads += 1
     label = UNBOUND + node.id
     return Apply(value.type.inner, Op.NARROW, (value,), label=label, span=body.span(node))
 

@@ -89,19 +89,19 @@ class LoopWrite:
 
 
 @dataclass
-class AccessSet:
+class IterationAccesses:
     """The accesses of a round to one variable or local."""
 
     reads: list[tuple[Keys, SourceSpan | None]] = field(default_factory=list)
     writes: list[LoopWrite] = field(default_factory=list)
 
-    def by_field(self) -> list[AccessSet]:
+    def by_field(self) -> list[IterationAccesses]:
         """Split the accesses into groups that are disjoint, because they name different fields."""
         keys = [*(keys for keys, _ in self.reads), *(write.keys for write in self.writes)]
         for column in () if any(w.below for w in self.writes) else zip(*keys, strict=False):
             names = [key.value for key in column if isinstance(key, Const) and is_string(key.type)]
             if len(names) == len(keys) and len(set(names)) > 1:
-                groups = {name: AccessSet() for name in names}
+                groups = {name: IterationAccesses() for name in names}
                 for name, read in zip(names, self.reads, strict=False):
                     groups[name].reads.append(read)
                 for name, write in zip(names[len(self.reads) :], self.writes, strict=True):
@@ -111,7 +111,7 @@ class AccessSet:
 
 
 @dataclass(frozen=True)
-class OrderConflict:
+class LoopOrderHazard:
     """An access to `name` that may make the order of rounds matter, with its position.
 
     `kept`: it gets the element of one round, in preference to those of others, or the elements in
@@ -124,7 +124,7 @@ class OrderConflict:
     surely: bool = False
 
 
-class LoopIterations:
+class LoopOrderAnalysis:
     """The rounds of one loop. `carried`: locals that a round leaves to the next, or behind."""
 
     def __init__(self, loop: For, carried: frozenset[str], known: KnownFacts) -> None:
@@ -133,7 +133,7 @@ class LoopIterations:
         self.carried = carried
         self.inner = locals_bound(loop.body) | {loop.binder.name}
         self._changed = state_written(loop.body)
-        self.touched: dict[str, AccessSet] = {}
+        self.touched: dict[str, IterationAccesses] = {}
         self._guards: tuple[Expr, ...] = ()
         self._cuts = False  # a round may end the whole step
         self._fails: list[SourceSpan | None] = []  # where one round may fail, and another not
@@ -145,7 +145,7 @@ class LoopIterations:
             self._guards = (unfiltered.plain(loop.binder.condition),)
         self._block(loop.body, start.within(loop.binder))
 
-    def trouble(self) -> OrderConflict | None:
+    def trouble(self) -> LoopOrderHazard | None:
         """The obstacle to reordering the rounds, or None if they commute."""
         found = [
             self._named(name, touched)
@@ -157,7 +157,7 @@ class LoopIterations:
             # Where an element is kept, there is something to write instead.
             return max(found, key=lambda trouble: (trouble.surely, trouble.kept))
         if self._cuts and self._fails:
-            return OrderConflict("", self._fails[0])
+            return LoopOrderHazard("", self._fails[0])
         return None
 
     def may_fail(self) -> bool:
@@ -166,7 +166,7 @@ class LoopIterations:
 
     # --- The verdict ---
 
-    def _is_own(self, touched: AccessSet) -> bool:
+    def _is_own(self, touched: IterationAccesses) -> bool:
         """True if different rounds access disjoint entries."""
         limits = {write.below for write in touched.writes}
         if len(limits) > 1:
@@ -178,7 +178,7 @@ class LoopIterations:
             for i in range(depth)
         )
 
-    def _commutes(self, touched: AccessSet) -> bool:
+    def _commutes(self, touched: IterationAccesses) -> bool:
         writes = touched.writes
         if touched.reads or len({(write.below, write.start) for write in writes}) > 1:
             return False
@@ -201,16 +201,16 @@ class LoopIterations:
         changing = self.inner - locals_bound((expr,))
         return changing.isdisjoint(locals_read(expr)) and self._changed.isdisjoint(state_read(expr))
 
-    def _named(self, name: str, touched: AccessSet) -> OrderConflict:
+    def _named(self, name: str, touched: IterationAccesses) -> LoopOrderHazard:
         kept = [write for write in touched.writes if self._keeps_one(write)]
         if not kept:
-            return OrderConflict(name, touched.writes[0].span)
+            return LoopOrderHazard(name, touched.writes[0].span)
         whole = self.loop.binder.source
         everybody = isinstance(whole, Apply) and whole.op is Op.DOMAIN
         write = next((one for one in kept if self._happens(one, name)), None)
         if write is None or not everybody:
-            return OrderConflict(name, kept[0].span, kept=True)
-        return OrderConflict(name, write.span, kept=True, surely=True)
+            return LoopOrderHazard(name, kept[0].span, kept=True)
+        return LoopOrderHazard(name, write.span, kept=True, surely=True)
 
     def _keeps_one(self, write: LoopWrite) -> bool:
         """True if a change stores the element itself, other than in the element's own entry."""
@@ -482,8 +482,8 @@ class LoopIterations:
         if binder.condition is not None:
             self._note_reads(binder.condition, known.without([binder.name]))
 
-    def _of(self, name: str) -> AccessSet:
-        return self.touched.setdefault(name, AccessSet())
+    def _of(self, name: str) -> IterationAccesses:
+        return self.touched.setdefault(name, IterationAccesses())
 
     def _note(self, name: str, write: LoopWrite) -> None:
         self._of(name).writes.append(write)

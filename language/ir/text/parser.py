@@ -50,7 +50,7 @@ from ..nodes import (
 )
 from ..sexpr import IRSyntaxError, Node, SexprAtom, SexprList, error, read, unquoted
 from ..signatures import IllTypedError, element_type, natural_fold_type, natural_type
-from ..type_text import PrintedDefault
+from ..type_text import ParsedDictDefault
 
 __all__ = ["IRSyntaxError", "parse_ir"]
 
@@ -291,7 +291,7 @@ class _SpecParser:
                 return dict_of(self.type(parts[0]), self.type(parts[1]), _capacity(parts[2:]))
             case "family", 3 if isinstance(plain := self.type(parts[2]), types.DictType):
                 family, default = (unquote(_name(part)) for part in parts[:2])
-                printed = PrintedDefault(default)
+                printed = ParsedDictDefault(default)
                 return dict_of(plain.key, plain.value, plain.capacity, family, printed)
             case "tuple", _:
                 return types.tuple_of(map(self.type, parts))

@@ -6,7 +6,7 @@ import random
 from collections import Counter
 from itertools import groupby, pairwise
 
-from quorate.checkers.code.lifting.search import AbstractStages, LiftingSearch
+from quorate.checkers.code.lifting.search import AbstractStateTargets, LiftingSearch
 from quorate.language.ir.nodes import TrapKind
 from quorate.language.values.labels import Transition, Trap
 
@@ -25,7 +25,7 @@ class Graph:
         self.edges = [(a, b) for a in states for b in states if pick.random() < 0.3]
         self.ends = {one for one in [*self.edges, *zip(states)] if pick.random() < 0.3}
         self.stages = [one for one, _ in groupby(pick.choices(range(3), k=pick.randint(1, 6)))]
-        self.course = AbstractStages(
+        self.course = AbstractStateTargets(
             self.stages, self.colour.__getitem__, lambda s: tuple(s) in self.ends
         )
 
@@ -105,5 +105,5 @@ class Endless:
 
 def test_endless_stuttering_in_a_dead_end_does_not_hide_the_run():
     assert LiftingSearch(
-        Endless(), AbstractStages([0, 1, 2], lambda s: s[0], lambda _: True), 100
+        Endless(), AbstractStateTargets([0, 1, 2], lambda s: s[0], lambda _: True), 100
     ).run()

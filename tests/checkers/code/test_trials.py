@@ -12,13 +12,13 @@ import pytest
 
 from quorate.checkers.code.mutation.checks import (
     RUNS,
-    ConformanceSample,
     MutantCheck,
+    MutantConformanceCheck,
     select,
     turns,
 )
 from quorate.checkers.code.mutation.sources import source_mutants
-from quorate.checkers.code.mutation.testing import UnitTestCheck
+from quorate.checkers.code.mutation.testing import MutantUnitTestCheck
 from quorate.checkers.code.mutation.trials import (
     MutationTarget,
     implementation_modules,
@@ -80,7 +80,7 @@ def code(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> MutationTarget:
     monkeypatch.delitem(sys.modules, "ballot_box", raising=False)
     importlib.import_module("ballot_box")
     instance = instantiate(Ballot, {"voters": 4})
-    stretch = ConformanceSample(
+    stretch = MutantConformanceCheck(
         "four", lambda: importlib.import_module("ballot_box").Adapter(), instance
     )
     return MutationTarget(("ballot_box",), (stretch,))
@@ -112,7 +112,7 @@ def test_a_box_can_be_closed():
 def test_the_codes_own_tests_notice_a_mistake(code: MutationTarget, tmp_path: Path) -> None:
     file = tmp_path / "test_box.py"
     file.write_text(TESTS)
-    tests = UnitTestCheck.of((str(file),), patience=600)
+    tests = MutantUnitTestCheck.of((str(file),), patience=600)
     wrong = {
         one.place.text: one.code
         for one in source_mutants(str(tmp_path / "ballot_box.py"))
@@ -127,13 +127,13 @@ def test_the_codes_own_tests_notice_a_mistake(code: MutationTarget, tmp_path: Pa
 def test_tests_that_fail_by_themselves_are_refused(tmp_path: Path) -> None:
     (tmp_path / "test_box.py").write_text("def test_nothing():\n    assert False\n")
     with pytest.raises(ValueError, match="tests fail on the unmutated code: 1 failed"):
-        UnitTestCheck.of((str(tmp_path),), patience=600)
+        MutantUnitTestCheck.of((str(tmp_path),), patience=600)
 
 
 def test_tests_are_asked_where_no_run_notices(
     code: MutationTarget, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(UnitTestCheck, "notice", lambda *_: "tests in some")
+    monkeypatch.setattr(MutantUnitTestCheck, "notice", lambda *_: "tests in some")
     found = {one.place.text: one.noticed for one in judge_code_mutants(code)}
     assert found["self.closed = True"] == ("tests in some",)
     assert found["self.passed = True"] == ("four",)
@@ -141,7 +141,7 @@ def test_tests_are_asked_where_no_run_notices(
 
 def test_several_processes_find_what_one_finds(code: MutationTarget) -> None:
     (stretch,) = code.checks
-    assert isinstance(stretch, ConformanceSample)
+    assert isinstance(stretch, MutantConformanceCheck)
     anew = replace(code, checks=(replace(stretch),))
     alone = list(judge_code_mutants(anew, most=5))
     assert list(judge_code_mutants(code, most=5, workers=2)) == alone
@@ -208,7 +208,7 @@ def test_code_that_does_not_follow_its_spec_is_refused(code: MutationTarget) -> 
     three = instantiate(Ballot, {"voters": 3})
     box = importlib.import_module("ballot_box")
     box.Box.count = lambda self: None
-    stretch = ConformanceSample("three", box.Adapter, three)
+    stretch = MutantConformanceCheck("three", box.Adapter, three)
     with pytest.raises(ValueError, match="does not follow three"):
         list(judge_code_mutants(MutationTarget(code.modules, (stretch,))))
 

@@ -11,7 +11,7 @@ import pytest
 from quorate.checkers.code.simulation import walk
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.specs.confirmation import ReferenceRun, TraceConfirmer
-from quorate.checkers.specs.stateful.fair_runs import FairRunTester
+from quorate.checkers.specs.stateful.fair_runs import LivenessFuzzer
 from quorate.checkers.specs.stateful.search import RandomSearch, RandomSearchLimits, search
 from quorate.checkers.specs.symbolic import bmc, induction
 from quorate.checkers.specs.symbolic.lassos import LassoSearch
@@ -219,7 +219,7 @@ def refuted_by_random_runs(instance: Instance, runs: int) -> set[str]:
     walks = [drawing.walker.run(drawing.chance) for _ in range(runs)]
     found = set()
     for item in instance.ir.properties:
-        fair = FairRunTester(instance, [item], drawing.walker, "stateful", 0, 50)
+        fair = LivenessFuzzer(instance, [item], drawing.walker, "stateful", 0, 50)
         if any(fair.go_on(one, 10**9, NO_DEADLINE) for one in walks):
             found.add(item.name)
     return found

@@ -12,13 +12,13 @@ import pytest
 from quorate.checkers.code.mutation.sources import source_mutants
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
-from quorate.checkers.specs.explorer.bfs.expansion import BatchExpander
+from quorate.checkers.specs.explorer.bfs.expansion import StateExpander
 from quorate.checkers.specs.explorer.queries.variants import ReachableStates
 from quorate.checkers.specs.mutation import judging
 from quorate.checkers.specs.mutation.judging import (
     NOTHING,
-    ExpectedResults,
     MutantVerdict,
+    MutationBaseline,
     judge_mutants,
 )
 from quorate.checkers.specs.mutation.sites import place_of
@@ -75,7 +75,7 @@ def judged(voters: int, generated: int | None = None) -> dict[tuple[str, str], M
     instance = instantiate(Ballot, {"voters": voters})
     clean = explore(instance)
     assert clean.verdict is Verdict.HOLDS
-    expected = ExpectedResults(
+    expected = MutationBaseline(
         "some", instance, ("by_most",), ("passes",), clean.distinct_states or 0, generated=generated
     )
     return {(one.mistake, one.place.source): one for one in judge_mutants([expected])}
@@ -140,14 +140,14 @@ def test_what_changes_nothing_has_the_same_graph(voters: int) -> None:
 
 
 def test_a_comparison_stops_once_the_mutant_has_more_steps(monkeypatch) -> None:
-    sizes, expand = [], BatchExpander.__call__
+    sizes, expand = [], StateExpander.__call__
 
     def counting(*arguments):
         steps, counts = expand(*arguments)
         sizes.append(len(steps))
         return steps, counts
 
-    monkeypatch.setattr(BatchExpander, "__call__", counting)
+    monkeypatch.setattr(StateExpander, "__call__", counting)
     instance = instantiate(Ballot, {"voters": 4})
     unguarded = next(one for one in mutations(instance.ir) if "guard" in one.kind)
     assert not ReachableStates.of(instance).alike(unguarded.made_in(instance.ir))

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from quorate.cli.catalog import packages
-from quorate.cli.commands.bisect import VersionBisection, VersionResult
+from quorate.cli.commands.bisect import BisectStepResult, VersionBisection
 from quorate.support.errors import UsageError
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.goldens import assert_golden
@@ -179,9 +179,9 @@ def test_a_library_that_is_not_installed_can_be_had_by_version(
 def search(told: str) -> VersionBisection:
     """A search of versions that are `b`ad, `g`ood, or `?`."""
 
-    def attempt(version: str) -> VersionResult:
+    def attempt(version: str) -> BisectStepResult:
         bad = {"b": True, "g": False, "?": None}[told[int(version)]]
-        return VersionResult(bad, Outcome.REPRODUCED, "")
+        return BisectStepResult(bad, Outcome.REPRODUCED, "")
 
     return VersionBisection(tuple(map(str, range(len(told)))), attempt)
 
@@ -231,9 +231,9 @@ def test_versions_that_alternate_are_noticed() -> None:
 def test_an_interrupt_is_answered_with_what_was_tried(
     trace: Path, quorate: Quorate, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    attempts = iter([VersionResult(False, Outcome.STATE_MISMATCH, "")])
+    attempts = iter([BisectStepResult(False, Outcome.STATE_MISMATCH, "")])
 
-    def attempt(loaded: object, against: str) -> VersionResult:
+    def attempt(loaded: object, against: str) -> BisectStepResult:
         for one in attempts:
             return one
         raise KeyboardInterrupt

@@ -9,13 +9,13 @@ from pathlib import Path
 
 from quorate.cli.explore_server.questions import ExploreOptions
 from quorate.cli.explore_server.server import ExploreServer
-from quorate.cli.explore_server.worker import SpecProcess
+from quorate.cli.explore_server.worker import SpecWorker
 
 
 @contextlib.contextmanager
 def served(model: str, traces: Path, *settings: str) -> Iterator[ExploreServer]:
     options = ExploreOptions(model, None, settings, (), None, traces, 120)
-    with contextlib.closing(SpecProcess(options)) as worker, ExploreServer(worker, 0) as server:
+    with contextlib.closing(SpecWorker(options)) as worker, ExploreServer(worker, 0) as server:
         thread = threading.Thread(target=server.serve_forever, args=(0.02,))
         thread.start()
         try:

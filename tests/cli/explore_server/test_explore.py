@@ -13,7 +13,7 @@ import pytest
 from quorate.checkers.specs.stepping import navigator
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.explore_server import session as sessions
-from quorate.cli.explore_server.questions import ExploreOptions, PageRequest
+from quorate.cli.explore_server.questions import ExploreOptions, WebUiRequest
 from quorate.support.errors import UsageError
 from quorate.tests.cli.explore_server.serving import served
 from quorate.tests.cli.specs import LOCK, edited, write
@@ -32,7 +32,7 @@ def explore(quorate):
             ExploreOptions(model, None, (), flaws, trace, Path("traces"), 120)
         )
         assert session._opened[""].instance.compiled is (spec != UNCOMPILED)
-        return lambda kind, query="": session.answer(PageRequest.of(kind, query.removeprefix("#")))
+        return lambda kind, query="": session.answer(WebUiRequest.of(kind, query.removeprefix("#")))
 
     return opened
 

@@ -9,7 +9,7 @@ import pytest
 
 from quorate.checkers.specs.explorer import SearchProgress, explore
 from quorate.checkers.specs.explorer.bfs import search
-from quorate.checkers.specs.explorer.forecast import ForecastRange, SearchForecast
+from quorate.checkers.specs.explorer.forecast import SearchForecast, SearchForecastRange
 from quorate.checkers.specs.explorer.jit.background import SubprocessCall
 from quorate.cli.catalog.registry import find
 from quorate.cli.catalog.settings import resolve_settings
@@ -107,13 +107,15 @@ def test_a_forecast_waits_for_states(capsys: pytest.CaptureFixture[str]) -> None
 
 def test_the_words_of_a_forecast() -> None:
     known = SearchForecast(
-        ForecastRange(123_456, 2.44e9), ForecastRange(0.52, 5400), ForecastRange(1 << 20, 3 << 30)
+        SearchForecastRange(123_456, 2.44e9),
+        SearchForecastRange(0.52, 5400),
+        SearchForecastRange(1 << 20, 3 << 30),
     )
     assert progress.expected(known, 2 << 30) == (
         "forecast: likely 120,000 to 2.4 billion states in all, 0.52 s to 1.5 h, 1 MiB to 3.0 GiB"
         " (this machine has 2.0 GiB)"
     )
-    unknown = SearchForecast(*(ForecastRange(low, math.inf) for low in (13e6, 90, 1 << 30)))
+    unknown = SearchForecast(*(SearchForecastRange(low, math.inf) for low in (13e6, 90, 1 << 30)))
     assert progress.expected(unknown, 2 << 30) == (
         "forecast: no end is in sight yet; likely more than 13 million states, 1.5 min and 1.0 GiB"
     )

@@ -12,7 +12,7 @@ from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.second_opinion import comparison
 from quorate.checkers.specs.second_opinion.background import BackgroundCrossCheck
 from quorate.language import instantiate
-from quorate.language.cpython.views import ViewFactory
+from quorate.language.cpython.views import ObjectViewFactory
 from quorate.language.cpython_fallback import under_cpython
 from quorate.tests.checkers.specs.cpython.specs import source
 from quorate.tests.cli.specs import write
@@ -206,7 +206,7 @@ claim: not self.due"""
     trace = check(body, "--json", "-", before="from decimal import Decimal").json["violations"][0]
     assert "put(x)" in quorate("export", trace["trace"], "--to", "mermaid").out
     assert quorate("export", trace["trace"], "--to", "tlc", "--model", "jobs.py").status == 2
-    viewed = ViewFactory({})({Decimal("1.5"): {(b"a", 1)}})
+    viewed = ObjectViewFactory({})({Decimal("1.5"): {(b"a", 1)}})
     assert not list(differences(viewed, {Decimal("1.5"): {(b"a", 1)}}, "due"))
     assert list(differences(viewed, {Decimal("1.5"): {(b"b", 1)}}, "due"))
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from quorate.harness import StepRefused
-from quorate.harness.sessions import DriftingClocks, ValueBindings, at_first
+from quorate.harness.sessions import DriftingClocks, OpaqueValueBindings, at_first
 from quorate.language import Node
 from quorate.language.ir.nodes import Kind
 from quorate.tests.harness.sessions.post import (
@@ -79,7 +79,7 @@ def test_time_shows_only_where_there_are_clocks() -> None:
 
 
 def test_a_value_stands_for_one_thing_and_one_thing_has_one_value() -> None:
-    meanings = ValueBindings()
+    meanings = OpaqueValueBindings()
     meanings.note("v1", ("a", "b"))
     meanings.note("v1", ("a", "b"))
     with pytest.raises(StepRefused, match="v1 stands for that, not v2"):
@@ -92,7 +92,7 @@ def test_a_value_stands_for_one_thing_and_one_thing_has_one_value() -> None:
 
 
 def test_what_is_refused_leaves_the_meanings_as_they_were() -> None:
-    meanings = ValueBindings()
+    meanings = OpaqueValueBindings()
     meanings.note("v1", 1)
     with pytest.raises(StepRefused):
         meanings.note("v1", 2)

@@ -12,7 +12,7 @@ import pytest
 
 from quorate.cli.catalog.layers import select_layer
 from quorate.cli.catalog.registry import find
-from quorate.cli.commands.validate import ValidationOptions, validate_log
+from quorate.cli.commands.validate import LogCheckOptions, validate_log
 from quorate.runtime.node.cluster import LocalCluster
 from quorate.runtime.storage.file import tear
 from quorate.support.results import Status
@@ -26,7 +26,7 @@ def validated(folder, lines):
     (log := folder / "all.ndjson").write_text("".join(f"{json.dumps(one)}\n" for one in lines))
     model, settings = select_layer(find("raft"), None, None, None)
     return validate_log(
-        str(log), model, settings, options=ValidationOptions("served"), json=None
+        str(log), model, settings, options=LogCheckOptions("served"), json=None
     ).status
 
 

@@ -94,7 +94,7 @@ def test_a_translation_cannot_depend_on_the_extensions_that_earlier_ones_have_lo
     for table in TABLES:
         for key in list(table):
             extension = home(table.get(key))
-            made_by_one = key in (nodes.KnownName, nodes.RecursionCutoff)
+            made_by_one = key in (nodes.OneOfNamesExpr, nodes.RecursionCutoff)
             own_syntax = isinstance(key, type) and (home(key) or made_by_one)
             assert extension in (None, registry.claimant(key)) or own_syntax, key
 

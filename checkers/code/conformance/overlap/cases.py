@@ -14,7 +14,7 @@ import numpy as np
 from .....harness.lockstep.session_run import BY_ENVIRONMENT
 from .....language.declare.processes import ALL_ENDED, move_of
 from .....language.instance import Instance
-from .....language.retries import GrowingEvaluator
+from .....language.retries import AutoCapacityEvaluator
 from .....language.values.core import State
 from .....language.values.labels import Label, Trap
 from .....traces.display.events import SYSTEM, infer_event
@@ -70,7 +70,7 @@ class LabelFollower:
     """Follows labels through a spec."""
 
     def __init__(self, instance: Instance) -> None:
-        self._semantics = GrowingEvaluator(instance, instance)
+        self._semantics = AutoCapacityEvaluator(instance, instance)
         self._names = [one.name for one in instance.ir.variables]
 
     def named(self, state: State) -> Named:

@@ -14,7 +14,7 @@ from typing import Any, cast
 from .....harness.adapter import AnyAdapter, ConcurrentAdapter, NondeterministicStep, StepRefused
 from .....harness.event_loop.loop import SimulatedLoop
 from .....harness.event_loop.schedule import Schedule
-from .....harness.event_loop.scheduler import AbortKind, AbortReason, DecisionMaker, PendingEvent
+from .....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser, PendingEvent
 from .....harness.event_loop.sessions import SessionDriver, process_name
 from .....harness.lockstep.scheduled import LATE
 from .....harness.lockstep.session_run import is_passive
@@ -45,7 +45,7 @@ _RESTS = 40  # times that the state of free processes is read
 
 
 @dataclass(frozen=True)
-class _ClosestOrdering:
+class _ClosestStepOrder:
     """The order of the steps that comes nearest to what the code did, and the differences."""
 
     order: tuple[Label, ...] = ()
@@ -141,7 +141,7 @@ class OverlapTester:
     ) -> bool:
         """Take steps one by one; False if the code fails on the way."""
         program = partial(self._one_by_one, case, order, calls)
-        ran = run(program, DecisionMaker(Schedule()), patience=math.inf, limit=SECONDS)
+        ran = run(program, DelayChooser(Schedule()), patience=math.inf, limit=SECONDS)
         return ran.ending is None
 
     def _fair(self, case: OverlapCase) -> OverlapCase | None:
@@ -208,7 +208,7 @@ class OverlapTester:
         scheduler = cast(SimulatedLoop, asyncio.get_running_loop()).scheduler
         case = self._case_of(schedule := scheduler.chooser.schedule)
         if schedule.seed % SEEDS < len(self.cases):  # each case first runs without delays
-            scheduler.chooser = DecisionMaker(schedule)
+            scheduler.chooser = DelayChooser(schedule)
         driver = await self._arrive(case, calls)
         scheduler.fault_free, driver.loop.hidden = False, asyncio.current_task()
         work = self._free_processes if self._is_of_processes(case) else self._lanes
@@ -253,7 +253,7 @@ class OverlapTester:
             if found := state_differences(shown, await driver.shown()):
                 steps = " and ".join(step_text(one) for lane in case.lanes for one in lane)
                 text = f"{_fields(found)} changed after {steps} had ended{pending}"
-                data = _ClosestOrdering(case.steps, found)
+                data = _ClosestStepOrder(case.steps, found)
                 driver.loop.scheduler.end(AbortReason(AbortKind.RAISED, text, "late", data=data))
         return tasks
 
@@ -270,7 +270,7 @@ class OverlapTester:
             taken = self._paths.taken(case.states[-1], (one.label for one in order))
             last = self._paths.named(taken[-1][1] if taken else case.states[-1])
             labels = tuple(one for one, _ in taken)
-            found.append(_ClosestOrdering(labels, state_differences(last, shown)))
+            found.append(_ClosestStepOrder(labels, state_differences(last, shown)))
         nearest = min(found, key=lambda one: len(one.differences))
         answers = list(told(calls, self._oracle))
         steps = [step_text(label) + result for label, result in answers]
@@ -317,7 +317,7 @@ class OverlapTester:
             text += driver.pending() if end == "stuck" else ""
             kind = AbortKind.RAISED if follows is False else AbortKind.OUT_OF_TIME
             text += "" if follows is False else ", as far as it was searched"
-            nearest = _ClosestOrdering(case.steps)
+            nearest = _ClosestStepOrder(case.steps)
             loop.scheduler.end(AbortReason(kind, text, f"unexplained {end}", data=nearest))
         return tasks
 
@@ -327,7 +327,7 @@ class OverlapTester:
         if found.failure is None or found.ending is None or found.saved is None:
             return None
         case, ending = self._case_of(found.failure.schedule), found.ending
-        nearest = ending.data or _ClosestOrdering(case.steps)
+        nearest = ending.data or _ClosestStepOrder(case.steps)
         taken = self._paths.taken(case.states[-1], nearest.order)
         reason = "; ".join([ending.text, *ending.details[:3]])
         if ending.data is None and not self._is_of_processes(case):

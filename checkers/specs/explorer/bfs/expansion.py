@@ -34,7 +34,7 @@ def states_found_by(search: BreadthFirstSearch) -> Rows:
     return rows
 
 
-class BatchExpander:
+class StateExpander:
     """Takes all steps of compiled code out of states. `trapped`: one of them had no next state.
 
     `left_out` counts the steps that each bound of the model has left out so far.

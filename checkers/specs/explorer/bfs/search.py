@@ -19,7 +19,7 @@ from ..jit.functions import SpecEntryPoints
 from ..store.interface import ExpandStatus, StateStore, StateStoreError
 from ..store.local import LocalStateStore
 from ..threads.memory import address_of, memory_budget
-from ..threads.workers import MOST_LEVELS, FindingCandidate, Words
+from ..threads.workers import MOST_LEVELS, ViolationCandidate, Words
 
 if TYPE_CHECKING:
     from ..store.checkpoint import Checkpoint
@@ -443,7 +443,7 @@ _OTHERS = {
 """Their kinds, and their levels relative to the one that was being found."""
 
 
-def _hit(table: int, number: int, found: FindingCandidate, level: int) -> SearchHit:
+def _hit(table: int, number: int, found: ViolationCandidate, level: int) -> SearchHit:
     if table in _KINDS:
         return SearchHit(_KINDS[table], number, level, found.before, found.after)
     kind, offset = _OTHERS[number]

@@ -17,7 +17,7 @@ class ActorLostError(Exception):
     """An actor or its machine is gone."""
 
 
-class ActorResources(NamedTuple):
+class RayActorBudget(NamedTuple):
     """The cores and bytes of one actor."""
 
     cores: int
@@ -29,7 +29,7 @@ class ShardHosts(Protocol):
 
     size: int
 
-    def seats(self) -> list[ActorResources]:
+    def seats(self) -> list[RayActorBudget]:
         """Replace the hosts that are gone, and say what each may use."""
 
     def call(
@@ -56,7 +56,7 @@ class RayShardHosts:
             raise StateStoreError("no machine of the cluster offers cores")
         return machines
 
-    def seats(self) -> list[ActorResources]:
+    def seats(self) -> list[RayActorBudget]:
         """See `ShardHosts`. A new actor goes to the machine that has the fewest."""
         import ray
 
@@ -75,7 +75,7 @@ class RayShardHosts:
             self.handles[number] = actor.options(scheduling_strategy=place.placement()).remote()
         shares = [(one, taken[one]) for one in self._places if one is not None]
         return [
-            ActorResources(max(1, min(64, one.cores // actors)), int(_SHARE * one.memory / actors))
+            RayActorBudget(max(1, min(64, one.cores // actors)), int(_SHARE * one.memory / actors))
             for one, actors in shares
         ]
 

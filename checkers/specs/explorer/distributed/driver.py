@@ -27,7 +27,7 @@ from ..store.interface import (
 )
 from ..threads.workers import RAW_LIMIT, Candidates, Words, least_candidates
 from .actors import ActorLostError, ShardHosts
-from .shard import PortableCode, ShardReport
+from .shard import PortableLlvmCode, ShardReport
 
 ATTEMPTS = 4
 """Losses of actors on one level, after which the search gives up."""
@@ -43,7 +43,7 @@ class DistributedStateStore:
     def __init__(
         self,
         team: ShardHosts,
-        program: PortableCode,
+        program: PortableLlvmCode,
         workers: int | None,
         memory: int | None,
         folder: Path | None,

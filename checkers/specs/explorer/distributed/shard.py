@@ -34,14 +34,14 @@ Parcel = list[tuple[int, bytes]]
 
 
 @dataclass(frozen=True)
-class PortableCode:
+class PortableLlvmCode:
     """Compiled code for any machine: modules of LLVM IR, with the addresses in the driver."""
 
     functions: SpecEntryPoints
     modules: tuple[tuple[str, Mapping[str, int]], ...]
 
     @classmethod
-    def of(cls, functions: SpecEntryPoints, specs: Sequence[NativeSpec]) -> PortableCode:
+    def of(cls, functions: SpecEntryPoints, specs: Sequence[NativeSpec]) -> PortableLlvmCode:
         """The program whose functions are those of some compiled specs."""
         return cls(functions, tuple((one.source.text.text, dict(one.addresses)) for one in specs))
 
@@ -72,7 +72,7 @@ class StateShard(LocalStateStore):
     """Flushes send the table's states to their owners, and `absorb` adds those that arrive."""
 
     def __init__(
-        self, program: PortableCode, number: int, parts: int, workers: int, memory: int
+        self, program: PortableLlvmCode, number: int, parts: int, workers: int, memory: int
     ) -> None:
         self._program, self._code = program, list[object]()
         # The other half is for states on their way.

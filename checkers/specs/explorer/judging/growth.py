@@ -30,7 +30,7 @@ _NUMPY = 112 << 20
 """Bytes that the import of NumPy maps, with one thread."""
 
 
-class GrowthMonitor:
+class UnboundedGrowthMonitor:
     """Measures the variables without bounds, and ends a search that cannot succeed.
 
     `growing` has a limit for each variable that keeps growing; `proposed` has, after a complete

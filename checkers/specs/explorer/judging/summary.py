@@ -28,7 +28,7 @@ from ....result import (
 from ...string_coverage import untried_strings
 from ..bfs.search import BreadthFirstSearch, SearchEnd
 from ..compiled import CompiledCheck, names_of
-from .growth import GrowthMonitor
+from .growth import UnboundedGrowthMonitor
 from .properties import claims_progress
 from .verdicts import PropertyVerdicts
 
@@ -53,7 +53,7 @@ def result_of(
     search: BreadthFirstSearch,
     reason: SearchEnd,
     verdicts: PropertyVerdicts,
-    growth: GrowthMonitor,
+    growth: UnboundedGrowthMonitor,
     checkpoint: Checkpoint | None,
     unskipped: str,
 ) -> CheckResult:

@@ -17,7 +17,7 @@ from ..compiled import CompiledCheck
 from ..control import NONE
 from ..kernels.graph import fields as f
 from ..threads.workers import Words
-from .stored_graph import StoredGraph, words_at
+from .stored_graph import LivenessGraph, words_at
 
 # Owed like an obligation, whose numbers begin with 1: a state in which the goal is false.
 _UNMET = 0
@@ -34,7 +34,7 @@ class _MergedEdge:
 
 
 @dataclass
-class StateExits:
+class LivenessStateEdges:
     """The moves out of a state, its enabled obligations, and its cuts as (role, bound or None)."""
 
     busy: bool
@@ -47,11 +47,11 @@ class LassoBuilder:
     """Runs for one case of a batch whose FAIR states are marked."""
 
     def __init__(
-        self, graph: StoredGraph, compiled: CompiledCheck, starts: dict[Words, Words], case: int
+        self, graph: LivenessGraph, compiled: CompiledCheck, starts: dict[Words, Words], case: int
     ) -> None:
         """`starts` has an initial state for each canonical form of one."""
         self._graph, self._compiled, self._starts, self._case = graph, compiled, starts, case
-        self._known: dict[int, StateExits] = {}
+        self._known: dict[int, LivenessStateEdges] = {}
 
     def find_prefix(self, *, to_cut: bool) -> list[int]:
         """The numbers of a shortest run that waits in a FAIR state or at a cut; empty if none."""
@@ -162,19 +162,19 @@ class LassoBuilder:
         role = words_at(self._obligation(obligation)[f.OBLIGATION_ROLE], f.ROLE_WORDS)
         return bool(role[f.ROLE_STRONG])
 
-    def exits(self, number: int) -> StateExits:
+    def exits(self, number: int) -> LivenessStateEdges:
         """The steps of a stored state."""
         if number not in self._known:
             self._known[number] = self._exits_of(self._graph.state(number))
         return self._known[number]
 
-    def _exits_of(self, state: Words) -> StateExits:
+    def _exits_of(self, state: Words) -> LivenessStateEdges:
         graph, case = self._graph, self._case
         packed = ctypes.c_uint64 * len(state)
         given = packed(*state)
         address = graph.call("listed", ctypes.addressof(given), NONE)
         head = words_at(address, f.LIST_EDGES)
-        found = StateExits(bool(head[f.LIST_BUSY] & case))
+        found = LivenessStateEdges(bool(head[f.LIST_BUSY] & case))
         size = f.ENTRY_KEY + graph[f.KEY_WORDS]
         for at, edge in enumerate(words_at(address + 8 * f.LIST_EDGES, head[f.LIST_COUNT])):
             place, number = words_at(graph[f.LOG] + 8 * (f.LOG_ENTRIES + size * at), f.ENTRY_KEY)

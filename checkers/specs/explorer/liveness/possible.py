@@ -11,11 +11,11 @@ from .....language.ir.nodes import Property, SpecIR
 from ..kernels.graph import fields as f
 from ..lowering.claims import Batch
 from ..threads.workers import Words
-from .stored_graph import StoredGraph
+from .stored_graph import LivenessGraph
 
 
 def out_of_reach(
-    graph: StoredGraph, spec: SpecIR, number: int, batch: Batch
+    graph: LivenessGraph, spec: SpecIR, number: int, batch: Batch
 ) -> Iterator[tuple[Property, tuple[int, Words] | None]]:
     """Yield each property of a batch with the level and words of its first hopeless state."""
     graph.stage = "always possible"

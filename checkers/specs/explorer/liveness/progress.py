@@ -29,7 +29,7 @@ from ..lowering.claims import Batch, FairActionRole, roles
 from ..symmetry_reduction import SymmetryUnsound
 from ..threads.workers import Words
 from .lassos import LassoBuilder
-from .stored_graph import StoredGraph, evaluated
+from .stored_graph import LivenessGraph, evaluated
 
 _FOR_EVER = (PropertyKind.ALWAYS_EVENTUALLY, PropertyKind.EVENTUALLY_ALWAYS)
 
@@ -57,7 +57,7 @@ class LivenessBatchCheck:
     """The judging of a batch. Raises SymmetryUnsound, and all that the graph does."""
 
     def __init__(
-        self, graph: StoredGraph, compiled: CompiledCheck, number: int, batch: Batch
+        self, graph: LivenessGraph, compiled: CompiledCheck, number: int, batch: Batch
     ) -> None:
         self._graph, self._compiled, self._batch = graph, compiled, batch
         self._spec = compiled.native.spec

@@ -55,7 +55,7 @@ def evaluated(function: int, state: Words) -> tuple[int, int]:
     return _CONDITION(function)(ctypes.addressof(given), ctypes.addressof(trap)), trap.value
 
 
-class StoredGraph:
+class LivenessGraph:
     """`graph[FIELD]` reads the first worker's block, and sets those of all.
 
     Methods that run kernels raise LimitReached, MemoryError and KeyboardInterrupt. After one of

@@ -18,7 +18,7 @@ from ..lowering.claims import Batch, batches, roles
 from ..store.interface import StateStoreError
 from .possible import out_of_reach
 from .progress import LivenessBatchCheck, LivenessFinding
-from .stored_graph import StoredGraph
+from .stored_graph import LivenessGraph
 
 _STOPS = {
     StateStoreError: "its states could not be read or written",
@@ -53,7 +53,7 @@ def judge_graph_properties(
     if not left:
         return
     try:
-        with closing(StoredGraph(search, roles(spec))) as graph:
+        with closing(LivenessGraph(search, roles(spec))) as graph:
             for answer in _decided(graph, compiled, witness):
                 left.remove(answer.name)
                 yield answer
@@ -67,7 +67,7 @@ def judge_graph_properties(
 
 
 def _decided(
-    graph: StoredGraph, compiled: CompiledCheck, witness: TraceBuilder
+    graph: LivenessGraph, compiled: CompiledCheck, witness: TraceBuilder
 ) -> Iterator[LivenessAnswer]:
     spec = compiled.native.spec
     every = batches(spec)
@@ -103,7 +103,7 @@ def violated_properties(
     the graph does.
     """
     spec = compiled.native.spec
-    with closing(StoredGraph(search, roles(spec))) as graph:
+    with closing(LivenessGraph(search, roles(spec))) as graph:
         for number, batch in enumerate(every):
             claims = {claim.name: claim for claim, _ in batch if claim.name in names}
             if claims and batch[0][0].kind.of_runs:

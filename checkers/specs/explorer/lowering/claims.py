@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from .....language.ir.nodes import Action, Expr, Fairness, Parameter, Property, PropertyKind, SpecIR
-from .....language.progress import ClaimInstance, cases
+from .....language.progress import ClaimWithArguments, cases
 from .....language.values.universe import Universe
 from ..kernels.graph import fields as f
 from ..states.layout import layout_of
@@ -18,7 +18,7 @@ from .context import LoweringContext
 from .expressions import adapted
 from .llvm_builder import Pointer, Word
 
-Batch = list[tuple[Property, ClaimInstance]]
+Batch = list[tuple[Property, ClaimWithArguments]]
 
 
 def batches(spec: SpecIR) -> list[Batch]:
@@ -72,7 +72,7 @@ def key_words(every: list[FairActionRole]) -> int:
 
 
 @dataclass
-class StepLogEmitter:
+class FairnessLogEmitter:
     """Writes the log entries of one action, where bit 1 of `%keep` asks for them."""
 
     cx: LoweringContext

@@ -28,7 +28,7 @@ from ..states.layout import DENSE_LIMIT, LayoutError, StateLayout, ValueLayout, 
 from .access import LlvmValue, MemoryLocation
 from .collections import Refuse
 from .llvm_builder import LlvmFunction, Pointer
-from .masks import MaskTableBuilder
+from .masks import SetFilterMaskBuilder
 
 LOCAL_CAPACITY = 64
 """Elements of a local set whose type has no bound of its own and is too large for bits."""
@@ -68,7 +68,7 @@ class LoweringContext:
     traps: TrapTable
     trap_slot: Pointer
     on_trap: str
-    tables: MaskTableBuilder
+    tables: SetFilterMaskBuilder
     variables: dict[str, MemoryLocation] = field(default_factory=dict)
     after: dict[str, MemoryLocation] = field(default_factory=dict)
     locals: dict[str, LlvmValue | MemoryLocation] = field(default_factory=dict)

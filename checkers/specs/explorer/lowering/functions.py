@@ -50,7 +50,7 @@ from ..kernels.graph.fields import LOGGED
 from ..states.layout import DENSE_LIMIT, BitLayout, LayoutError, StateLayout, layout_of
 from . import collections, marks, shapes
 from .access import LlvmValue, write
-from .claims import FairActionRole, StepLogEmitter, batches, conditions, roles
+from .claims import FairActionRole, FairnessLogEmitter, batches, conditions, roles
 from .context import LoweringContext, TrapTable, state_places
 from .expressions import (
     adapted,
@@ -64,10 +64,10 @@ from .expressions import (
 )
 from .fusion import fused
 from .llvm_builder import LlvmFunction, LlvmModule, Pointer, Word, signed
-from .masks import MaskTableBuilder
+from .masks import SetFilterMaskBuilder
 from .restriction import variants
 from .safety import cannot_trap
-from .statements import StatementEmitter, WorkingState, write_guard
+from .statements import LlvmStateSlots, StatementEmitter, write_guard
 from .symmetry import SymmetryEmitter
 
 STOPPED = -1
@@ -105,14 +105,14 @@ class SpecFunctionEmitter:
     """True if the counters of `expand` end with marks (`marks.py`)."""
     lenient: bool = False
     """True if a trap skips only its own step, unless more room might have avoided it."""
-    tables: MaskTableBuilder = field(init=False)
+    tables: SetFilterMaskBuilder = field(init=False)
     bounds: tuple[str, ...] = field(init=False)
     roles: list[FairActionRole] = field(init=False)
 
     def __post_init__(self) -> None:
         self.spec = fused(self.spec)
         self.bounds = bounds(self.spec)
-        self.tables = MaskTableBuilder(self.spec)
+        self.tables = SetFilterMaskBuilder(self.spec)
         self.roles = roles(self.spec)
 
     def write_all(self, subsets: Sequence[tuple[str, ...]]) -> None:
@@ -157,7 +157,7 @@ class SpecFunctionEmitter:
         cx = self._context(fn, on_trap)
         given = state_places(self.layout, "%state", fn)
         cx.variables = given
-        working = WorkingState.of(fn, self.layout, state_written(action.body))
+        working = LlvmStateSlots.of(fn, self.layout, state_written(action.body))
         successors = _SuccessorEmitter(fn, self.layout.words, "%start", keep=fn.masked("%keep", 1))
         successors.reserve(most_successors(action))
         end = fn.block()
@@ -173,7 +173,7 @@ class SpecFunctionEmitter:
             cx.step_ends_at(after)
             if self.roles:
                 place = fn.offset("%taken", first + len(self.bounds))
-                log = StepLogEmitter(cx, self.roles, action, place, successors.full)
+                log = FairnessLogEmitter(cx, self.roles, action, place, successors.full)
                 successors.log = log
                 cx.on_cut = lambda beyond: log(-1 - self.bounds.index(beyond), 1)
             for one in late:
@@ -223,7 +223,7 @@ class SpecFunctionEmitter:
         fn = self.module.function("initial", parameters, "i64", internal=False)
         on_trap, end = fn.block(), fn.block()
         cx = self._context(fn, on_trap)
-        working = WorkingState.of(fn, self.layout, {one.name for one in self.spec.variables})
+        working = LlvmStateSlots.of(fn, self.layout, {one.name for one in self.spec.variables})
         for slot, words in working.slots():
             fn.clear(slot, words)
         places = working.places({})
@@ -363,7 +363,7 @@ class _SuccessorEmitter:
         self._count = fn.slot()
         self._steps = fn.slot()
         self.full = fn.block()
-        self.log: StepLogEmitter | None = None
+        self.log: FairnessLogEmitter | None = None
         self._reserved = False
         fn.store(self._count, start)
         fn.store(self._steps, 0)
@@ -387,7 +387,7 @@ class _SuccessorEmitter:
         fn.at(fits)
         self._reserved = True
 
-    def emit(self, working: WorkingState, state: str | None, following: str) -> None:
+    def emit(self, working: LlvmStateSlots, state: str | None, following: str) -> None:
         """Write the working state, then go to the block `following`."""
         fn = self._fn
         count = self.count()

@@ -28,7 +28,7 @@ another state. It leaves out such a step if the third is 1.
 
 
 @dataclass(frozen=True)
-class TransitionKey:
+class ActionParameterKey:
     """A parameter, or one of its fields."""
 
     parameter: str
@@ -36,12 +36,12 @@ class TransitionKey:
     type: Type
 
 
-def keys_of(action: Action) -> list[TransitionKey]:
+def keys_of(action: Action) -> list[ActionParameterKey]:
     """The keys that tell an action's transitions apart: nodes first, then as many as fit."""
     candidates = []
     for one in action.parameters:
         fields = one.type.fields if isinstance(one.type, RecordType) else (("", one.type),)
-        candidates += [TransitionKey(one.name, name, kind) for name, kind in fields]
+        candidates += [ActionParameterKey(one.name, name, kind) for name, kind in fields]
     keys, count = [], 1
     for key in sorted(candidates, key=lambda key: not isinstance(key.type, NodeType)):
         if count * cardinality(key.type) <= MOST and enumerable(key.type):

@@ -43,7 +43,7 @@ class SetFilterMask:
     rows: tuple[int, ...]
 
 
-class MaskTableBuilder:
+class SetFilterMaskBuilder:
     """Makes masks for one spec."""
 
     def __init__(self, spec: SpecIR) -> None:
@@ -87,7 +87,7 @@ class MaskTableBuilder:
 
     def _mask(self, name: str, kind: Type, admitted: int, condition: Expr) -> SetFilterMask | None:
         """The mask of a condition; None where it would be too large, or may run into a trap."""
-        keys = _MaskKeyExtractor(name, locals_bound(condition))
+        keys = _FilterMaskKeyFinder(name, locals_bound(condition))
         test = keys.replaced(condition)
         if test is None:
             return None
@@ -133,7 +133,7 @@ def _row(
     return row
 
 
-class _MaskKeyExtractor:
+class _FilterMaskKeyFinder:
     """Takes out of a condition what does not depend on the element."""
 
     def __init__(self, name: str, bound: frozenset[str]) -> None:

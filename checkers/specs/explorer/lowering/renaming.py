@@ -66,7 +66,7 @@ def mentions(kind: Type, sort: NodeSort | None = None) -> bool:
 
 
 @dataclass(frozen=True)
-class RenamedOrdinal:
+class PermutedElementIndex:
     """An element's ordinal after renaming: `base`, plus `factor` times each node's new number.
 
     Nodes are given as positions in the permutation.
@@ -77,7 +77,7 @@ class RenamedOrdinal:
 
 
 @dataclass(frozen=True)
-class NodeRenamingEmitter:
+class NodePermutationEmitter:
     """Writes code that renames nodes. `starts`: where each sort begins in a permutation."""
 
     starts: dict[str, int]
@@ -154,27 +154,27 @@ class NodeRenamingEmitter:
                 result = fn.either(result, fn.left(bit, target))
         return decoded(fn, layout, result)
 
-    def _target(self, fn: LlvmFunction, image: RenamedOrdinal, permutation: Pointer) -> Word:
+    def _target(self, fn: LlvmFunction, image: PermutedElementIndex, permutation: Pointer) -> Word:
         target: Word = image.base
         for factor, node in image.nodes:
             number = fn.load(fn.offset(permutation, node))
             target = fn.add(target, fn.mul(number, factor))
         return target
 
-    def images(self, kind: Type) -> list[RenamedOrdinal] | None:
+    def images(self, kind: Type) -> list[PermutedElementIndex] | None:
         """The image of each value of a small type, or None if it is not linear in the nodes."""
         found = [self._image(kind, position) for position in range(cardinality(kind))]
         return None if None in found else [image for image in found if image is not None]
 
-    def _image(self, kind: Type, position: int) -> RenamedOrdinal | None:
+    def _image(self, kind: Type, position: int) -> PermutedElementIndex | None:
         if not mentions(kind):
-            return RenamedOrdinal(position)
+            return PermutedElementIndex(position)
         match kind:
             case NodeType(sort):
-                return RenamedOrdinal(0, ((1, self.starts[sort.name] + position),))
+                return PermutedElementIndex(0, ((1, self.starts[sort.name] + position),))
             case OptionType(inner):
                 if position == 0:
-                    return RenamedOrdinal(0)
+                    return PermutedElementIndex(0)
                 return _shifted(self._image(inner, position - 1), 1)
             case UnionType(variants):
                 base = 0
@@ -186,7 +186,7 @@ class NodeRenamingEmitter:
                 return self._record_image([field for _, field in fields], position)
         return None
 
-    def _record_image(self, fields: list[Type], position: int) -> RenamedOrdinal | None:
+    def _record_image(self, fields: list[Type], position: int) -> PermutedElementIndex | None:
         base, factor = 0, 1
         nodes: list[tuple[int, int]] = []
         for field in reversed(fields):
@@ -197,7 +197,7 @@ class NodeRenamingEmitter:
             base += image.base * factor
             nodes += [(inner * factor, node) for inner, node in image.nodes]
             factor *= cardinality(field)
-        return RenamedOrdinal(base, tuple(nodes))
+        return PermutedElementIndex(base, tuple(nodes))
 
     def _dense(self, fn: LlvmFunction, value: LlvmValue, permutation: Pointer) -> LlvmValue:
         """A map, or a dense bag: items move with their keys."""
@@ -260,5 +260,5 @@ class NodeRenamingEmitter:
         return read(fn, place)
 
 
-def _shifted(image: RenamedOrdinal | None, by: int) -> RenamedOrdinal | None:
-    return None if image is None else RenamedOrdinal(image.base + by, image.nodes)
+def _shifted(image: PermutedElementIndex | None, by: int) -> PermutedElementIndex | None:
+    return None if image is None else PermutedElementIndex(image.base + by, image.nodes)

@@ -27,7 +27,7 @@ from .access import LlvmValue, argument, code, item_of, length_of, parameter, pa
 from .context import state_places
 from .llvm_builder import LlvmFunction, Word, signed
 from .order import from_ordinal
-from .renaming import NodeRenamingEmitter, mentions
+from .renaming import NodePermutationEmitter, mentions
 
 _ODD = signed(0x9E3779B97F4A7C15)
 _MIX = signed(0xBF58476D1CE4E5B9)
@@ -44,7 +44,7 @@ def mixed(fn: LlvmFunction, word: Word) -> Word:
 
 
 @dataclass(frozen=True)
-class NodeSignatureBits:
+class SymmetrySignatureBits:
     """Bits about one node in one variable."""
 
     variable: str
@@ -53,25 +53,25 @@ class NodeSignatureBits:
 
 
 def unary_facts(
-    layout: StateLayout, sort: types.NodeSort, renaming: NodeRenamingEmitter
-) -> list[NodeSignatureBits] | None:
+    layout: StateLayout, sort: types.NodeSort, renaming: NodePermutationEmitter
+) -> list[SymmetrySignatureBits] | None:
     """Everything a state says about a node of the sort; None where it is not that simple.
 
     The state is then, up to the names of nodes, what is said of each node.
     """
-    facts: list[NodeSignatureBits] = []
+    facts: list[SymmetrySignatureBits] = []
     for name, part in layout.parts.items():
         if not mentions(part.layout.kind, sort):
             continue
         found = _facts_in(part.layout, sort, renaming)
         if found is None:
             return None
-        facts += [NodeSignatureBits(name, width, extract) for width, extract in found]
+        facts += [SymmetrySignatureBits(name, width, extract) for width, extract in found]
     return facts if sum(fact.width for fact in facts) <= 64 else None
 
 
 def _facts_in(
-    layout: ValueLayout, sort: types.NodeSort, renaming: NodeRenamingEmitter
+    layout: ValueLayout, sort: types.NodeSort, renaming: NodePermutationEmitter
 ) -> list[tuple[int, Extract]] | None:
     match layout:
         case ScalarLayout(kind=types.NodeType()):
@@ -90,7 +90,7 @@ def _facts_in(
 
 
 def _element_facts(
-    layout: BitLayout, element: types.Type, sort: types.NodeSort, renaming: NodeRenamingEmitter
+    layout: BitLayout, element: types.Type, sort: types.NodeSort, renaming: NodePermutationEmitter
 ) -> list[tuple[int, Extract]] | None:
     """A bit for each group of elements that differ in one node only."""
     images = renaming.images(element)
@@ -115,7 +115,7 @@ def _element_facts(
 
 
 def write_exact(
-    fn: LlvmFunction, layout: StateLayout, facts: list[NodeSignatureBits], node: Word
+    fn: LlvmFunction, layout: StateLayout, facts: list[SymmetrySignatureBits], node: Word
 ) -> Word:
     """The facts about a node in the state at `%state`, side by side."""
     places = state_places(layout, "%state", fn)

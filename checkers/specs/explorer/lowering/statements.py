@@ -47,7 +47,7 @@ _COMPARED = 8  # words of wide variables that are worth comparing after each ste
 
 
 @dataclass
-class WorkingState:
+class LlvmStateSlots:
     """The state as an action changes it: slots for the words and wide variables that it changes."""
 
     layout: StateLayout
@@ -55,7 +55,7 @@ class WorkingState:
     wide: dict[str, Pointer]
 
     @classmethod
-    def of(cls, fn: LlvmFunction, layout: StateLayout, changed: Collection[str]) -> WorkingState:
+    def of(cls, fn: LlvmFunction, layout: StateLayout, changed: Collection[str]) -> LlvmStateSlots:
         """Slots for these variables, not initialised."""
         words: dict[int, Pointer] = {}
         wide: dict[str, Pointer] = {}
@@ -153,7 +153,7 @@ class StatementEmitter:
     """Writes statements that may change the state, guard and choose."""
 
     cx: LoweringContext
-    working: WorkingState
+    working: LlvmStateSlots
 
     def run(self, body: tuple[nodes.Stmt, ...], following: str, then: Then) -> None:
         """The statements, then `then`; see the module."""

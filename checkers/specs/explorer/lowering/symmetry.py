@@ -17,9 +17,9 @@ from ..states.layout import StateLayout
 from .access import read, write
 from .context import state_places
 from .llvm_builder import Bit, LlvmFunction, LlvmModule, Pointer, Word
-from .renaming import NodeRenamingEmitter, mentions
-from .signatures import NodeSignatureBits, SymmetricHashEmitter, mixed, unary_facts, write_exact
-from .statements import WorkingState
+from .renaming import NodePermutationEmitter, mentions
+from .signatures import SymmetricHashEmitter, SymmetrySignatureBits, mixed, unary_facts, write_exact
+from .statements import LlvmStateSlots
 
 _SELF = 0x51ED270B
 _OTHER = 0x3C6EF372
@@ -39,7 +39,7 @@ class SymmetryEmitter:
         for sort in self.sorts:
             self.starts[sort.name] = self.total
             self.total += sort.size
-        self.renaming = NodeRenamingEmitter(self.starts)
+        self.renaming = NodePermutationEmitter(self.starts)
         self.facts = [unary_facts(self.layout, sort, self.renaming) for sort in self.sorts]
 
     def write_all(self) -> None:
@@ -60,7 +60,7 @@ class SymmetryEmitter:
         fn = self.module.function("permute", parameters, "void", internal=False)
         given = state_places(self.layout, "%state", fn)
         moved = {name for name, place in given.items() if mentions(place.layout.kind)}
-        working = WorkingState.of(fn, self.layout, moved)
+        working = LlvmStateSlots.of(fn, self.layout, moved)
         working.take(fn, "%state")
         for name, place in working.places({}).items():
             if name in moved:
@@ -71,7 +71,7 @@ class SymmetryEmitter:
 
     # Signatures
 
-    def _exact_of(self, number: int, facts: list[NodeSignatureBits]) -> None:
+    def _exact_of(self, number: int, facts: list[SymmetrySignatureBits]) -> None:
         fn = self.module.function(f"signature.{number}", "ptr %state, i64 %node", "i64")
         fn.give(write_exact(fn, self.layout, facts, "%node"))
 

@@ -23,14 +23,14 @@ from ..states.codec import ValuePacker
 from ..states.layout import ValueLayout, layout_of
 from .places import AccessPath, PathStep, Step
 from .rules import StubbornSetRules
-from .selection import PackedCircuit, selector
+from .selection import PackedStubbornRules, selector
 
 
 class StubbornSetExpansion:
     """The code for one search. It counts the steps that it skips in one further counter."""
 
     def __init__(self, native: NativeSpec, rules: StubbornSetRules) -> None:
-        self.tables = PackedCircuit(rules)
+        self.tables = PackedStubbornRules(rules)
         self._native = native
         self._rules = rules
         self._full = ctypes.c_int64()  # the address of the spec's own `expand`
@@ -70,7 +70,7 @@ class StubbornSetExpansion:
         count = expand("%coverage")
         fn.when(fn.compare("sle", count, 0), lambda: fn.give(count))
         fn.when(fn.compare("ne", fn.load("%trap"), 0), lambda: fn.give(count))
-        _CellReadEmitter(fn, native).write(cells, seen)
+        _StateCellReadEmitter(fn, native).write(cells, seen)
         both = fn.offset("%coverage", first), fn.offset(again, first)
         arguments = fn.pointer(self.tables.address), seen, *both, fn.offset(seen, len(cells))
         (select,) = selector().addresses.values()
@@ -82,7 +82,7 @@ class StubbornSetExpansion:
         fn.give(kept)
 
 
-class _CellReadEmitter:
+class _StateCellReadEmitter:
     """Writes code that reads cells of a packed state: `places.follow` and `AccessPath.class_of`."""
 
     def __init__(self, fn: LlvmFunction, native: NativeSpec) -> None:

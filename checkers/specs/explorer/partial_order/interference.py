@@ -13,7 +13,7 @@ from .terms import NO, YES, ConstantTerm, Shape, TermBuilder, UpdateTerm
 T = TypeVar("T")
 
 
-class InterferenceIndex(Generic[T]):
+class WriteConflictIndex(Generic[T]):
     """Finds the items whose places a write can change."""
 
     def __init__(self, items: Iterable[tuple[Route, T]]) -> None:

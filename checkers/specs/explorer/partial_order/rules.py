@@ -19,7 +19,7 @@ from .effects import StateWrite, TransitionEffects, transitions
 from .envelope import PostponedStepGates
 from .execution import SymbolicExecutor
 from .formulas import FALSE, Formula, FormulaKind, FormulaSimplifier, bits
-from .interference import InterferenceIndex, breaks, commute, growth, outcomes, spares
+from .interference import WriteConflictIndex, breaks, commute, growth, outcomes, spares
 from .places import MISSING, SIZE, AccessPath, Route, follow
 from .terms import ConstantTerm
 
@@ -159,7 +159,7 @@ class _StubbornRuleBuilder:
         small = [g for g in goals if 1 < len(g.parts) <= _SMALL and g.form is FormulaKind.ALL]
         small = [g for g in dict.fromkeys(small) if all(part.cell.place for part in g.parts)]
         places = {test: test.cell.place for g in small for test in g.parts if test.cell.place}
-        tests = InterferenceIndex((place.route, test) for test, place in places.items())
+        tests = WriteConflictIndex((place.route, test) for test, place in places.items())
         # By test and transition: conditions of writes that may make it true, or surely do not.
         makes: dict[Formula, dict[int, list[Formula]]] = defaultdict(lambda: defaultdict(list))
         spoils: dict[tuple[Formula, int], list[Formula]] = defaultdict(list)
@@ -189,11 +189,11 @@ class _StubbornRuleBuilder:
         """Wire each write to the cells, reads and writes that it touches."""
         run, circuit, envelope = self.run, self.circuit, self.envelope
         placed = [(cell, cell.place) for cell in envelope.possible if cell.place]
-        cells = InterferenceIndex((place.route, (cell, place)) for cell, place in placed)
+        cells = WriteConflictIndex((place.route, (cell, place)) for cell, place in placed)
         self.possible = {place.route: envelope.possible[cell] for cell, place in placed}
-        watched = InterferenceIndex((route, route) for route in envelope.changed)
-        read = InterferenceIndex((route, route) for route in envelope.read)
-        writes = InterferenceIndex((write.place.route, write) for write in self.done)
+        watched = WriteConflictIndex((route, route) for route in envelope.changed)
+        read = WriteConflictIndex((route, route) for route in envelope.read)
+        writes = WriteConflictIndex((write.place.route, write) for write in self.done)
         for write, done in self.done.items():
             clashes = [self.done[other] for other in writes(write) if not commute(write, other)]
             clashes += [envelope.read[route] for route in read(write) if not spares(write, route)]

@@ -21,7 +21,7 @@ _SIZES = ("gates", "transitions", "cells", "constants")
 _LISTS = ("needs", "starts", "outputs", "status", "firsts", "classes", "signals")
 
 
-class PackedCircuit:
+class PackedStubbornRules:
     """Rules as the words that `select` reads: the sizes, the offsets of the lists, the lists."""
 
     def __init__(self, rules: StubbornSetRules) -> None:

@@ -21,7 +21,7 @@ from .....language.retries import growing
 from .....language.values.core import State
 from .....language.values.labels import Label, Trap, Trapped
 from ....errors import SpecProblem
-from ..bfs.expansion import BatchExpander, Numbers, Rows, states_found_by
+from ..bfs.expansion import Numbers, Rows, StateExpander, states_found_by
 from ..bfs.search import BreadthFirstSearch, HitKind, SearchEnd, initial_states
 from ..compiled import CompiledCheck
 from ..jit.native import NativeSpec
@@ -90,7 +90,7 @@ class StateGraph:
         Its variables are those of the spec, in the same words, and others in words behind them,
         which are zero before a step.
         """
-        take = BatchExpander(native)
+        take = StateExpander(native)
         for start in range(0, self.expanded, _PART):
             yield take(self._rows[start : min(start + _PART, self.expanded)])[0]
 
@@ -168,7 +168,7 @@ class _EdgeEnumerator:
     def __init__(self, compiled: CompiledCheck, labelled: LabelledStepper | None) -> None:
         self.compiled = compiled
         self._labelled = labelled
-        self._expand = BatchExpander(labelled.native if labelled else compiled.native)
+        self._expand = StateExpander(labelled.native if labelled else compiled.native)
         self._evaluator = compiled.instance.evaluator()
 
     def __call__(self, rows: Rows) -> tuple[Rows, Numbers]:

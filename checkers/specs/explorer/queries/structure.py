@@ -33,7 +33,7 @@ class SpecDigests:
 
 def spec_digests(spec: nodes.SpecIR) -> SpecDigests:
     """Separate a spec into its structure, names and positions."""
-    writer = _NamelessFingerprint()
+    writer = _NameIndependentDigest()
     writer.spec(spec)
     return SpecDigests(_digest(writer.out), _digest(writer.names), _digest(writer.places))
 
@@ -42,7 +42,7 @@ def _digest(words: Iterable[str]) -> str:
     return hashlib.sha256("\0".join(words).encode()).hexdigest()
 
 
-class _NamelessFingerprint(FingerprintWriter):
+class _NameIndependentDigest(FingerprintWriter):
     """Numbers in place of names, in the order in which they are met."""
 
     def __init__(self) -> None:

@@ -15,7 +15,7 @@ from itertools import repeat
 
 from .....language.instance import Instance
 from .....language.ir.nodes import Action, SpecIR
-from ..bfs.expansion import BatchExpander, Rows, states_found_by
+from ..bfs.expansion import Rows, StateExpander, states_found_by
 from ..bfs.search import initial_states
 from ..compiled import CompiledCheck
 from ..symmetry_checks import require_symmetry_held
@@ -68,7 +68,7 @@ class ReachableStates:
         return all(one == two for one, two in zip(known, found, strict=True))
 
     def _steps(self, action: Action, limits: Iterable[float]) -> Iterator[tuple[int, bytes]]:
-        expand = BatchExpander(self._compiled(replace(self.instance.ir, actions=(action,))).native)
+        expand = StateExpander(self._compiled(replace(self.instance.ir, actions=(action,))).native)
         for start, most in zip(range(0, len(self.states), _PART), limits, strict=False):
             steps, counts = expand(self.states[start : start + _PART], most)
             digest = hashlib.blake2b(counts.tobytes(), digest_size=16)

@@ -7,18 +7,18 @@ from dataclasses import dataclass
 from ..threads.workers import SearchThreadPool
 from . import table as tables
 from .frontier import PackedFrontier
-from .levels import ClosedLevels
+from .levels import FinishedBfsLevels
 from .table import VisitedTable
 
 
 @dataclass
-class StoreBudget:
+class StoreMemoryBudget:
     """Counts the bytes of a store, and gives the table what is left of the `budget`."""
 
     budget: int
     _pool: SearchThreadPool
     _table: VisitedTable
-    _stored: ClosedLevels
+    _stored: FinishedBfsLevels
     _frontier: PackedFrontier
     peak: int = 0
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from .. import control as c
 from ..threads.memory import MemoryRegion, reserve_region
 from ..threads.workers import SearchThreadPool, SearchWorker
-from .levels import ClosedLevels
+from .levels import FinishedBfsLevels
 from .sorting import SortedKeySegment
 from .table import VisitedTable
 
@@ -13,7 +13,7 @@ from .table import VisitedTable
 class PackedFrontier:
     """Unpacks the segments of a level, a few at a time, and offers their keys to the workers."""
 
-    def __init__(self, pool: SearchThreadPool, stored: ClosedLevels) -> None:
+    def __init__(self, pool: SearchThreadPool, stored: FinishedBfsLevels) -> None:
         self.bytes = 0
         self.is_idle = True  # once levels are packed: no keys are on offer
         self._pool = pool

@@ -30,7 +30,7 @@ _PAIRS = 1 << 20  # in a record
 _SEGMENT = 1 << 18  # keys at most
 
 
-class ClosedLevels:
+class FinishedBfsLevels:
     """Levels lie in the workers' arenas at first, and in `runs` once they are `packed`."""
 
     def __init__(self, pool: SearchThreadPool, budget: int, folder: Path) -> None:

@@ -25,12 +25,12 @@ from ..threads.workers import (
     least_candidates,
 )
 from . import table as tables
-from .budget import StoreBudget
+from .budget import StoreMemoryBudget
 from .disk import spill_folder
 from .frontier import PackedFrontier
 from .interface import ExpandCounters, ExpandStatus, SavedCounts, SavedStateBlock, StateStoreError
-from .levels import ClosedLevels
-from .reorganizing import LevelReorganizer
+from .levels import FinishedBfsLevels
+from .reorganizing import BfsLevelCompactor
 from .table import KeyArray, VisitedTable
 
 ALONE = 0.2
@@ -53,7 +53,7 @@ class LocalStateStore:
     ) -> None:
         self._pool = pool = SearchThreadPool(functions, workers or most_workers(budget))
         self._table = VisitedTable(pool, max(reservable(budget) // tables.COST, tables.LEAST))
-        self._stored = ClosedLevels(pool, budget, folder or spill_folder())
+        self._stored = FinishedBfsLevels(pool, budget, folder or spill_folder())
         self._equip(pool.workers[0])
         self._alone = Deadline(ALONE)
         if workers:
@@ -61,8 +61,8 @@ class LocalStateStore:
         self._table.resize(min(tables.FIRST, self._table.most // 4))
         shared = pool, self._table, self._stored
         self._frontier = PackedFrontier(pool, self._stored)
-        self._memory = StoreBudget(budget, *shared, self._frontier)
-        self._reorganizer = LevelReorganizer(*shared, self._frontier, self._memory)
+        self._memory = StoreMemoryBudget(budget, *shared, self._frontier)
+        self._reorganizer = BfsLevelCompactor(*shared, self._frontier, self._memory)
         self._just_closed = False
         self._expanded = 0
 

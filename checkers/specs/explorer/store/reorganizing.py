@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from .. import control as c
 from ..threads.workers import SearchThreadPool
 from . import table as tables
-from .budget import StoreBudget
+from .budget import StoreMemoryBudget
 from .frontier import PackedFrontier
-from .levels import ClosedLevels
+from .levels import FinishedBfsLevels
 from .table import KeyArray, VisitedTable
 
 LARGE = 90_000
@@ -30,14 +30,14 @@ _REMEMBERED = 1 << 19, 1 << 24  # bytes of a worker's cache of right steps in a 
 
 
 @dataclass
-class LevelReorganizer:
+class BfsLevelCompactor:
     """Packs, unpacks and encodes anew the closed levels of a store, whenever that pays."""
 
     _pool: SearchThreadPool
     _table: VisitedTable
-    _stored: ClosedLevels
+    _stored: FinishedBfsLevels
     _frontier: PackedFrontier
-    _memory: StoreBudget
+    _memory: StoreMemoryBudget
     is_due: bool = False  # the table has become large: the kernels are to stop after this level
     may_unpack: bool = True
     candidates: int = 0  # keys that the table has collected for the open level

@@ -20,19 +20,19 @@ _PARTNERS = 32  # that are tried for a subtree
 
 
 @dataclass(order=True)
-class _SampledSubtree:
+class _CompressionTreeSample:
     """`values` has a number for its value in each state of the sample, of `distinct` in all."""
 
     distinct: int
     leaves: int
     first: int
     values: array[int] = field(compare=False, default_factory=lambda: array("I"))
-    children: tuple[_SampledSubtree, ...] = field(compare=False, default=())
+    children: tuple[_CompressionTreeSample, ...] = field(compare=False, default=())
 
 
 def balanced(words: int) -> Shape:
     """The shape for states of which nothing is known."""
-    return _numbered(_halved([_SampledSubtree(1, 1, leaf) for leaf in range(2 * words)]))
+    return _numbered(_halved([_CompressionTreeSample(1, 1, leaf) for leaf in range(2 * words)]))
 
 
 def fitted(sample: bytes, words: int) -> Shape:
@@ -41,7 +41,7 @@ def fitted(sample: bytes, words: int) -> Shape:
     every = []
     for leaf in range(2 * words):
         values = halves[leaf :: 2 * words]
-        every.append(_SampledSubtree(join(values, values)[0], 1, leaf, values))
+        every.append(_CompressionTreeSample(join(values, values)[0], 1, leaf, values))
     constant = [one for one in every if one.distinct == 1]
     trees = [one for one in every if one.distinct > 1] + ([_halved(constant)] if constant else [])
     while len(trees) > 1:
@@ -57,7 +57,7 @@ def fitted(sample: bytes, words: int) -> Shape:
         other = trees.pop(best[2])
         # The upper half of a key has fewer values, so that sorted keys differ in the lower one.
         leaves = one.leaves + other.leaves
-        trees.append(_SampledSubtree(best[0], leaves, one.first, best[1], (one, other)))
+        trees.append(_CompressionTreeSample(best[0], leaves, one.first, best[1], (one, other)))
     return _numbered(trees[0])
 
 
@@ -88,15 +88,15 @@ class _ColumnPairNumbering:
         return self._kernel(a, b, self._count, table, out), joined
 
 
-def _halved(leaves: Sequence[_SampledSubtree]) -> _SampledSubtree:
+def _halved(leaves: Sequence[_CompressionTreeSample]) -> _CompressionTreeSample:
     """A balanced tree over leaves that have one value each."""
     if len(leaves) == 1:
         return leaves[0]
     both = _halved(leaves[: len(leaves) // 2]), _halved(leaves[len(leaves) // 2 :])
-    return _SampledSubtree(1, len(leaves), leaves[0].first, leaves[0].values, both)
+    return _CompressionTreeSample(1, len(leaves), leaves[0].first, leaves[0].values, both)
 
 
-def _numbered(root: _SampledSubtree) -> Shape:
+def _numbered(root: _CompressionTreeSample) -> Shape:
     order, todo = [], [root]
     while todo:
         order.append(tree := todo.pop())

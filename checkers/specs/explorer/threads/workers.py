@@ -26,7 +26,7 @@ S = TypeVar("S")
 T = TypeVar("T")
 
 
-class FindingCandidate(NamedTuple):
+class ViolationCandidate(NamedTuple):
     """The states and the trap site of a finding. The least one of a level is reported."""
 
     before: Words
@@ -34,7 +34,7 @@ class FindingCandidate(NamedTuple):
     site: int
 
 
-Candidates = dict[tuple[int, int], FindingCandidate]
+Candidates = dict[tuple[int, int], ViolationCandidate]
 """By the field of their table and their number in it."""
 
 
@@ -167,7 +167,7 @@ class SearchWorker:
             raise RuntimeError("an abstract state has too many successors to compare with")
         return dict(self._taken())
 
-    def _taken(self) -> Iterator[tuple[tuple[int, int], FindingCandidate]]:
+    def _taken(self) -> Iterator[tuple[tuple[int, int], ViolationCandidate]]:
         words, size = self._words, c.finding_words(self._words)
         for table, count in self._findings.items():
             entries = self.words_of(table)
@@ -176,7 +176,7 @@ class SearchWorker:
                     entries[size * number] = 0
                     entry = (ctypes.c_uint64 * size).from_address(self[table] + 8 * size * number)
                     before, after = tuple(entry[2 : 2 + words]), tuple(entry[2 + words :])
-                    yield (table, number), FindingCandidate(before, after, entry[1])
+                    yield (table, number), ViolationCandidate(before, after, entry[1])
 
     def bytes(self) -> int:
         """The memory of its buffers."""

@@ -69,7 +69,7 @@ def inverse(rates: Floats, leak: Floats) -> Floats:
 
 
 @dataclass(frozen=True)
-class EliminationRound:
+class StateEliminationRound:
     """The elimination of states between which there is no edge.
 
     `into` has the rates from the kept states to them, `onward` their probabilities of going on to
@@ -85,14 +85,14 @@ class EliminationRound:
 
 def eliminated(
     rates: Matrix, leak: Floats, chosen: Flags
-) -> tuple[EliminationRound, Matrix, Floats]:
+) -> tuple[StateEliminationRound, Matrix, Floats]:
     """Eliminate independent states, and return the system of the others."""
     gone, kept = np.flatnonzero(chosen), np.flatnonzero(~chosen)
     leaving, others = rates[gone][:, kept], rates[kept]
     stay = 1 / (leaving.sum(axis=1) + leak[gone])
     into, onward = others[:, gone], sparse.diags_array(stay) @ leaving
     rest = without_loops(others[:, kept] + into @ onward)
-    made = EliminationRound(gone, kept, into, onward, stay)
+    made = StateEliminationRound(gone, kept, into, onward, stay)
     return made, rest, leak[kept] + into @ (stay * leak[gone])
 
 
@@ -115,7 +115,7 @@ def independent(rates: Matrix, among: Flags | None = None) -> tuple[Flags, float
     return chosen, float(growth[chosen].sum())
 
 
-class ReducedSystem:
+class ReducedLinearSystem:
     """A system from which states were eliminated for as long as it had at most `most` edges.
 
     If few enough are left, it is `exact`, and can be solved. Otherwise `rates` and `leak` are the
@@ -123,7 +123,7 @@ class ReducedSystem:
     """
 
     def __init__(self, rates: Matrix, leak: Floats, most: float) -> None:
-        self._rounds: list[EliminationRound] = []
+        self._rounds: list[StateEliminationRound] = []
         best, work = (0, rates, leak), 0
         while len(leak) > SMALL and (len(leak) > DENSE or rates.nnz < len(leak) ** 2 / 100):
             clock.check_deadline()
@@ -174,15 +174,15 @@ class ReducedSystem:
         return total
 
 
-def exactly(rates: Matrix, leak: Floats) -> ReducedSystem:
+def exactly(rates: Matrix, leak: Floats) -> ReducedLinearSystem:
     """A system that is solved by elimination alone. Raises UnsolvableChain."""
-    reduced = ReducedSystem(rates, leak, 6e6)
+    reduced = ReducedLinearSystem(rates, leak, 6e6)
     if not reduced.exact:
         raise UnsolvableChain(f"{len(leak):,} states are too densely connected to be eliminated")
     return reduced
 
 
-def _merged(one: EliminationRound, kept: Floats, gone: Floats) -> Floats:
+def _merged(one: StateEliminationRound, kept: Floats, gone: Floats) -> Floats:
     both = np.empty(len(kept) + len(gone))
     both[one.kept], both[one.gone] = kept, gone
     return both

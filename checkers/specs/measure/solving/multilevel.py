@@ -60,14 +60,14 @@ def _pair(first: Ints, other: Ints, flow: Floats, group: Ints) -> int:
 
 
 @dataclass
-class _AggregationLevel:
+class _MultigridLevel:
     """A system, by the edges into each state, and the smaller one that its states are merged to."""
 
     entering: Matrix
     out: Floats
     group: Ints
     share: Floats
-    coarse: _AggregationLevel | Floats
+    coarse: _MultigridLevel | Floats
     visits: int
 
     def sweep(self, start: Floats, times: Floats, *directions: int) -> None:
@@ -86,7 +86,7 @@ class _AggregationLevel:
         times = np.zeros(len(start))
         self.sweep(start, times, 1)
         left = sum_at(self.group, start - self.net(times))
-        if isinstance(self.coarse, _AggregationLevel):
+        if isinstance(self.coarse, _MultigridLevel):
             more = self.coarse.cycle(left)
             if self.visits > 1:
                 more += self.coarse.cycle(left - self.coarse.net(more))
@@ -99,11 +99,11 @@ class _AggregationLevel:
 
 def _built(
     rates: Matrix, leak: Floats, start: Floats, times: Floats, credit: float = 1.0
-) -> tuple[_AggregationLevel, Floats]:
+) -> tuple[_MultigridLevel, Floats]:
     """A hierarchy for an estimate of the times, and a better estimate. Nothing is subtracted."""
     size = len(leak)
     group = np.full(size, -1, np.int32)
-    level = _AggregationLevel(rates.T.tocsr(), rates.sum(axis=1) + leak, group, times, times, 1)
+    level = _MultigridLevel(rates.T.tocsr(), rates.sum(axis=1) + leak, group, times, times, 1)
     level.sweep(start, times, 1, -1, 1, -1)
     flows = sparse.diags_array(times) @ rates
     flows = flows + flows.T

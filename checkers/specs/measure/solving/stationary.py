@@ -23,7 +23,7 @@ from .elimination import (
     Floats,
     Ints,
     Matrix,
-    ReducedSystem,
+    ReducedLinearSystem,
     UnsolvableChain,
     exactly,
     sources,
@@ -66,7 +66,7 @@ class _AbsorbingChain:
 
     def solver(self) -> tuple[Callable[[Floats], Floats], Floats, float]:
         """A function that solves the system roughly, the visits, and a tolerance that it suits."""
-        reduced = ReducedSystem(self.rates, self.leak, _FILL)
+        reduced = ReducedLinearSystem(self.rates, self.leak, _FILL)
         if reduced.exact:
             return reduced.times, reduced.times(self.start), 1e-14
         from .multilevel import MultilevelSolver
@@ -96,7 +96,7 @@ class _AbsorbingChain:
         return exact, rest
 
 
-class _RefinedSolution:
+class _IterativeRefinement:
     """Visits as a sum of corrections, with their residual in twice the precision."""
 
     def __init__(self, cut: _AbsorbingChain, start: Floats, first: Floats) -> None:
@@ -151,10 +151,10 @@ def stationary(rates: Matrix) -> StationaryDistribution:
             solve, visits, tolerance = cut.solver()
             if visits.max() < 1e3:  # else the bound is better with a more frequent reference
                 break
-        slack = _RefinedSolution(cut, visits, solve(visits))
+        slack = _IterativeRefinement(cut, visits, solve(visits))
         if not (slack.refine(solve, visits, 0.4) <= 0.4 and slack.rounding() < 0.05):
             raise UnsolvableChain("the error of the solution cannot be bounded")
-        found = _RefinedSolution(cut, cut.start, visits)
+        found = _IterativeRefinement(cut, cut.start, visits)
         residual = found.refine(solve, visits, tolerance / (slack.visits / visits).max())
         errors = 2 * residual * slack.visits + found.rounding() * found.visits
     if not (errors < found.visits / 100).all():

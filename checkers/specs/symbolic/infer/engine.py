@@ -34,7 +34,7 @@ from ..prove.generalizing import SizeDependentSpec, SizeGenericSpec, generalize_
 from .clauses import CandidateClause, ClauseTemplate, candidates
 from .filtering import InductiveClauseFilter, InductiveClauseSet
 from .patterns import InvariantGrammar
-from .source import InvariantsModule, module
+from .source import InferredInvariants, module
 from .truth import TruthTable
 
 Lemmas = Mapping[str, Callable[..., Any]]
@@ -60,7 +60,7 @@ class InferenceResult:
     states and candidates it took.
     """
 
-    found: InvariantsModule
+    found: InferredInvariants
     result: CheckResult
     instance: Instance
     learnt: str
@@ -244,7 +244,7 @@ def infer(
             instance, workers=1, properties=goals, max_states=MOST_STATES, time_limit=seconds
         )
     if first.verdict in (Verdict.VIOLATED, Verdict.ERROR):
-        return InferenceResult(InvariantsModule("", (), {}), first, instance, "")
+        return InferenceResult(InferredInvariants("", (), {}), first, instance, "")
     search = _InvariantSearch(
         instance, build, tuple(goals), template or ClauseTemplate(), command, deadline, progress
     )
@@ -263,7 +263,7 @@ def shown(instance: Instance) -> str:
 
 
 @contextmanager
-def loaded(found: InvariantsModule) -> Iterator[dict[str, Callable[..., Any]]]:
+def loaded(found: InferredInvariants) -> Iterator[dict[str, Callable[..., Any]]]:
     """The invariants of a module, as long as its file is there to be read."""
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "inferred" / "lemmas.py"  # what is shown of it is the same each time

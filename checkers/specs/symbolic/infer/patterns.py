@@ -31,7 +31,7 @@ Filling = tuple[Value, ...]
 
 
 @dataclass(frozen=True)
-class VariableDomain:
+class QuantifierDomain:
     """The range of a variable: the values of `type`, written `source` in a spec.
 
     These are the nodes of a set, or the values of an ordered parameter that all its types have.
@@ -42,7 +42,7 @@ class VariableDomain:
 
 
 @dataclass(frozen=True, eq=False)
-class LiteralPattern:
+class AtomTemplate:
     """A statement with holes, each for a value of a range that is named.
 
     In `expr` they are locals, named by `hole`; in `text`, `{0}`, `{1}`.
@@ -140,12 +140,12 @@ class InvariantGrammar:
 
     # --- Ranges ---
 
-    def _ranges(self, instance: Instance) -> dict[str, VariableDomain]:
+    def _ranges(self, instance: Instance) -> dict[str, QuantifierDomain]:
         """The range for each node set and each ordered parameter."""
-        found: dict[str, VariableDomain] = {}
+        found: dict[str, QuantifierDomain] = {}
         for sort in instance.ir.sorts:
             sets = " | ".join(f"spec.{name}" for name in dict(sort.groups) or [sort.name])
-            found[sort.name] = VariableDomain(types.NodeType(sort), sets)
+            found[sort.name] = QuantifierDomain(types.NodeType(sort), sets)
         for kind in types_of(self._kinds):
             if isinstance(kind, OrderedIntType):
                 known = found.get(kind.parameter)
@@ -156,7 +156,7 @@ class InvariantGrammar:
                 high = instance.parameters[kind.parameter] + kind.above
                 end = f"spec.{kind.parameter}" + (f" + {kind.above + 1}" if kind.above > -1 else "")
                 source = f"range({low}, {end})" if low else f"range({end})"
-                found[kind.parameter] = VariableDomain(types.IntType(low, high), source)
+                found[kind.parameter] = QuantifierDomain(types.IntType(low, high), source)
         return found
 
     def _filled(self, kind: Any, target: types.Type) -> list[_PatternTerm]:
@@ -213,17 +213,17 @@ class InvariantGrammar:
 
     # --- Statements ---
 
-    def _alike(self) -> Iterator[LiteralPattern]:
+    def _alike(self) -> Iterator[AtomTemplate]:
         """Patterns that compare two variables for equality or order."""
         for name, run in self.ranges.items():
             first, second = (Local(run.type, hole(number)) for number in (0, 1))
             same = Apply(types.BOOL, Op.EQ, (first, second))
-            yield LiteralPattern("{0} == {1}", same, (name, name), True, symmetric=True)
+            yield AtomTemplate("{0} == {1}", same, (name, name), True, symmetric=True)
             if not isinstance(run.type, types.NodeType) or run.type.sort.ordered:
                 less = Apply(types.BOOL, Op.LT, (first, second))
-                yield LiteralPattern("{0} < {1}", less, (name, name), True)
+                yield AtomTemplate("{0} < {1}", less, (name, name), True)
 
-    def _statements(self, terms: Sequence[_PatternTerm]) -> Iterator[LiteralPattern]:
+    def _statements(self, terms: Sequence[_PatternTerm]) -> Iterator[AtomTemplate]:
         for term in terms:
             yield from self._of_one(term)
         for first, second in itertools.combinations_with_replacement(terms, 2):
@@ -233,20 +233,20 @@ class InvariantGrammar:
             if alike and (first is not second or first.holes):
                 yield from self._compared(first, second, both=first is not second)
 
-    def _of_one(self, term: _PatternTerm) -> Iterator[LiteralPattern]:
+    def _of_one(self, term: _PatternTerm) -> Iterator[AtomTemplate]:
         kind, own = term.kind, term.expr.type
         match kind, own:
             case types.BoolType(), _:
-                yield LiteralPattern(term.text, term.expr, term.holes)
+                yield AtomTemplate(term.text, term.expr, term.holes)
             case types.EnumType(name, members), _:
                 # Of two members, one is the other's negation.
                 for member in members[:1] if len(members) == 2 else members:
                     is_it = Apply(types.BOOL, Op.EQ, (term.expr, Const(own, member)))
                     test = f"== {member!r}" if name == "str" else f"is {name}.{member}"
-                    yield LiteralPattern(f"{term.text} {test}", is_it, term.holes)
+                    yield AtomTemplate(f"{term.text} {test}", is_it, term.holes)
             case types.OptionType(), types.OptionType():
                 none = Apply(types.BOOL, Op.IS_NONE, (term.expr,))
-                yield LiteralPattern(f"{term.text} is None", none, term.holes)
+                yield AtomTemplate(f"{term.text} is None", none, term.holes)
                 for value in self._filled(kind, own)[1:]:
                     yield self._equal(term, value)
             case types.NodeType(), _:
@@ -269,9 +269,9 @@ class InvariantGrammar:
                     moved = value.moved(len(term.holes))
                     inside = Apply(types.BOOL, Op.CONTAINS, (term.expr, moved.expr))
                     holes = (*term.holes, *value.holes)
-                    yield LiteralPattern(f"{moved.text} in {term.text}", inside, holes)
+                    yield AtomTemplate(f"{moved.text} in {term.text}", inside, holes)
 
-    def _quorums(self, patterns: Sequence[LiteralPattern], sort: str) -> Iterator[LiteralPattern]:
+    def _quorums(self, patterns: Sequence[AtomTemplate], sort: str) -> Iterator[AtomTemplate]:
         """That a statement is true of a quorum, for each hole that a node of `sort` fills."""
         nodes = self.ranges[sort]
         domain = Apply(types.SetType(nodes.type), Op.DOMAIN)
@@ -289,26 +289,26 @@ class InvariantGrammar:
                 text = f"{{{{{MEMBER} for {MEMBER} in {nodes.source} if {pattern.shown(shown)}}}}}"
                 quorum = Apply(types.BOOL, Op.QUORUM, (members, domain))
                 call = f"is_quorum({text}, {nodes.source})"
-                yield LiteralPattern(call, quorum, rest, of_quorum=True)
+                yield AtomTemplate(call, quorum, rest, of_quorum=True)
 
-    def _equal(self, first: _PatternTerm, second: _PatternTerm) -> LiteralPattern:
+    def _equal(self, first: _PatternTerm, second: _PatternTerm) -> AtomTemplate:
         moved = second.moved(len(first.holes))
         same = Apply(types.BOOL, Op.EQ, (first.expr, moved.expr))
-        return LiteralPattern(f"{first.text} == {moved.text}", same, (*first.holes, *second.holes))
+        return AtomTemplate(f"{first.text} == {moved.text}", same, (*first.holes, *second.holes))
 
     def _compared(
         self, first: _PatternTerm, second: _PatternTerm, *, both: bool = True
-    ) -> Iterator[LiteralPattern]:
+    ) -> Iterator[AtomTemplate]:
         """Two ordered values; `both`: the second may also be the smaller one."""
         moved = second.moved(len(first.holes))
         holes = (*first.holes, *second.holes)
         one, other, left, right = first.expr, moved.expr, first.text, moved.text
         same_type = one.type == other.type
         equal = Apply(types.BOOL, Op.EQ, (one, other)) if same_type else _same_number(one, other)
-        yield LiteralPattern(f"{left} == {right}", equal, holes)
-        yield LiteralPattern(f"{left} < {right}", Apply(types.BOOL, Op.LT, (one, other)), holes)
+        yield AtomTemplate(f"{left} == {right}", equal, holes)
+        yield AtomTemplate(f"{left} < {right}", Apply(types.BOOL, Op.LT, (one, other)), holes)
         if both:
-            yield LiteralPattern(f"{right} < {left}", Apply(types.BOOL, Op.LT, (other, one)), holes)
+            yield AtomTemplate(f"{right} < {left}", Apply(types.BOOL, Op.LT, (other, one)), holes)
 
     def _elements(self, kind: Any, own: types.Type) -> list[_PatternTerm]:
         """The forms of a set's elements; none where there is no way to write them."""

@@ -21,7 +21,7 @@ _USED = {"spec", "member", "is_quorum", "invariant", *dir(builtins)}
 
 
 @dataclass(frozen=True)
-class InvariantsModule:
+class InferredInvariants:
     """A Python module that defines invariants, by `names`; `known` are the classes it speaks of."""
 
     text: str
@@ -31,7 +31,7 @@ class InvariantsModule:
 
 def module(
     grammar: InvariantGrammar, clauses: Sequence[CandidateClause], purpose: str
-) -> InvariantsModule:
+) -> InferredInvariants:
     """The module that defines an invariant for each clause; `purpose` is its docstring."""
     taken = {item.name for item in grammar.instance.ir.properties}
     numbered = (f"lemma_{number}" for number in itertools.count(1))
@@ -46,7 +46,7 @@ def module(
     head = f'"""{purpose}\n"""\n'
     words = ("invariant", "is_quorum") if "is_quorum(" in "".join(bodies) else ("invariant",)
     imports = "\n".join((f"from quorate.language import {', '.join(words)}", *_imports(known)))
-    return InvariantsModule("\n\n".join((f"{head}\n{imports}\n", *bodies)), tuple(names), known)
+    return InferredInvariants("\n\n".join((f"{head}\n{imports}\n", *bodies)), tuple(names), known)
 
 
 def _classes(grammar: InvariantGrammar, text: str) -> dict[str, type]:

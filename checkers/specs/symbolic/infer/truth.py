@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from .....language.evaluation.expressions import EvaluationFrame, ExpressionEvaluator
 from .....language.ir.walk import state_read
 from .....language.values.core import State, Value
-from .patterns import Filling, InvariantGrammar, LiteralPattern, hole
+from .patterns import AtomTemplate, Filling, InvariantGrammar, hole
 
 
 @dataclass(frozen=True, order=True)
@@ -59,7 +59,7 @@ class TruthTable:
             self._known[key] = self._over(self.grammar.patterns[number], filling)
         return self._known[key]
 
-    def _over(self, pattern: LiteralPattern, filling: Filling) -> int:
+    def _over(self, pattern: AtomTemplate, filling: Filling) -> int:
         """Evaluate a statement once for each distinct value of the variables that it reads."""
         read = sorted(map(self._names.index, state_read(pattern.expr)))
         bound = {hole(number): value for number, value in enumerate(filling)}

@@ -31,12 +31,12 @@ _TRUE, _UNKNOWN = truth(True), truth(False)
 
 def passes(node: Any) -> Expr:
     """A sufficient condition that no assertion fails in an expression, or in a statement."""
-    return _NoFailureCondition(_asserted, sufficient=True).of(node)
+    return _WellDefinedCondition(_asserted, sufficient=True).of(node)
 
 
 def returns(node: Any, *, sufficient: bool) -> Expr:
     """A sufficient condition, or else a necessary one, that no operation raises an exception."""
-    return _NoFailureCondition(_defined, sufficient).of(node)
+    return _WellDefinedCondition(_defined, sufficient).of(node)
 
 
 def may_fail(node: Any) -> bool:
@@ -70,7 +70,7 @@ def _defined(node: Any) -> Expr:
 
 
 @dataclass(frozen=True)
-class _NoFailureCondition:
+class _WellDefinedCondition:
     """Joins the conditions that `own` gives for single nodes, in the order of evaluation.
 
     A `sufficient` one covers all elements of a loop, also those that `any` and `all` would not

@@ -10,7 +10,7 @@ from .....language.ir.types import NodeType
 from .. import bits
 from ..bits import Bit
 from .integers import term_of
-from .unknowns import FreshValueFactory
+from .unknowns import FreshSymbolFactory
 from .values import (
     KnownInt,
     LogicMap,
@@ -35,7 +35,7 @@ from .values import (
 _PlainNumber = OrdinalValue | KnownInt | ParamOffset
 
 
-class LogicValueComparer(FreshValueFactory):
+class LogicValueComparer(FreshSymbolFactory):
     """Values by type, with equality, order and choice."""
 
     # --- Comparison ---

@@ -101,7 +101,7 @@ def prove(
     parts = tuple(part for item in items for part in conjuncts(_asserting(by_name[item.name])))
     try:
         claims = ProofGoals(LogicTransitionSystem(found), parts)
-        proof = _ParameterizedProof(instance, build, items, claims, deadline, progress, announce)
+        proof = _ProofForAllSizes(instance, build, items, claims, deadline, progress, announce)
         return proof.run()
     except NotFirstOrder as outside:
         where = place_of(outside.span)
@@ -150,7 +150,7 @@ def _invariants(instance: Instance, names: Sequence[str]) -> tuple[Property, ...
 
 
 @dataclass
-class _ParameterizedProof:
+class _ProofForAllSizes:
     """A proof under way."""
 
     instance: Instance

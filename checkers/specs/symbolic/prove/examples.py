@@ -22,7 +22,7 @@ from ...confirmation import TraceConfirmer
 from .. import bmc
 from ..conjuncts import PropertyConjunct, conjuncts
 from ..queries import SolverAnswer
-from ..steps import BrokenConjunct, InductionStepChecker, unproved
+from ..steps import InductionFailure, InductionStepChecker, unproved
 from ..unrolling import TransitionUnrolling
 from .crosscheck import exceptions
 from .evidence import explored
@@ -112,7 +112,7 @@ class SmallCounterexampleFinder:
             self._judge(broken, confirmed, deadline)
 
     def _judge(
-        self, broken: Sequence[BrokenConjunct], confirmed: TraceConfirmer, deadline: Deadline
+        self, broken: Sequence[InductionFailure], confirmed: TraceConfirmer, deadline: Deadline
     ) -> None:
         """Explore the small instance to see if a violation is reachable."""
         names = [item.name for item in confirmed.properties]
@@ -154,9 +154,9 @@ class SmallCounterexampleFinder:
 
     def _broken(
         self, steps: InductionStepChecker, claims: Sequence[ProofGoal]
-    ) -> list[BrokenConjunct]:
+    ) -> list[InductionFailure]:
         """A step for each property that actions break."""
-        found: dict[str, BrokenConjunct] = {}
+        found: dict[str, InductionFailure] = {}
         actions = [action.name for action in steps.confirmed.instance.ir.actions]
         for claim in claims:
             if claim.action not in actions:  # These sizes may decide an action, or a conjunct.

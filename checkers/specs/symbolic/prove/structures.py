@@ -55,13 +55,13 @@ def counterexample(
             solver.add(z3.ForAll([any_one], z3.Or([any_one == one for one in some])))
             members[sort.name()] = some
         if solver.ask(f"a state of size {size}: {what}", seconds=SECONDS) is SolverAnswer.SAT:
-            lines = _FiniteModel(claims, solver.model(), members).lines(claim.action)
+            lines = _FiniteSolverModel(claims, solver.model(), members).lines(claim.action)
             return Violation(claim.item.item.name, "inductive", None, "\n".join([what, *lines]))
     return None
 
 
 @dataclass
-class _FiniteModel:
+class _FiniteSolverModel:
     """A model, with constants that stand for all members of each sort."""
 
     claims: ProofGoals

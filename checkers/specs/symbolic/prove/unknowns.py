@@ -45,7 +45,7 @@ MOST = 9
 """The largest number, counted from the least value, that an ordered type has a name for."""
 
 
-class FreshValueFactory(ABC):
+class FreshSymbolFactory(ABC):
     """Values by type: unknowns, the forms they have, all values.
 
     `extents` has the values of each ordered parameter, over all declared types; `least` the

@@ -32,7 +32,7 @@ from ...core.typing_rules import ADDRESS_TAG, is_address, with_none, without_non
 from ...dispatch import blocks, hooks
 from ...values import dict_reads, eager_operands
 from ...variables.empty_collections import ElementTypes
-from ...variables.optionals import OptionalTypes
+from ...variables.optionals import InferredOptionalTypes
 from . import requests
 
 
@@ -107,7 +107,7 @@ def _along(block: blocks.PureBlock, root: Var, steps: tuple[Apply, ...]) -> Expr
     if route not in routes:
         routes.append(route)
         # They may hold shorter addresses.
-        block.body.unit[OptionalTypes].known = {}
+        block.body.unit[InferredOptionalTypes].known = {}
         block.body.unit[ElementTypes].known = {}
         raise Retranslate
     own = [construct.integer(1), *(block.fitted(key, with_none(key.type)) for key in keys)]

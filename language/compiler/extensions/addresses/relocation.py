@@ -237,7 +237,7 @@ def thinning(body: Builder, node: ast.stmt) -> ast.stmt:
     target = edited(left, ctx=ast.Store())
     made = edited(node, target=target, iter=distances, body=[*first, *node.body])
     since, excused = len(body.unit[AliasTable].changes), frozenset(map(body.span, removals))
-    return noted(made, loop_sources.INDEXED, loop_sources.IndexedCollection(whole, since, excused))
+    return noted(made, loop_sources.INDEXED, loop_sources.LoopIndexSource(whole, since, excused))
 
 
 def _removals(nodes: list[ast.stmt], text: str) -> list[ast.stmt]:

@@ -34,7 +34,7 @@ from ...analysis.effects import (
 )
 from ...changes import references
 from ...core.builder import Builder
-from ...core.context import PersistentAnalysis
+from ...core.context import CrossRoundAnalysis
 from ...dispatch import hooks
 
 _RANKING = sorted, min, max
@@ -67,7 +67,7 @@ REREADS = SyntaxFact[bool]()
 """A statement reads a stored object back."""
 
 
-class AddressRequests(PersistentAnalysis):
+class ByRefFunctions(CrossRoundAnalysis):
     """The functions with their requests, by whether the caller wants an address."""
 
     def __init__(self) -> None:
@@ -79,9 +79,9 @@ def prepare(body: Builder, call: ast.Call | None = None) -> None:
     """Give a body the function with its requests, if the unit is translated with addresses."""
     result = call is not None and {want_of(call), want_of(call.func)} != {AddressMode.VALUE}
     key = body.node, result
-    if key not in body.unit[AddressRequests].functions:
-        body.unit[AddressRequests].functions[key] = _AddressRewriter(body, result).function()
-    body.node = body.unit[AddressRequests].functions[key]
+    if key not in body.unit[ByRefFunctions].functions:
+        body.unit[ByRefFunctions].functions[key] = _ByRefRewriter(body, result).function()
+    body.node = body.unit[ByRefFunctions].functions[key]
 
 
 def _stores(node: ast.AST) -> Iterator[tuple[ast.expr, ast.expr]]:
@@ -95,7 +95,7 @@ def _stores(node: ast.AST) -> Iterator[tuple[ast.expr, ast.expr]]:
             yield target, value
 
 
-class _AddressRewriter:
+class _ByRefRewriter:
     """Rewrites one function. With `result`, its caller wants an address."""
 
     def __init__(self, body: Builder, result: bool) -> None:

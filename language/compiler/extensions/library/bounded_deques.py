@@ -23,7 +23,7 @@ _READERS = frozenset({
 })  # fmt: skip
 
 
-class _AppendThatFits(ast.Expr):
+class _DequeAppendWithRoom(ast.Expr):
     """An append for which there is room."""
 
 
@@ -115,7 +115,7 @@ def appended(body: Builder, node: ast.stmt) -> list[ast.stmt] | None:
     match node:
         case ast.Expr(
             ast.Call(ast.Attribute(queue, "append" | "appendleft" as name), [item], [])
-        ) if not isinstance(node, _AppendThatFits):
+        ) if not isinstance(node, _DequeAppendWithRoom):
             queue = body.interim.get(getattr(queue, "id", ""), queue)
         case _:
             return None
@@ -129,4 +129,4 @@ def appended(body: Builder, node: ast.stmt) -> list[ast.stmt] | None:
         message = "dropping an element may change which deque this is"
         body.fail(Code.SUBSET, message, queue, f"name its record first: `owner = {owner}`")
     *first, last = (written(line, node, Q=queue, V=item) for line in lines)
-    return [*first, ast.copy_location(_AppendThatFits(last), node)]
+    return [*first, ast.copy_location(_DequeAppendWithRoom(last), node)]

@@ -65,7 +65,7 @@ def inserting(body: Builder, root: N) -> N:
     shared = frozenset(_shared(root))
 
     def scope(node: Do) -> Do:
-        inner = _DefaultInsertions(body, _bound(node.body), shared)
+        inner = _DefaultDictInserts(body, _bound(node.body), shared)
         made = inner.block(node.body, KnownFacts())
         return replace(node, body=(*made, *inner.before([node.result], KnownFacts())))
 
@@ -73,11 +73,11 @@ def inserting(body: Builder, root: N) -> N:
     state = frozenset(f"self.{name}" for name in body.shape.variables)
     if isinstance(made, Action | tuple):
         stmts = made.body if isinstance(made, Action) else made
-        stmts = _DefaultInsertions(body, state | _bound(stmts), shared).block(stmts, KnownFacts())
+        stmts = _DefaultDictInserts(body, state | _bound(stmts), shared).block(stmts, KnownFacts())
         made = replace(made, body=stmts) if isinstance(made, Action) else stmts
     else:
         values = made.mapping if isinstance(made, Refinement) else [made]
-        _DefaultInsertions(body, state, shared, kept=False).before(values, KnownFacts())
+        _DefaultDictInserts(body, state, shared, kept=False).before(values, KnownFacts())
     return made  # type: ignore[no-any-return]
 
 
@@ -166,7 +166,7 @@ def _kept(value: Expr) -> Iterator[str]:
                 yield from () if is_copied else _kept(one)
 
 
-class _DefaultInsertions:
+class _DefaultDictInserts:
     """The insertions into the `owned` names, written as in `reads`."""
 
     def __init__(

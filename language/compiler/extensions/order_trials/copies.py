@@ -101,7 +101,7 @@ class ShadowLocals:
 
         def store(stmt: Assign | Mutate) -> Block:
             (whole,) = written(self.body, (stmt,))
-            return _ShadowWrite(self.body, stmt).into(self.of(whole))
+            return _WriteAsWholeValue(self.body, stmt).into(self.of(whole))
 
         def moved(node: Any) -> Any:
             if isinstance(node, Var):
@@ -113,7 +113,7 @@ class ShadowLocals:
         return rewritten(block, Var | Local | Bind | Binder, moved)
 
 
-class _ShadowWrite(DictEncoder):
+class _WriteAsWholeValue(DictEncoder):
     """A change of a place as a new value of the whole variable. A bag keeps its old value."""
 
     def __init__(self, body: Builder, stmt: Assign | Mutate) -> None:

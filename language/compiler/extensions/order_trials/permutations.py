@@ -58,7 +58,7 @@ def orders_of(body: Builder, block: Block, loops: set[LoopKey]) -> int:
     return min(count, MOST_ORDERS + 1)
 
 
-class LoopOrderTrials:
+class LoopPermutationBuilder:
     """Builds the trials of one block. They vary the order of `loops`."""
 
     def __init__(self, body: Builder, span: nodes.SourceSpan | None, loops: set[LoopKey]) -> None:

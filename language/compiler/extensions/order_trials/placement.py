@@ -14,7 +14,7 @@ from ....ir.walk import has_choice, locals_bound, locals_read, mapped, statement
 from ...analysis.ordering import OrderTracker
 from ...core import construct
 from ...core.builder import Builder
-from ...core.context import SuspectLoops, loop_key
+from ...core.context import OrderRiskLoops, loop_key
 from ...dispatch import hooks
 from ...passes import set_loops
 from ...passes.set_loops import can_try
@@ -36,7 +36,7 @@ N = TypeVar("N")
 
 
 @hooks.try_orders.register
-def checked(body: Builder, root: N, doubts: SuspectLoops) -> N:
+def checked(body: Builder, root: N, doubts: OrderRiskLoops) -> N:
     """A unit with the checks."""
     doubts.orders.update(body.unit[OrderTracker].drained)
     plain = dicts.unencoded(root)
@@ -60,7 +60,7 @@ def checked(body: Builder, root: N, doubts: SuspectLoops) -> N:
 class _OrderCheckInserter:
     """`later` is always the locals that are read after the statements at hand."""
 
-    def __init__(self, body: Builder, doubts: SuspectLoops) -> None:
+    def __init__(self, body: Builder, doubts: OrderRiskLoops) -> None:
         self.body, self.doubts = body, doubts
 
     def inside(self, node: Any) -> Any:
@@ -139,10 +139,10 @@ class _OrderCheckInserter:
         joint = set(map(loop_key, loops))
         if permutations.orders_of(self.body, block, joint) > MOST_ORDERS:
             joint = {loop_key(one) for one in loops if one is block[0] or self._holds_scratch(one)}
-        others = SuspectLoops(self.doubts.orders - joint, self.doubts.guards)
+        others = OrderRiskLoops(self.doubts.orders - joint, self.doubts.guards)
         inner = _OrderCheckInserter(self.body, others)
         loose = self._loose(loops[0]) if block == (loops[0],) else frozenset()
-        trials = permutations.LoopOrderTrials(self.body, loops[0].span, joint)
+        trials = permutations.LoopPermutationBuilder(self.body, loops[0].span, joint)
         return trials.check(inner.block(block, later), later, loose)
 
     def _holds_scratch(self, loop: For) -> bool:

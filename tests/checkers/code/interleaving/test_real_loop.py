@@ -11,12 +11,12 @@ import pytest
 from quorate.harness.event_loop.intercepting import intercepting
 from quorate.harness.event_loop.loop import SimulatedLoop
 from quorate.harness.event_loop.schedule import Schedule
-from quorate.harness.event_loop.scheduler import DecisionMaker
+from quorate.harness.event_loop.scheduler import DelayChooser
 from quorate.tests.depth import by_depth
 
 
 def simulated(program):
-    loop = SimulatedLoop(DecisionMaker(Schedule()))
+    loop = SimulatedLoop(DelayChooser(Schedule()))
     try:
         with intercepting(), loop.entered():
             return loop.run_until_complete(program)

@@ -10,14 +10,14 @@ import pytest
 
 from quorate.checkers.code.stress.calls import HOST
 from quorate.checkers.code.stress.processes import socket_between
-from quorate.checkers.code.stress.proxies import ProxyNetwork
+from quorate.checkers.code.stress.proxies import FaultProxyNetwork
 from quorate.checkers.code.stress.schedule import ScheduledFault
 
 
 @pytest.fixture(params=["n1", None])
 def link(request):
     """The proxies, and both ends of a connection from n1 to n2."""
-    proxies = ProxyNetwork(lambda port, remote: "n1" if socket_between(port, remote) else None)
+    proxies = FaultProxyNetwork(lambda port, remote: "n1" if socket_between(port, remote) else None)
     with closing(proxies), socket.create_server((HOST, 0)) as server:
         port = proxies.port(request.param, "n2", server.getsockname()[1])
         with socket.create_connection((HOST, port), 30) as near, server.accept()[0] as far:

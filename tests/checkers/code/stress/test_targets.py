@@ -13,7 +13,7 @@ from quorate.checkers.code.stress.loopback import (
     confined,
     require_loopback_text,
 )
-from quorate.checkers.code.stress.templates import NodeListTemplate
+from quorate.checkers.code.stress.templates import PerNodeTextTemplate
 from quorate.cli.catalog.targets import built_in_targets, find_target
 from quorate.implementations.raft.options import Flaw
 from quorate.tests.docs.test_pages import DOCS
@@ -116,8 +116,8 @@ def test_a_node_reaches_the_others_through_proxies():
     places, lists = (
         [],
         {
-            "peers": NodeListTemplate("{node}={port.p}"),
-            "all": NodeListTemplate("{index}", "all", ","),
+            "peers": PerNodeTextTemplate("{node}={port.p}"),
+            "all": PerNodeTextTemplate("{index}", "all", ","),
         },
     )
     for group, index in (("n", 1), ("n", 2), ("n", 3), ("db", 2)):

@@ -7,7 +7,7 @@ from typing import Annotated
 import networkx
 import pytest
 
-from quorate.benchmarks.progress import FairCommit, LivenessStressSpec
+from quorate.benchmarks.progress import FairTwoPhaseCommit, LivenessStressSpec
 from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.bfs import search
@@ -101,7 +101,9 @@ def test_a_claim_for_each_node_keeps_their_names():
 
 
 def test_without_loops_duties_for_each_node_keep_the_symmetry():
-    result = explore(instantiate(FairCommit, {"rms": 5}), properties=["ends"], symmetry=True)
+    result = explore(
+        instantiate(FairTwoPhaseCommit, {"rms": 5}), properties=["ends"], symmetry=True
+    )
     assert (result.verdict, result.distinct_states, result.unreduced) == (Verdict.HOLDS, 314, ())
 
 

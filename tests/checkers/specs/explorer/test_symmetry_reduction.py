@@ -51,7 +51,7 @@ def test_what_certainly_depends_on_the_order_is_refused(spec: type[Spec]) -> Non
 
 
 def test_the_advice_can_be_pasted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """`FileAccess the first node such that` becomes `choose`, which is symmetric."""
+    """`WatchedAccess the first node such that` becomes `choose`, which is symmetric."""
     source = Path(loop_specs.__file__).read_text(encoding="utf-8")
     (note,) = explore(instantiate(loop_specs.FirstRisen), symmetry=True).unreduced
     advice = re.search(r"`(.*)`", note)

@@ -54,7 +54,7 @@ def test_iteration_keeps_rare_faults_beside_quick_messages(seed, monkeypatch):
     faults = [({(0, 1): Fraction(1, 2592000), (1, 0): Fraction(1, 120 + n)}, 2) for n in range(5)]
     messages = [({(0, 1): 1000 + n, (1, 2): 900, (2, 0): 2000}, 3) for n in range(4)]
     rates, exact = product([*faults, *messages, (twin.stiff_rates(seed, 3), 3)])
-    assert not elimination.ReducedSystem(rates, np.ones(len(exact)), 0).exact
+    assert not elimination.ReducedLinearSystem(rates, np.ones(len(exact)), 0).exact
     found = stationary.stationary(rates)
     total = found.times.sum()
     assert exact.min() < 1e-20

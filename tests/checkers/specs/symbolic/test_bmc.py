@@ -11,7 +11,7 @@ from typing import Annotated
 import pytest
 import z3
 
-from quorate.benchmarks.agreement import AgreedVerdict, compare, instance_of, lengths, main
+from quorate.benchmarks.agreement import EnginesAgreedVerdict, compare, instance_of, lengths, main
 from quorate.checkers.errors import InternalDisagreement
 from quorate.checkers.result import CheckResult, PropertyVerdict, SolverQuery, Verdict
 from quorate.checkers.specs.confirmation import TraceConfirmer
@@ -86,7 +86,7 @@ def flawed() -> Iterator[tuple[Model, InstanceEntry]]:
         yield from ((model, e) for e in model.instances if e.fast and e.flaws)
 
 
-def agreed(model: Model, entry: InstanceEntry, depth: int | None = None) -> AgreedVerdict:
+def agreed(model: Model, entry: InstanceEntry, depth: int | None = None) -> EnginesAgreedVerdict:
     instance, properties = instance_of(model, entry)
     return compare(instance, properties, max_depth=depth)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from quorate.checkers.specs.explorer.lowering.fusion import fused
-from quorate.checkers.specs.explorer.lowering.masks import MaskTableBuilder
+from quorate.checkers.specs.explorer.lowering.masks import SetFilterMaskBuilder
 from quorate.checkers.specs.explorer.lowering.rewriting import conjuncts
 from quorate.checkers.specs.explorer.lowering.safety import cannot_trap
 from quorate.language.ir.nodes import Apply, Comprehension, Expr, Op, SpecIR, Var
@@ -31,7 +31,7 @@ def _masks(predicate: str) -> tuple[list[tuple[tuple[Expr, ...], tuple[int, ...]
     spec, fold = _any(predicate)
     binder = fold.binders[-1]
     conditions = conjuncts(binder.condition) + conjuncts(fold.body)
-    found, left = MaskTableBuilder(spec).masks(binder.name, binder.type, conditions)
+    found, left = SetFilterMaskBuilder(spec).masks(binder.name, binder.type, conditions)
     return [(mask.keys, mask.rows) for mask in found], len(left)
 
 

@@ -61,7 +61,7 @@ def test_a_search_goes_on_after_workers_found_no_memory(during, monkeypatch, tmp
     """Both a new shape and a save are given up then."""
     plain, failed, calls = checker("zab/two-servers")(), [], itertools.count()
     squeeze(monkeypatch, most=400 if during == "records" else 64)
-    begin, advance = getattr(levels.ClosedLevels, during), local.LocalStateStore.advance
+    begin, advance = getattr(levels.FinishedBfsLevels, during), local.LocalStateStore.advance
 
     def no_memory(*_):
         failed.append(during)
@@ -78,8 +78,8 @@ def test_a_search_goes_on_after_workers_found_no_memory(during, monkeypatch, tmp
         assert next(calls) < 5000, "the search does not get on"
         return advance(*given)
 
-    monkeypatch.setattr(levels.ClosedLevels, during, failing)
-    monkeypatch.setattr(levels.ClosedLevels, "better_shape", lambda self: self.tree.shape)
+    monkeypatch.setattr(levels.FinishedBfsLevels, during, failing)
+    monkeypatch.setattr(levels.FinishedBfsLevels, "better_shape", lambda self: self.tree.shape)
     monkeypatch.setattr(local.LocalStateStore, "advance", counted)
     result = checker("zab/two-servers")(checkpoint=tmp_path, checkpoint_every=1e-9)
     assert failed

@@ -36,7 +36,7 @@ class Hosts:
 
     def seats(self):
         self.hosts = [host or shard.ShardHost() for host in self.hosts]
-        return [team.ActorResources(1 + number % 2, 1 << 30) for number in range(self.size)]
+        return [team.RayActorBudget(1 + number % 2, 1 << 30) for number in range(self.size)]
 
     def call(self, method, arguments, **options):
         answers = []

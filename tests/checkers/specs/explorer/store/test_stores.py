@@ -59,9 +59,9 @@ def test_the_stored_states_are_those_of_the_reference(monkeypatch):
     subject = checker("zab/two-servers").args[0]
     expected = reference_search(subject.evaluator(), []).states
     squeeze(monkeypatch)
-    shapes, reshape = [], levels.ClosedLevels.reshape
+    shapes, reshape = [], levels.FinishedBfsLevels.reshape
     monkeypatch.setattr(
-        levels.ClosedLevels, "reshape", lambda *given: shapes.append(reshape(*given)) or 0
+        levels.FinishedBfsLevels, "reshape", lambda *given: shapes.append(reshape(*given)) or 0
     )
     states = visited_states(subject).states
     assert shapes
@@ -173,7 +173,7 @@ def test_a_full_disk_ends_the_search_by_name(monkeypatch, tmp_path):
 def test_a_new_shape_that_finds_no_room_is_given_up(monkeypatch):
     plain = checker("zab/two-servers")()
     squeeze(monkeypatch)
-    recode, calls = levels.ClosedLevels._recode, []
+    recode, calls = levels.FinishedBfsLevels._recode, []
 
     def failing(*given):
         recode(*given)
@@ -181,7 +181,7 @@ def test_a_new_shape_that_finds_no_room_is_given_up(monkeypatch):
         if len(calls) % 3 == 1:
             raise StateStoreError
 
-    monkeypatch.setattr(levels.ClosedLevels, "_recode", failing)
+    monkeypatch.setattr(levels.FinishedBfsLevels, "_recode", failing)
     assert counts(checker("zab/two-servers")()) == counts(plain)
     assert len(calls) > 1
 
@@ -195,12 +195,12 @@ def test_many_cores_do_not_use_up_a_small_budget(monkeypatch):
 
 @pytest.mark.parametrize("workers", [1, 2])
 def test_a_search_that_becomes_thin_goes_back_to_the_table(workers, monkeypatch, tmp_path):
-    subject, unpack, depths = instantiate(Grid), levels.ClosedLevels.unpack, []
+    subject, unpack, depths = instantiate(Grid), levels.FinishedBfsLevels.unpack, []
     plain = explore(subject)
     explore(subject, checkpoint=tmp_path, max_depth=60)
     monkeypatch.setattr(reorganizing, "DEEP", 64)
     monkeypatch.setattr(
-        levels.ClosedLevels, "unpack", lambda s: depths.append(len(s.sizes)) or unpack(s)
+        levels.FinishedBfsLevels, "unpack", lambda s: depths.append(len(s.sizes)) or unpack(s)
     )
     assert facts(explore(subject, resume=tmp_path, workers=workers)) == facts(plain)
     assert facts(explore(subject, resume=tmp_path, workers=workers)) == facts(plain)
