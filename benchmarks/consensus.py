@@ -17,7 +17,7 @@ from ..checkers.result import CheckResult
 from ..language import Instance, instantiate
 from ..models.atomic_commit.two_phase import TwoPhaseCommit
 from ..models.paxos.spec import Paxos
-from ..models.raft.calibration import RaftCore, Variant
+from ..models.raft.calibration import FaultVariant, RaftCore
 from .measure import StateCounts, explored, prepare
 from .two_phase_commit import KNOWN
 
@@ -69,7 +69,9 @@ def _paxos(values: int, ballots: int, known: StateCounts) -> ConsensusBenchmark:
 
 def _raft(variant: str, max_log: int, known: StateCounts) -> ConsensusBenchmark:
     sizes = {"servers": 3, "values": 1, "max_term": 2, "max_messages": 1, "max_copies": 1}
-    instance = instantiate(RaftCore, {**sizes, "max_log": max_log, "variant": Variant(variant)})
+    instance = instantiate(
+        RaftCore, {**sizes, "max_log": max_log, "variant": FaultVariant(variant)}
+    )
     return ConsensusBenchmark(f"raft-core {variant}, 3 servers, max_log={max_log}", instance, known)
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ..language import invariant, leads_to, named, step_property, step_witness, witness
 from ..models.locks.chubby import Chubby, Phase
-from ..models.locks.service import Client, Release, Write
+from ..models.locks.service import LockClient, Release, Write
 
 
 @named("MutualExclusion")
@@ -69,13 +69,13 @@ def writes_in_order(spec: Chubby, after: Chubby) -> bool:
     return spec.last <= after.last
 
 
-def is_queued(spec: Chubby, client: Client) -> bool:
+def is_queued(spec: Chubby, client: LockClient) -> bool:
     """The client is in the queue, and the instance has tokens enough for all who are."""
     return client in spec.waiting and spec.generation + len(spec.waiting) <= spec.max_token
 
 
 @leads_to(when=is_queued)
-def served(spec: Chubby, client: Client) -> bool:
+def served(spec: Chubby, client: LockClient) -> bool:
     """A client in the queue gets the lock, unless its own session ends."""
     return spec.holder == client or client not in spec.sessions
 

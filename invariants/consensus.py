@@ -12,19 +12,19 @@ from __future__ import annotations
 from typing import Protocol
 
 from ..language import Node, Set, always_possible, invariant, named, step_property, witness
-from ..models.paxos.consensus import Value
+from ..models.paxos.consensus import ProposedValue
 
 
 class ConsensusSpec(Protocol):
     """A spec in which values are proposed, and one is chosen."""
 
-    def choosable(self) -> Set[Value]:
+    def choosable(self) -> Set[ProposedValue]:
         """All values."""
 
-    def proposed(self, value: Value) -> bool:
+    def proposed(self, value: ProposedValue) -> bool:
         """The value has been proposed."""
 
-    def is_chosen(self, value: Value) -> bool:
+    def is_chosen(self, value: ProposedValue) -> bool:
         """The value has been chosen."""
 
 
@@ -34,7 +34,7 @@ class SpecWithLearners(ConsensusSpec, Protocol):
     def listeners(self) -> Set[Node]:
         """The processes that learn."""
 
-    def learned(self, listener: Node, value: Value) -> bool:
+    def learned(self, listener: Node, value: ProposedValue) -> bool:
         """The process has learned the value at some time."""
 
     def given_up(self) -> bool:

@@ -10,22 +10,22 @@ from __future__ import annotations
 from typing import Protocol
 
 from ..language import Map, OrderedNodes, Set, always_possible, invariant, named, witness
-from ..models.leader_election.ring import Message, Process
+from ..models.leader_election.ring import Message, RingProcess
 
 
 class Ring(Protocol):
     """A spec in which processes on a ring have numbers, and send them round."""
 
-    processes: OrderedNodes[Process]
-    number: Map[Process, int]
+    processes: OrderedNodes[RingProcess]
+    number: Map[RingProcess, int]
     numbered: bool
     messages: Set[Message]
-    leaders: Set[Process]
+    leaders: Set[RingProcess]
 
-    def is_between(self, start: Process, middle: Process, end: Process) -> bool:
+    def is_between(self, start: RingProcess, middle: RingProcess, end: RingProcess) -> bool:
         """A message from `start` passes `middle` before it reaches `end`."""
 
-    def is_next(self, process: Process, successor: Process) -> bool:
+    def is_next(self, process: RingProcess, successor: RingProcess) -> bool:
         """`successor` directly follows `process` on the ring."""
 
 

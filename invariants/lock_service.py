@@ -10,17 +10,17 @@ from __future__ import annotations
 from typing import Protocol
 
 from ..language import Map, Nodes, Set, invariant, named, step_property, witness
-from ..models.locks.service import Client, Lease, Message, Release, Write
+from ..models.locks.service import Lease, LockClient, Message, Release, Write
 
 
 class FencedLockSpec(Protocol):
     """A spec in which a service leases a lock to clients, and a storage accepts their writes."""
 
-    clients: Nodes[Client]
+    clients: Nodes[LockClient]
     leases: Set[Lease]
     locked: bool
     newest: int
-    believed: Map[Client, int]
+    believed: Map[LockClient, int]
     accepted: Set[Write]
     last: int
     messages: Set[Message]

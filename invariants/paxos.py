@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import Protocol
 
 from ..language import Set, invariant, is_quorum, named, step_property, witness
-from ..models.paxos.consensus import Value
+from ..models.paxos.consensus import ProposedValue
 from ..models.paxos.voting import Acceptor
 
 
@@ -19,10 +19,10 @@ class VotingSpec(Protocol):
     """A spec in which acceptors vote for values in ballots 0, 1, ... `ballots - 1`."""
 
     acceptors: Set[Acceptor]
-    values: Set[Value]
+    values: Set[ProposedValue]
     ballots: int
 
-    def voted_for(self, acceptor: Acceptor, ballot: int, value: Value) -> bool:
+    def voted_for(self, acceptor: Acceptor, ballot: int, value: ProposedValue) -> bool:
         """The acceptor has voted for the value in the ballot."""
 
     def left_behind(self, acceptor: Acceptor, ballot: int) -> bool:
@@ -32,16 +32,16 @@ class VotingSpec(Protocol):
 class PaxosMessagesSpec(VotingSpec, Protocol):
     """A voting spec in which leaders and acceptors exchange messages."""
 
-    def asked_for(self, ballot: int, value: Value) -> bool:
+    def asked_for(self, ballot: int, value: ProposedValue) -> bool:
         """An accept request (2a) has been sent for the value in the ballot."""
 
     def promised(self, acceptor: Acceptor, ballot: int) -> bool:
         """The acceptor has sent a promise (1b) for the ballot."""
 
-    def reported(self, acceptor: Acceptor, ballot: int, value: Value) -> bool:
+    def reported(self, acceptor: Acceptor, ballot: int, value: ProposedValue) -> bool:
         """A promise of the acceptor reports this as its last vote."""
 
-    def last_vote(self, acceptor: Acceptor, ballot: int, value: Value) -> bool:
+    def last_vote(self, acceptor: Acceptor, ballot: int, value: ProposedValue) -> bool:
         """The acceptor has stored this as its last vote."""
 
     def takes_part(self, acceptor: Acceptor, ballot: int) -> bool:
@@ -59,17 +59,17 @@ def voted_at(spec: VotingSpec, acceptor: Acceptor, ballot: int) -> bool:
     return any(spec.voted_for(acceptor, ballot, value) for value in spec.values)
 
 
-def voters_for(spec: VotingSpec, ballot: int, value: Value) -> Set[Acceptor]:
+def voters_for(spec: VotingSpec, ballot: int, value: ProposedValue) -> Set[Acceptor]:
     """The acceptors that have voted for the value in the ballot."""
     return {a for a in spec.acceptors if spec.voted_for(a, ballot, value)}
 
 
-def chosen_at(spec: VotingSpec, ballot: int, value: Value) -> bool:
+def chosen_at(spec: VotingSpec, ballot: int, value: ProposedValue) -> bool:
     """ChosenAt: a quorum has voted for the value in the ballot."""
     return is_quorum(voters_for(spec, ballot, value), spec.acceptors)
 
 
-def none_other_choosable_at(spec: VotingSpec, ballot: int, value: Value) -> bool:
+def none_other_choosable_at(spec: VotingSpec, ballot: int, value: ProposedValue) -> bool:
     """NoneOtherChoosableAt: a quorum voted for the value in the ballot or will not vote in it."""
     return is_quorum(
         {
@@ -82,7 +82,7 @@ def none_other_choosable_at(spec: VotingSpec, ballot: int, value: Value) -> bool
     )
 
 
-def safe_at(spec: VotingSpec, ballot: int, value: Value) -> bool:
+def safe_at(spec: VotingSpec, ballot: int, value: ProposedValue) -> bool:
     """SafeAt: no other value has been or will be chosen below the ballot."""
     return all(none_other_choosable_at(spec, earlier, value) for earlier in range(ballot))
 
@@ -97,14 +97,14 @@ def silent_since(spec: VotingSpec, last: int, ballot: int) -> Set[Acceptor]:
     }
 
 
-def shown_safe_by(spec: VotingSpec, quorum: Set[Acceptor], last: int, value: Value) -> bool:
+def shown_safe_by(spec: VotingSpec, quorum: Set[Acceptor], last: int, value: ProposedValue) -> bool:
     """The set is a quorum, and a member voted for the value in `last`, unless that is -1."""
     return is_quorum(quorum, spec.acceptors) and (
         last == -1 or any(spec.voted_for(a, last, value) for a in quorum)
     )
 
 
-def shows_safe_at(spec: VotingSpec, ballot: int, value: Value) -> bool:
+def shows_safe_at(spec: VotingSpec, ballot: int, value: ProposedValue) -> bool:
     """ShowsSafeAt, of some quorum: its last votes below the ballot were for the value, or none."""
     return any(
         shown_safe_by(spec, silent_since(spec, last, ballot), last, value)
@@ -276,7 +276,7 @@ def no_other_is_choosable(spec: PaxosMessagesSpec) -> bool:
     )
 
 
-def may_vote_for(spec: VotingSpec, ballot: int, value: Value) -> Set[Acceptor]:
+def may_vote_for(spec: VotingSpec, ballot: int, value: ProposedValue) -> Set[Acceptor]:
     """The acceptors that have voted for the value in the ballot, or have not left it behind."""
     return {
         a

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from ..language import always_eventually, eventually, eventually_always, leads_to
-from ..models.locks.service import Client
+from ..models.locks.service import LockClient
 
 if TYPE_CHECKING:
     from ..models.locks.distributed_progress import DistributedLockProgress
@@ -65,6 +65,6 @@ def held_again(spec: DistributedLockProgress) -> bool:
 
 
 @leads_to(when="waits")
-def served(spec: LockServiceProgress, client: Client) -> bool:
+def served(spec: LockServiceProgress, client: LockClient) -> bool:
     """Every client that waits is granted the lock."""
     return spec.has_lease(client)

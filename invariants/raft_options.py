@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from ..language import always_possible, invariant
-from ..models.raft.membership import Membership
+from ..models.raft.membership import MembershipMode
 
 if TYPE_CHECKING:
     from ..models.raft.membership import RaftMembership
@@ -40,7 +40,7 @@ def change_can_end(spec: RaftMembership) -> bool:
 @invariant
 def removed_not_needed(spec: RaftMembership) -> bool:
     """Once a removal is committed, the remaining servers can elect one of them (4.1)."""
-    return spec.membership is Membership.NONE or all(
+    return spec.membership is MembershipMode.NONE or all(
         spec.can_elect(spec.servers - spec.removed(server)) for server in spec.servers
     )
 

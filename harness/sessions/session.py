@@ -12,7 +12,7 @@ from ...language import Node
 from ...language.ir.nodes import Kind
 from ...language.values.core import Value
 from ...language.values.labels import Label
-from ...runtime.storage import Log, MemoryLog
+from ...runtime.storage import MemoryLog, StorageLog
 from ...support.errors import UsageError
 from ...traces.partial_states import Named
 from ...traces.trace import Setting
@@ -106,7 +106,7 @@ class CoreSession(Generic[N]):
         """A fresh core for a site: unless the adapter says otherwise, that of an empty log."""
         return self.recover(name, MemoryLog())[0]
 
-    def recover(self, name: str, log: Log) -> tuple[Any, tuple[Any, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[Any, tuple[Any, ...]]:
         """The core of a site after a crash, from its log, and the effects of its recovery.
 
         For specs with restarts; without it a step that restarts a site is refused.

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, fields
 from typing import Any, TypeVar
 
 from ...runtime import contract
-from ...runtime.storage import Log, MemoryLog
+from ...runtime.storage import MemoryLog, StorageLog
 from ..adapter import StepRefused
 
 T = TypeVar("T")
@@ -124,7 +124,7 @@ class NodeUnderTest:
             if value is not None:
                 self.first.setdefault(name, value)
 
-    def surviving(self, load: Callable[[Log], Iterable[T]]) -> tuple[T, ...]:
+    def surviving(self, load: Callable[[StorageLog], Iterable[T]]) -> tuple[T, ...]:
         """The records that a restart would load if the site crashed now, oldest first."""
         log = self.log.copy()
         log.crash()

@@ -11,7 +11,7 @@ from typing import Any, Protocol, TypeAlias
 from ...language import Spec
 from ...language.schema.shape import SpecSchema, variable_attributes
 from ...runtime import contract
-from ...runtime.storage import Log
+from ...runtime.storage import StorageLog
 from ...support.errors import UsageError
 from ...support.suggestions import suggestion
 from .guarantees import NetworkGuarantee
@@ -60,9 +60,9 @@ class Vocabulary:
     """The class of effects that send a `message` `to` a site."""
     received: Callable[[str, Any], Any] = contract.Received
     """The event that a message came, made of sender and message."""
-    persist: Callable[[tuple[Any, ...], Log], tuple[Any, ...]] | None = None
+    persist: Callable[[tuple[Any, ...], StorageLog], tuple[Any, ...]] | None = None
     """Writes the records among some effects to a log, and returns the other effects."""
-    journal: Callable[[Log], JournalWriter] | None = None
+    journal: Callable[[StorageLog], JournalWriter] | None = None
     """Creates a stateful writer for a log, as an alternative to `persist`."""
     refusal: type[Exception] = contract.ProtocolError
     """The exception that cores raise for an impossible event."""

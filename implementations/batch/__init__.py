@@ -1,9 +1,18 @@
 """A batch scheduler, there to be checked and read: see models/batch/README.md."""
 
 from . import flaws as flaws
-from .core import Master, Worker
-from .executor import Executor
-from .lineage import Lineage, Stage, Task
-from .scheduler import Scheduler, WaitTimes
+from .core import BatchMaster, BatchWorker
+from .executor import BatchExecutor
+from .lineage import JobStage, StageGraph, Task
+from .scheduler import BatchScheduler, WaitTimes
 
-__all__ = ["Executor", "Lineage", "Master", "WaitTimes", "Scheduler", "Stage", "Task", "Worker"]
+__all__ = [
+    "BatchExecutor",
+    "StageGraph",
+    "BatchMaster",
+    "WaitTimes",
+    "BatchScheduler",
+    "JobStage",
+    "Task",
+    "BatchWorker",
+]

@@ -9,9 +9,9 @@ from typing import Any
 from ...harness import sessions
 from ...models.batch.spec import Batch
 from ...traces.trace import Setting
-from .core import MASTER, Master, Worker
+from .core import MASTER, BatchMaster, BatchWorker
 from .flaws import Truncate
-from .lineage import Lineage, Stage, Task
+from .lineage import JobStage, StageGraph, Task
 from .messages import Assign, Attempt, FetchFailed, Finished, Lost, Rename, Run
 
 
@@ -55,25 +55,26 @@ class BatchSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         self.shared: set[Attempt] = set()
         self.output: dict[Task, OutputFile] = {}
 
-    def create(self, name: str) -> Master | Worker:
+    def create(self, name: str) -> BatchMaster | BatchWorker:
         """The master, or a worker."""
-        return Master(self.lineage(), self.flaws) if name == MASTER else Worker(self.flaws)
+        flaws = self.flaws
+        return BatchMaster(self.lineage(), flaws) if name == MASTER else BatchWorker(flaws)
 
-    def master(self) -> Master:
+    def master(self) -> BatchMaster:
         """The master's tables."""
-        core: Master = self.sites[MASTER].core
+        core: BatchMaster = self.sites[MASTER].core
         return core
 
-    def lineage(self) -> Lineage:
+    def lineage(self) -> StageGraph:
         """The job that the parameters describe."""
         given: Mapping[str, Any] = self.parameters
         size, sources = given["partitions"], given["sources"]
-        stages = [Stage(size, deterministic=given["deterministic"])] * sources
+        stages = [JobStage(size, deterministic=given["deterministic"])] * sources
         for number in range(sources, given["stages"]):
             parents = tuple(range(sources)) if number == sources else (number - 1,)
-            narrow = number == given["narrow_stage"]
-            stages.append(Stage(size, narrow=parents) if narrow else Stage(size, wide=parents))
-        return Lineage(tuple(stages))
+            narrow, wide = (parents, ()) if number == given["narrow_stage"] else ((), parents)
+            stages.append(JobStage(size, narrow=narrow, wide=wide))
+        return StageGraph(tuple(stages))
 
     def carry_out_one(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Read and write files."""

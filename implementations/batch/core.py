@@ -1,6 +1,6 @@
 """Master and worker. Messages may be reordered, but arrive once while both ends live.
 
-`Scheduler` and `Executor` provide that on any network.
+`BatchScheduler` and `BatchExecutor` provide that on any network.
 """
 
 from __future__ import annotations
@@ -10,15 +10,15 @@ from typing import Any, Self
 
 from ...runtime.contract import (
     BaseCore,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Received,
     RemoteError,
     Send,
-    Setup,
     switch_to_flawed,
 )
-from .lineage import Lineage, Task
+from .lineage import StageGraph, Task
 from .messages import (
     Assign,
     Attempt,
@@ -35,12 +35,12 @@ from .messages import (
 MASTER = "master"
 
 
-class Master(BaseCore[Send[Run | Commit]]):
+class BatchMaster(BaseCore[Send[Run | Commit]]):
     """Tracks the attempts of one job. Workers may join at any time, under new names."""
 
-    interface = Interface(messages=Run | Commit | Outcome, requests=Assign | Lost)
+    interface = CoreInterface(messages=Run | Commit | Outcome, requests=Assign | Lost)
 
-    def __init__(self, lineage: Lineage, flaws: Iterable[str] = ()) -> None:
+    def __init__(self, lineage: StageGraph, flaws: Iterable[str] = ()) -> None:
         switch_to_flawed(self, flaws)
         self.lineage = lineage
         self.in_progress: set[Attempt] = set()
@@ -75,8 +75,8 @@ class Master(BaseCore[Send[Run | Commit]]):
         }
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
-        return cls(setup.fill(Lineage), setup.flaws), ()
+    def _open(cls, setup: NodeSetup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.fill(StageGraph), setup.flaws), ()
 
     def _handle(self, event: object) -> tuple[Send[Run | Commit], ...]:
         match event:
@@ -161,13 +161,13 @@ class Master(BaseCore[Send[Run | Commit]]):
         return not self.lineage.stages[task.stage].deterministic
 
 
-class Worker(BaseCore[object]):
+class BatchWorker(BaseCore[object]):
     """Runs attempts, and publishes a complete file when the master says so.
 
     The driver answers `Run` with `Finished` or `FetchFailed`.
     """
 
-    interface = Interface(messages=Run | Commit | Outcome, requests=Finished | FetchFailed)
+    interface = CoreInterface(messages=Run | Commit | Outcome, requests=Finished | FetchFailed)
 
     def __init__(self, flaws: Iterable[str] = ()) -> None:
         switch_to_flawed(self, flaws)
@@ -178,7 +178,7 @@ class Worker(BaseCore[object]):
         return {"finished": len(self.finished)}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+    def _open(cls, setup: NodeSetup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
         return cls(setup.flaws), ()
 
     def _handle(self, event: object) -> tuple[object, ...]:

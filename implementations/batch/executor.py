@@ -1,4 +1,4 @@
-"""`Worker` as the peer of a `Scheduler`. It needs no log: after a crash it joins as another one."""
+"""A worker as the peer of a `BatchScheduler`. It has no log: after a crash it joins as another."""
 
 from __future__ import annotations
 
@@ -7,29 +7,29 @@ from typing import Any, Self
 
 from ...runtime.contract import (
     BaseCore,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Received,
     RemoteError,
     Send,
-    Setup,
     switch_to_flawed,
 )
-from .core import MASTER, Worker
+from .core import MASTER, BatchWorker
 from .messages import Alive, Attempt, FetchFailed, Finished, Message, Order, Ping, Report
 
 
-class Executor(BaseCore[object]):
+class BatchExecutor(BaseCore[object]):
     """Carries out each order once, and repeats its report whenever the order comes again.
 
     The driver goes on passing messages while a task runs.
     """
 
-    interface = Interface(messages=Message, requests=Finished | FetchFailed)
+    interface = CoreInterface(messages=Message, requests=Finished | FetchFailed)
 
     def __init__(self, flaws: tuple[str, ...] = ()) -> None:
         switch_to_flawed(self, flaws)
-        self.worker = Worker(flaws)
+        self.worker = BatchWorker(flaws)
         self._running: dict[Attempt, int] = {}
         self._reports: dict[int, Report] = {}
 
@@ -38,7 +38,7 @@ class Executor(BaseCore[object]):
         return self.worker.report() | {"running": len(self._running)}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+    def _open(cls, setup: NodeSetup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
         return cls(tuple(setup.flaws)), ()
 
     def _handle(self, event: object) -> list[object]:

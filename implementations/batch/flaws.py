@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from ...runtime.contract import Flawed, Received, Send
-from .core import Master, Worker
-from .executor import Executor
+from ...runtime.contract import FlawedVariant, Received, Send
+from .core import BatchMaster, BatchWorker
+from .executor import BatchExecutor
 from .lineage import Task
 from .messages import Attempt, Commit, Message
 
@@ -18,7 +18,7 @@ class Truncate:
     attempt: Attempt
 
 
-class FlawedMaster(Master, Flawed, of=Master):
+class FlawedMaster(BatchMaster, FlawedVariant, of=BatchMaster):
     """A master with mistakes in committing and in recovery."""
 
     def _may_commit(self, attempt: Attempt) -> bool:
@@ -43,7 +43,7 @@ class FlawedMaster(Master, Flawed, of=Master):
         return self.has("committer_crash_keeps_authorisation") or super()._stands(attempt)
 
 
-class FlawedWorker(Worker, Flawed, of=Worker):
+class FlawedWorker(BatchWorker, FlawedVariant, of=BatchWorker):
     """A worker that writes the final file in place."""
 
     _opened: frozenset[Attempt] = frozenset()
@@ -55,10 +55,10 @@ class FlawedWorker(Worker, Flawed, of=Worker):
         return super()._publish(attempt)
 
 
-class FlawedExecutor(Executor, Flawed, of=Executor):
+class FlawedExecutor(BatchExecutor, FlawedVariant, of=BatchExecutor):
     """Lets a flawed worker tell itself to go on writing."""
 
-    interface = replace(Executor.interface, messages=Message | Commit)
+    interface = replace(BatchExecutor.interface, messages=Message | Commit)
 
     def _handle(self, event: object) -> list[object]:
         match event:

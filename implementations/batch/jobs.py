@@ -15,7 +15,7 @@ Pair = tuple[bytes, bytes]
 
 
 @dataclass(frozen=True)
-class Job:
+class MapReduceJob:
     """`map` turns a line into pairs. `reduce` turns a key and its values by file into lines."""
 
     map: Callable[[bytes], Iterable[Pair]]
@@ -65,7 +65,7 @@ def _join(key: bytes, tables: Sequence[Iterable[bytes]]) -> Iterable[bytes]:
     return (b"\t".join((key, *rows)) for rows in product(*tables))
 
 
-JOBS = {"wordcount": Job(_words, _count), "join": Job(_row, _join)}
+JOBS = {"wordcount": MapReduceJob(_words, _count), "join": MapReduceJob(_row, _join)}
 
 
 def part(folder: Path, partition: int) -> Path:

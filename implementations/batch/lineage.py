@@ -17,7 +17,7 @@ class Task:
 
 
 @dataclass(frozen=True)
-class Stage:
+class JobStage:
     """A task reads its own partition of the `narrow` stages, and all of the `wide` ones."""
 
     partitions: int
@@ -27,10 +27,10 @@ class Stage:
 
 
 @dataclass(frozen=True)
-class Lineage:
+class StageGraph:
     """Stages in topological order. The last one is the result."""
 
-    stages: tuple[Stage, ...]
+    stages: tuple[JobStage, ...]
 
     def __post_init__(self) -> None:
         if not self.stages or any(stage.partitions < 1 for stage in self.stages):

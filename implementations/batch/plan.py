@@ -19,9 +19,9 @@ from threading import Lock, Thread
 from ...runtime.contract import Received, Send
 from ...runtime.storage.file import sync_folder
 from .core import MASTER
-from .executor import Executor
-from .jobs import Job, Pair, part
-from .lineage import Lineage, Stage
+from .executor import BatchExecutor
+from .jobs import MapReduceJob, Pair, part
+from .lineage import JobStage, StageGraph
 from .messages import Attempt, FetchFailed, Finished, Rename, Run
 
 
@@ -29,21 +29,21 @@ from .messages import Attempt, FetchFailed, Finished, Rename, Run
 class JobPlan:
     """A job with a map stage for each file, and one reduce stage."""
 
-    job: Job
+    job: MapReduceJob
     files: Sequence[Path]
     partitions: int
     output: Path
     scratch: Path
     """A folder on the file system of `output`."""
 
-    def lineage(self) -> Lineage:
+    def lineage(self) -> StageGraph:
         """The stages."""
-        maps = (Stage(self.partitions),) * len(self.files)
-        return Lineage((*maps, Stage(self.partitions, tuple(range(len(maps))))))
+        maps = (JobStage(self.partitions),) * len(self.files)
+        return StageGraph((*maps, JobStage(self.partitions, tuple(range(len(maps))))))
 
     def serve(self, pipe: Connection) -> None:
         """Be a worker until the master goes away. A second thread answers it while a task runs."""
-        core, lock, tasks = Executor(), Lock(), SimpleQueue[Run]()
+        core, lock, tasks = BatchExecutor(), Lock(), SimpleQueue[Run]()
 
         def feed(event: object) -> None:
             with lock, suppress(ConnectionError):

@@ -16,11 +16,11 @@ from multiprocessing.connection import Connection, wait
 from multiprocessing.process import BaseProcess
 
 from ...runtime.contract import Persist, ProtocolError, Received, Send, SetTimer, TimedOut
-from ...runtime.storage import Log, MemoryLog, SqliteLog, StorageError
+from ...runtime.storage import MemoryLog, SqliteLog, StorageError, StorageLog
 from .jobs import JOBS, compare, parse, part
 from .messages import Assign, Commit, Fence, Joined, Lost, Order
 from .plan import JobPlan
-from .scheduler import CODEC, TICK, Scheduler, WaitTimes
+from .scheduler import CODEC, TICK, BatchScheduler, WaitTimes
 
 TICKS_A_SECOND = 4
 MAX_DEATHS = 8
@@ -36,7 +36,7 @@ class WorkerPool:
         kill: int = 0,
         *,
         hang: int = 0,
-        log: Log | None = None,
+        log: StorageLog | None = None,
         patience: WaitTimes | None = None,
     ) -> None:
         """Go on with the job in `log`, if it has one.
@@ -44,7 +44,7 @@ class WorkerPool:
         Of the workers that are told to commit, `hang` get SIGSTOP before, and `kill` SIGKILL after.
         """
         self.plan, self.kill, self.hang, self.log = plan, kill, hang, log or MemoryLog()
-        self.scheduler = Scheduler(plan.lineage(), CODEC.load(self.log), patience)
+        self.scheduler = BatchScheduler(plan.lineage(), CODEC.load(self.log), patience)
         self.master = self.scheduler.master
         self.workers: dict[str, tuple[BaseProcess, Connection]] = {}
         self.counts: Counter[str] = Counter()

@@ -1,4 +1,4 @@
-"""`Master` with a log, a timer and retransmission. Messages may be lost, repeated and reordered.
+"""A master with a log, a timer and retransmission. Messages may be lost, repeated and reordered.
 
 The master gets the environment that the spec assumes: each report reaches it once, and a worker
 counts as lost only after the driver has fenced it.
@@ -12,21 +12,21 @@ from typing import Any, Self
 
 from ...runtime.contract import (
     BaseCore,
+    CoreInterface,
     DamagedRecordError,
-    Interface,
     JsonCodec,
     LocalError,
+    NodeSetup,
     Persist,
     ProtocolError,
     Received,
     RemoteError,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
 )
-from .core import Master
-from .lineage import Lineage
+from .core import BatchMaster
+from .lineage import StageGraph
 from .messages import (
     Alive,
     Assign,
@@ -84,26 +84,26 @@ class _PendingOrder:
     """The order's outcome, held back until its source is fenced."""
 
 
-class Scheduler(BaseCore[object]):
+class BatchScheduler(BaseCore[object]):
     """Keeps each worker that has joined busy with one attempt. `Assign` places further ones.
 
     Invariants: 1. Replaying the log rebuilds `master`, the workers and the numbered orders.
     2. Each attempt in progress has exactly one pending order.
     """
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Message, requests=Joined | Assign | Lost, timers=str, journal=CODEC.journal
     )
 
     def __init__(
         self,
-        lineage: Lineage,
+        lineage: StageGraph,
         records: Iterable[Record] = (),
         patience: WaitTimes | None = None,
         flaws: Iterable[str] = (),
     ) -> None:
         """Recover from `records`. The driver then carries out the effects of `start`."""
-        self.master = Master(lineage, flaws)
+        self.master = BatchMaster(lineage, flaws)
         self.patience = patience or WaitTimes()
         self.workers: dict[str, int] = {}
         """The number of ticks since each worker's last sign of life."""
@@ -124,8 +124,8 @@ class Scheduler(BaseCore[object]):
         return self.master.report() | {"workers": sorted(self.workers)}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
-        return cls(setup.fill(Lineage), records, setup.fill(WaitTimes), setup.flaws), ()
+    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.fill(StageGraph), records, setup.fill(WaitTimes), setup.flaws), ()
 
     def _start(self) -> Sequence[object]:
         return self.start()

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from ...runtime.contract import Flawed
-from .gossip import PNCounter, Replica
-from .shared import Server, Write
+from ...runtime.contract import FlawedVariant
+from .gossip import CounterReplica, PNCounter
+from .shared import CounterServer, Write
 
 
-class FlawedServer(Server, Flawed, of=Server):
+class FlawedServer(CounterServer, FlawedVariant, of=CounterServer):
     """N01 and N04."""
 
     def _conflicts(self, write: Write) -> bool:
@@ -17,7 +17,7 @@ class FlawedServer(Server, Flawed, of=Server):
         return not self.has("retry_without_id") and super()._is_retry(client, write)
 
 
-class FlawedReplica(Replica, Flawed, of=Replica):
+class FlawedReplica(CounterReplica, FlawedVariant, of=CounterReplica):
     """N02 and N03."""
 
     def _merged(self, other: PNCounter) -> PNCounter:

@@ -8,15 +8,15 @@ from typing import Any, Self
 
 from ...runtime.contract import (
     BaseCore,
+    CoreInterface,
     Discard,
-    Interface,
     JsonCodec,
     LocalError,
+    NodeSetup,
     Persist,
     Received,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
     switch_to_flawed,
 )
@@ -77,7 +77,7 @@ class Add:
 
 
 @dataclass(frozen=True)
-class Snapshot:
+class CounterRecord:
     """Record: a replica's state. Records alternate between two slots, and replace each other."""
 
     slot: int
@@ -85,21 +85,21 @@ class Snapshot:
     counter: PNCounter
 
 
-CODEC = JsonCodec({"snapshot": Snapshot}, key=lambda record: str(record.slot))
-Effects = tuple[Send[PNCounter] | Persist[Snapshot] | Discard | SetTimer[str], ...]
+CODEC = JsonCodec({"snapshot": CounterRecord}, key=lambda record: str(record.slot))
+Effects = tuple[Send[PNCounter] | Persist[CounterRecord] | Discard | SetTimer[str], ...]
 
 
-class Replica(BaseCore[object]):
+class CounterReplica(BaseCore[object]):
     """Keeps `counter`, and sends it to each peer on a timer with the peer's name."""
 
-    interface = Interface(messages=PNCounter, requests=Add, timers=str, journal=CODEC.journal)
+    interface = CoreInterface(messages=PNCounter, requests=Add, timers=str, journal=CODEC.journal)
 
     def __init__(
         self,
         name: str,
         peers: Iterable[str],
         nonce: str,
-        records: Iterable[Snapshot] = (),
+        records: Iterable[CounterRecord] = (),
         flaws: Iterable[str] = (),
     ) -> None:
         """Recover from the log. If that is empty, `nonce` makes the identity: use a fresh UUID.
@@ -108,7 +108,7 @@ class Replica(BaseCore[object]):
         """
         switch_to_flawed(self, flaws)
         self.peers = tuple(peer for peer in peers if peer != name)
-        *_, last = Snapshot(0, self._identity(name, nonce), PNCounter()), *records
+        *_, last = CounterRecord(0, self._identity(name, nonce), PNCounter()), *records
         self._slot, self.identity, self.counter = last.slot, last.identity, last.counter
 
     def report(self) -> dict[str, Any]:
@@ -116,7 +116,9 @@ class Replica(BaseCore[object]):
         return {"value": self.counter.value, "identity": self.identity}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Snapshot]) -> tuple[Self, Sequence[object]]:
+    def _open(
+        cls, setup: NodeSetup, records: Sequence[CounterRecord]
+    ) -> tuple[Self, Sequence[object]]:
         return cls(setup.name, setup.nodes, f"{setup.nonce:x}", records, setup.flaws), ()
 
     def _start(self) -> Effects:
@@ -145,4 +147,4 @@ class Replica(BaseCore[object]):
         if counter == self.counter:
             return ()
         old, self._slot, self.counter = self._slot, 1 - self._slot, counter
-        return Persist(Snapshot(self._slot, self.identity, counter)), Discard((str(old),))
+        return Persist(CounterRecord(self._slot, self.identity, counter)), Discard((str(old),))

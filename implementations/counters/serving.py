@@ -6,24 +6,24 @@ import asyncio
 from dataclasses import dataclass
 
 from ...runtime.contract import Inspect
-from ...runtime.node.config import ConfigError, Settings
-from ...runtime.node.node import Node
-from ...runtime.node.request import ForwardRequest, HttpError, Request
-from ...runtime.node.service import Service, route
+from ...runtime.node.config import ConfigError, NodeSettings
+from ...runtime.node.node import NodeRuntime
+from ...runtime.node.request import ForwardRequest, HttpError, HttpRequest
+from ...runtime.node.service import NodeService, route
 from . import gossip, shared
 
 
 @dataclass(frozen=True)
-class _CounterSettings(Settings):
+class _CounterSettings(NodeSettings):
     shared: bool = False
 
 
-class CounterService(Service):
+class CounterService(NodeService):
     """With gossip any node answers alone. The shared counter is linearizable."""
 
     settings_type = _CounterSettings
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
         assert isinstance(node.settings, _CounterSettings)
         self._is_shared = node.settings.shared
@@ -31,17 +31,18 @@ class CounterService(Service):
         if not self._is_shared:
             self.require_flaws("merge_by_sum", "replica_id_reused_after_wipe")
             node.peers.may_lose_data = True  # It then counts under a new id.
-            node.host(gossip.Replica, nodes=node.config.peers)
+            node.host(gossip.CounterReplica, nodes=node.config.peers)
             return
         self.require_flaws("read_modify_write", "retry_without_id")
         if not node.founders:
             raise ConfigError("the shared counter needs the same peers at each node, and no join")
         if node.name == node.founders[0]:
-            node.host(shared.Server, part="server")
-        self._client = node.host(shared.Client, part="client", nodes=[f"{node.founders[0]}/server"])
+            node.host(shared.CounterServer, part="server")
+        server = f"{node.founders[0]}/server"
+        self._client = node.host(shared.CounterClient, part="client", nodes=[server])
 
     @route("GET", "/counter")
-    async def read(self, _: Request) -> object:
+    async def read(self, _: HttpRequest) -> object:
         """Get the `value`."""
         keeper = self.node.cores.get("server" if self._is_shared else "")
         if keeper is None:
@@ -49,7 +50,7 @@ class CounterService(Service):
         return {"value": (await keeper.ask(Inspect()))["value"]}
 
     @route("POST", "/counter")
-    async def add(self, request: Request) -> object:
+    async def add(self, request: HttpRequest) -> object:
         """Add an `amount`, by default 1, and get the new `value`."""
         amount = request.read(gossip.Add).amount
         if abs(amount) >> 32:

@@ -10,16 +10,16 @@ from ...runtime.contract import (
     BaseCore,
     BusyError,
     CancelTimer,
+    CoreInterface,
     Discard,
-    Interface,
     JsonCodec,
     LocalError,
+    NodeSetup,
     Persist,
     Received,
     RemoteError,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
     switch_to_flawed,
 )
@@ -65,7 +65,7 @@ class Written:
 
 
 @dataclass(frozen=True)
-class Begun:
+class BegunRecord:
     """Record: a client has accepted an addition."""
 
     client: str
@@ -73,13 +73,13 @@ class Begun:
     amount: int
 
 
-Record = Begun | Written
+Record = BegunRecord | Written
 Message = Read | Value | Write | Written
 Effects = tuple[
     Send[Message] | Persist[Record] | Discard | SetTimer[str] | CancelTimer[str] | Written, ...
 ]
 CODEC: JsonCodec[Record] = JsonCodec(
-    {"begun": Begun, "written": Written}, key=lambda one: f"{one.client}/{one.serial % 2}"
+    {"begun": BegunRecord, "written": Written}, key=lambda one: f"{one.client}/{one.serial % 2}"
 )
 
 
@@ -88,10 +88,10 @@ def _save(written: Written) -> Effects:
     return Persist(written), Discard((f"{written.client}/{1 - written.serial % 2}",))
 
 
-class Server(BaseCore[object]):
+class CounterServer(BaseCore[object]):
     """A register with compare-and-set, which remembers each client's last write."""
 
-    interface = Interface(messages=Message, journal=CODEC.journal)
+    interface = CoreInterface(messages=Message, journal=CODEC.journal)
 
     def __init__(self, records: Iterable[Record] = (), flaws: Iterable[str] = ()) -> None:
         """Recover from the records of the log, oldest first."""
@@ -105,7 +105,7 @@ class Server(BaseCore[object]):
         return {"value": self.value}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
         return cls(records, setup.flaws), ()
 
     def _handle(self, event: Received[Message]) -> Effects:
@@ -129,17 +129,17 @@ class Server(BaseCore[object]):
         return write.seen != self.value
 
 
-class Client(BaseCore[object]):
+class CounterClient(BaseCore[object]):
     """Adds exactly once, across its own crashes too. Its name must not outlive its log."""
 
-    interface = Interface(messages=Message, requests=Add, timers=str, journal=CODEC.journal)
+    interface = CoreInterface(messages=Message, requests=Add, timers=str, journal=CODEC.journal)
 
     def __init__(self, name: str, server: str, records: Iterable[Record] = ()) -> None:
         """Recover from the records of the log, oldest first. Carry out `resume()` next."""
         self.name, self.server = name, server
-        self.begun, self.finished = Begun(name, 0, 0), Written(name, 0, 0)
+        self.begun, self.finished = BegunRecord(name, 0, 0), Written(name, 0, 0)
         for record in records:
-            if isinstance(record, Begun):
+            if isinstance(record, BegunRecord):
                 self.begun = record
             else:
                 self.finished = record
@@ -158,7 +158,7 @@ class Client(BaseCore[object]):
         return {"busy": self.busy, "finished": self.finished.serial, "value": self.finished.value}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
         return cls(setup.name, setup.server, records), ()
 
     def _start(self) -> Effects:
@@ -169,7 +169,7 @@ class Client(BaseCore[object]):
             case Add(amount):
                 if self.busy:
                     raise BusyError(f"{self.name} is busy, and refuses {event!r}")
-                self.begun = Begun(self.name, self.begun.serial + 1, amount)
+                self.begun = BegunRecord(self.name, self.begun.serial + 1, amount)
                 return Persist(self.begun), Send(self.server, Read()), SetTimer(RETRY)
             case TimedOut() if self.busy:
                 return Send(self.server, Read()), SetTimer(RETRY)

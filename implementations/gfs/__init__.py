@@ -1,30 +1,30 @@
 """Replicated files after the Google File System: sans-IO cores, and chunk files with checksums."""
 
 from .chunkserver import Chunkserver
-from .client import Client
+from .client import GfsClient
 from .events import Append, Appended, Assign, Damaged, LetExpire, Opened, Read, WasRead
 from .files import ChecksumError, ChunkFiles
-from .flaws import Flaw
-from .master import Master
-from .operation_log import CODEC, Backup, handle_of
-from .options import Options
+from .flaws import GfsFlaw
+from .master import GfsMaster
+from .operation_log import CODEC, GfsLogBackup, handle_of
+from .options import GfsOptions
 
 __all__ = [
     "CODEC",
     "Append",
     "Appended",
     "Assign",
-    "Backup",
+    "GfsLogBackup",
     "ChecksumError",
     "ChunkFiles",
     "Chunkserver",
-    "Client",
+    "GfsClient",
     "Damaged",
-    "Flaw",
+    "GfsFlaw",
     "LetExpire",
-    "Master",
+    "GfsMaster",
     "Opened",
-    "Options",
+    "GfsOptions",
     "Read",
     "WasRead",
     "handle_of",

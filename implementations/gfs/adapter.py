@@ -12,9 +12,9 @@ from ...harness import sessions
 from ...harness.adapter import StepRefused
 from ...harness.sessions.networks import StepArguments
 from ...models.gfs.spec import Gfs
-from ...runtime.contract import Clock, Codec, Received, Send, TimedOut
-from ...runtime.storage import Log
-from . import CODEC, Assign, Backup, Chunkserver, Client, Damaged, Master, Options, handle_of
+from ...runtime.contract import Clock, Received, RecordCodec, Send, TimedOut
+from ...runtime.storage import StorageLog
+from . import CODEC, Assign, Chunkserver, Damaged, GfsClient, GfsMaster, GfsOptions, handle_of
 from .chunkserver import PrimaryLease
 from .events import PULSE, SendData
 from .messages import (
@@ -32,12 +32,13 @@ from .messages import (
     Pushed,
     Replica,
 )
+from .operation_log import GfsLogBackup
 
 PATH = "file"
 HANDLE = handle_of(PATH, 0)
 
 
-class _RecordCodec(Codec[Any]):
+class _RecordCodec(RecordCodec[Any]):
     """The operation log in its real format; a chunkserver's records never leave this process."""
 
     def to_entry(self, record: Any) -> tuple[str, bytes]:
@@ -77,7 +78,7 @@ def filled(effect: SendData, held: Mapping[str, bytes]) -> Send[Any]:
     return Send(effect.to, replace(effect.message, data=data))
 
 
-def _disk(log: Log) -> tuple[list[Replica], dict[str, bytes]]:
+def _disk(log: StorageLog) -> tuple[list[Replica], dict[str, bytes]]:
     return disk_after((Clone(HANDLE, 1), *RECORDS.load(log)))
 
 
@@ -106,30 +107,31 @@ class GfsSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     read_stale = False
 
     @cached_property
-    def options(self) -> Options:
+    def options(self) -> GfsOptions:
         """The spec's lease, which it grants to any number of replicas."""
         lease, drift = self.parameters["lease"], self.parameters["drift"]
-        return Options(lease=lease, drift=drift, min_replicas=1, flaws=frozenset(self.flaws))
+        return GfsOptions(lease=lease, drift=drift, min_replicas=1, flaws=frozenset(self.flaws))
 
     def create(self, name: str) -> Any:
         """The first master has waited out a lease, and has heard from all servers."""
         if name != "master":
             return super().create(name)
-        master = Master(self.options, [Entry(PATH, 0, 1, 1)], -self.options.lease)
+        master = GfsMaster(self.options, [Entry(PATH, 0, 1, 1)], -self.options.lease)
         master.handle(Clock(0))
         for server in self.names:
             master.handle(Received(server, HasVersion(HANDLE, 1)))
         return master
 
-    def recover(self, name: str, log: Log) -> tuple[Any, tuple[Any, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[Any, tuple[Any, ...]]:
         """A core from its records, which follow those of an empty chunk of version 1."""
         now = self.clocks.shows(name)
         if name in self.names:
             return Chunkserver(self.options, _disk(log)[0], now), ()
         if name == "client":
-            return Client(self.options), ()
+            return GfsClient(self.options), ()
         entries = (Entry(PATH, 0, 1, 1), *CODEC.load(log))
-        return Master(self.options, entries, now) if name == "master" else Backup(entries), ()
+        core = GfsMaster(self.options, entries, now) if name == "master" else GfsLogBackup(entries)
+        return core, ()
 
     def crash(self, name: str) -> None:
         """A site that is down shows what is on its disk."""

@@ -7,11 +7,11 @@ from dataclasses import replace
 from typing import Any
 
 from ...runtime.contract import (
-    Codec,
     DamagedRecordError,
     Discard,
     MessageCodec,
     Persist,
+    RecordCodec,
     RecordLog,
     RemoteError,
     Send,
@@ -23,7 +23,7 @@ Record = Clone | HasVersion | Mutation | Damaged | Collect
 _VERSION = "1:"
 
 
-class _ChunkCodec(Codec[Record]):
+class _ChunkCodec(RecordCodec[Record]):
     """The key is the handle, after the version of this format."""
 
     form = MessageCodec(Record)
@@ -45,7 +45,7 @@ _CODEC = _ChunkCodec()
 
 
 class ChunkLog:
-    """A chunkserver's `contract.Journal`. It also turns `SendData` into `Send`."""
+    """A chunkserver's `contract.CoreJournal`. It also turns `SendData` into `Send`."""
 
     def __init__(self, log: RecordLog) -> None:
         """Read the log. Raises DamagedRecordError."""
@@ -62,7 +62,7 @@ class ChunkLog:
         return tuple(self._replicas.values())
 
     def write(self, effects: Iterable[Any], /) -> tuple[Any, ...]:
-        """See `contract.Journal`."""
+        """See `contract.CoreJournal`."""
         return _CODEC.persist(self._follow(effects), self._log)
 
     def _follow(self, effects: Iterable[object]) -> Iterator[object]:

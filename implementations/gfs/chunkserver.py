@@ -10,14 +10,14 @@ from ...runtime.contract import (
     BaseCore,
     CancelTimer,
     Clock,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Persist,
     Received,
     RemoteError,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
     switch_to_flawed,
 )
@@ -43,7 +43,7 @@ from .messages import (
     Write,
     Written,
 )
-from .options import Options
+from .options import GfsOptions
 
 
 @dataclass
@@ -68,7 +68,7 @@ class PrimaryLease:
 class Chunkserver(BaseCore[object]):
     """A chunkserver's core. The data stays on disk; it needs `Clock` before every event."""
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Message,
         receives=ToChunkserver,
         requests=Opened | Damaged,
@@ -77,7 +77,7 @@ class Chunkserver(BaseCore[object]):
         journal=ChunkLog,
     )
 
-    def __init__(self, options: Options, replicas: Iterable[Replica], now: int) -> None:
+    def __init__(self, options: GfsOptions, replicas: Iterable[Replica], now: int) -> None:
         """Start with the replicas on the disk. Carry out `start()` next.
 
         The incarnation is `now`, until `Opened` gives one that does not depend on the clock.
@@ -99,8 +99,8 @@ class Chunkserver(BaseCore[object]):
         return {"replicas": len(self.replicas), "leases": sum(map(self.is_primary, self.leases))}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Replica]) -> tuple[Self, Sequence[object]]:
-        server = cls(setup.fill(Options), records, setup.now)
+    def _open(cls, setup: NodeSetup, records: Sequence[Replica]) -> tuple[Self, Sequence[object]]:
+        server = cls(setup.fill(GfsOptions), records, setup.now)
         server.incarnation = setup.nonce
         return server, ()
 

@@ -10,18 +10,18 @@ from ...runtime.contract import (
     BaseCore,
     CancelTimer,
     Clock,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Received,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
 )
 from .events import Append, Appended, Read, WasRead
 from .messages import Fetch, Fetched, Locate, Located, Message, Push, Pushed, ToClient
 from .operation_log import handle_of
-from .options import Options
+from .options import GfsOptions
 
 
 @dataclass
@@ -32,14 +32,14 @@ class _PendingCall:
     locating: bool = True
 
 
-class Client(BaseCore[object]):
+class GfsClient(BaseCore[object]):
     """A client's core. It caches no locations, so a read sees all appends that ended before it."""
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Message, receives=ToClient, requests=Append | Read, timers=str, clock=True
     )
 
-    def __init__(self, options: Options) -> None:
+    def __init__(self, options: GfsOptions) -> None:
         self.options = options
         self.calls: dict[str, _PendingCall] = {}
 
@@ -48,8 +48,8 @@ class Client(BaseCore[object]):
         return {"open": len(self.calls)}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
-        return cls(setup.fill(Options)), ()
+    def _open(cls, setup: NodeSetup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.fill(GfsOptions)), ()
 
     def _handle(self, event: object) -> list[object]:
         match event:

@@ -17,7 +17,7 @@ from struct import Struct
 from typing import BinaryIO
 from zlib import crc32
 
-from ...runtime.contract import Core, Persist, Send
+from ...runtime.contract import Persist, ProtocolCore, Send
 from ...runtime.storage import StorageError
 from ...runtime.storage.file import make_folder, sync_folder
 from .events import Damaged, Opened, SendData
@@ -46,7 +46,7 @@ class ChunkFiles:
         make_folder(folder)
         sync_folder(folder)
         self._folder, self._draft = folder, folder / "chunk.draft"
-        self._core: Core | None = None
+        self._core: ProtocolCore | None = None
         self._draft.unlink(missing_ok=True)
         self._paths: dict[str, Path] = {}
         names = filter(None, (_NAME.fullmatch(path.name) for path in folder.iterdir()))
@@ -63,7 +63,7 @@ class ChunkFiles:
                 found.append(Replica(handle, self._version(handle)))
         return found
 
-    def feed(self, core: Core, event: object) -> list[object]:
+    def feed(self, core: ProtocolCore, event: object) -> list[object]:
         """Give a chunkserver an event, do the disk's part of its effects, and return the rest."""
         rest: list[object] = []
         if core is not self._core:

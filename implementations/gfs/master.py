@@ -11,13 +11,13 @@ from ...runtime.contract import (
     BaseCore,
     CancelTimer,
     Clock,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Received,
     RemoteError,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
     switch_to_flawed,
 )
@@ -39,7 +39,7 @@ from .messages import (
     ToMaster,
 )
 from .operation_log import CODEC, OperationLog, handle_of
-from .options import Options
+from .options import GfsOptions
 
 
 class LeaseStage(Enum):
@@ -70,10 +70,10 @@ class ChunkState:
     backed: int = 0  # a version that the backup is known to have
 
 
-class Master(BaseCore[object]):
+class GfsMaster(BaseCore[object]):
     """The master's core. Only one may run at a time; it needs `Clock` before every event."""
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Message,
         receives=ToMaster,
         requests=Assign | LetExpire,
@@ -82,7 +82,7 @@ class Master(BaseCore[object]):
         journal=CODEC.journal,
     )
 
-    def __init__(self, options: Options, records: Iterable[Entry], now: int) -> None:
+    def __init__(self, options: GfsOptions, records: Iterable[Entry], now: int) -> None:
         """Start from the log, or from a copy of the backup's. Carry out `start()` next."""
         switch_to_flawed(self, options.flaws)
         self.options, self.now = options, now
@@ -105,8 +105,8 @@ class Master(BaseCore[object]):
         return {"files": len(self._last), "chunks": len(self.chunks), "alive": alive}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Entry]) -> tuple[Self, Sequence[object]]:
-        return cls(setup.fill(Options), records, setup.now), ()
+    def _open(cls, setup: NodeSetup, records: Sequence[Entry]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.fill(GfsOptions), records, setup.now), ()
 
     def _start(self) -> Sequence[object]:
         return self.start()

@@ -10,17 +10,17 @@ from typing import Any, Self
 from ...runtime.contract import (
     BaseCore,
     Clock,
+    CoreInterface,
     Discard,
-    Interface,
     JsonCodec,
     LocalError,
+    NodeSetup,
     Persist,
     Received,
     Send,
-    Setup,
 )
 from .messages import Entry, Logged
-from .options import Options
+from .options import GfsOptions
 
 
 def handle_of(path: str, index: int) -> str:
@@ -53,10 +53,10 @@ class OperationLog:
         return [] if new == old else [Persist(new), Discard((_key(old),))]
 
 
-class Backup(OperationLog, BaseCore[object]):
+class GfsLogBackup(OperationLog, BaseCore[object]):
     """The core that keeps the log on a second machine. A master can start from a copy of it."""
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Entry | Logged, receives=Entry, clock=True, journal=CODEC.journal
     )
 
@@ -65,8 +65,8 @@ class Backup(OperationLog, BaseCore[object]):
         return {"chunks": len(self.entries)}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Entry]) -> tuple[Self, Sequence[object]]:
-        setup.fill(Options)  # It needs none, but all sites get the same.
+    def _open(cls, setup: NodeSetup, records: Sequence[Entry]) -> tuple[Self, Sequence[object]]:
+        setup.fill(GfsOptions)  # It needs none, but all sites get the same.
         return cls(records), ()
 
     def _handle(self, event: object) -> list[object]:

@@ -8,7 +8,7 @@ from ...runtime.contract import LocalError
 
 
 @dataclass(frozen=True, kw_only=True)
-class Options:
+class GfsOptions:
     """Names, sizes in bytes, and times in ticks of `Clock`; the defaults suit milliseconds."""
 
     master: str = "master"

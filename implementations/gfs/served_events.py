@@ -9,9 +9,9 @@ from zlib import crc32
 
 from ...runtime.contract import Persist, Start
 from .chunkserver import Chunkserver
-from .master import ChunkState, Master
+from .master import ChunkState, GfsMaster
 from .messages import Clone, Entry, Grant, Locate, Mutation, NewVersion, Pushed, Replica, Written
-from .operation_log import Backup, handle_of
+from .operation_log import GfsLogBackup, handle_of
 
 Line = dict[str, Any]
 
@@ -22,10 +22,10 @@ def describer(core: object) -> Callable[[Any, Sequence[Any]], Iterable[Line]]:
         return core.describe
     if isinstance(core, Chunkserver):
         return partial(_at_chunkserver, core)
-    return _at_backup if isinstance(core, Backup) else lambda *_: ()
+    return _at_backup if isinstance(core, GfsLogBackup) else lambda *_: ()
 
 
-class LoggingMaster(Master):
+class LoggingMaster(GfsMaster):
     """A master that notes its steps, since one event may concern many chunks."""
 
     _lines: tuple[Line, ...] = ()

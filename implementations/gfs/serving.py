@@ -8,15 +8,15 @@ from dataclasses import dataclass
 from typing import Any
 
 from ...runtime.node.config import ConfigError
-from ...runtime.node.node import Node
-from ...runtime.node.request import HttpError, Request
-from ...runtime.node.service import Service, route
+from ...runtime.node.node import NodeRuntime
+from ...runtime.node.request import HttpError, HttpRequest
+from ...runtime.node.service import NodeService, route
 from . import served_events
 from .chunkserver import Chunkserver
-from .client import Client
+from .client import GfsClient
 from .events import Append, Read, SendData
-from .flaws import Flaw
-from .operation_log import Backup
+from .flaws import GfsFlaw
+from .operation_log import GfsLogBackup
 
 _DEFAULTS = {"chunk_size": 1 << 20, "lease": 3000, "drift": 750, "dead_after": 1500}
 
@@ -26,12 +26,12 @@ class _AppendBody:
     data: str
 
 
-class FileService(Service):
+class FileService(NodeService):
     """Appends take effect at least once, and a read sees all that ended before it."""
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
-        self.require_flaws(*Flaw)
+        self.require_flaws(*GfsFlaw)
         if not node.founders:
             raise ConfigError("each node needs the first two nodes as peers, and no join")
         master, backup, *_ = *node.founders, node.founders[0]
@@ -39,13 +39,13 @@ class FileService(Service):
         options = {**_DEFAULTS, "min_replicas": min(2, len(node.founders)), **node.options} | places
         self._server = node.host(Chunkserver, options=options)
         self._server.on_effect = self._on_effect
-        self._client = node.host(Client, part="client", options=options)
+        self._client = node.host(GfsClient, part="client", options=options)
         if 2 * self._client.core.options.chunk_size > node.settings.max_message_bytes:
             raise ConfigError("max_message_bytes must be twice the chunk_size, for clones")
         if node.name == master:
             node.host(served_events.LoggingMaster, part="master", options=options)
         if node.name == backup:
-            node.host(Backup, part="backup", options=options)
+            node.host(GfsLogBackup, part="backup", options=options)
         self._master = master
         for hosted in node.cores.values():
             hosted.describe = hosted.timed(served_events.describer(hosted.core))
@@ -60,14 +60,14 @@ class FileService(Service):
                 self._server.send(send)
 
     @route("POST", "/files/{*}")
-    async def append(self, request: Request, path: str) -> object:
+    async def append(self, request: HttpRequest, path: str) -> object:
         """Append the text `data` as a record, and get its `chunk` and `offset` in bytes."""
         data = request.read(_AppendBody).data.encode()
         done = await self._client.ask(Append(secrets.token_hex(8), path, data))
         return {"chunk": done.index, "offset": done.offset}
 
     @route("GET", "/files/{*}")
-    async def read(self, request: Request, path: str) -> object:
+    async def read(self, request: HttpRequest, path: str) -> object:
         """Get the `data` of the first chunk, or of `?chunk=N`. Failed appends may leave zeros."""
         query = re.fullmatch(r"(?:chunk=([0-9]{1,9}))?", request.path.partition("?")[2])
         if query is None:

@@ -11,16 +11,16 @@ from typing import Any, Self
 from ...runtime.contract import (
     BaseCore,
     CancelTimer,
+    CoreInterface,
     Discard,
-    Interface,
     JsonCodec,
     LocalError,
+    NodeSetup,
     Persist,
     Received,
     RemoteError,
     Send,
     SetTimer,
-    Setup,
     Start,
     TimedOut,
     switch_to_flawed,
@@ -29,7 +29,7 @@ from ...runtime.contract import (
 CHECK = "check"
 
 
-class Status(Enum):
+class BullyStage(Enum):
     """The stage of a node in an election."""
 
     WAITING = "waiting"
@@ -83,27 +83,28 @@ class Coordinator:
 
 
 @dataclass(frozen=True)
-class Life:
+class IncarnationRecord:
     """Record: the node's incarnation. Records alternate between two keys; the last one counts."""
 
     incarnation: int
 
 
-CODEC = JsonCodec({"life": Life}, key=lambda record: str(record.incarnation % 2))
+CODEC = JsonCodec({"life": IncarnationRecord}, key=lambda record: str(record.incarnation % 2))
 Message = Halt | Ack | Coordinator
 Event = Start | Suspected | Trusted | TimedOut[str] | Received[Message]
 Effects = tuple[
-    Send[Message] | Persist[Life] | Discard | SetTimer[str] | CancelTimer[str] | Watch, ...
+    Send[Message] | Persist[IncarnationRecord] | Discard | SetTimer[str] | CancelTimer[str] | Watch,
+    ...,
 ]
 
 
-class Elector(BaseCore[object]):
+class BullyElector(BaseCore[object]):
     """One node. `coordinator` and `members` are the result, and are empty during an election.
 
     If the detector suspects a running node, there can be two coordinators until it recants.
     """
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Message, requests=Suspected | Trusted, timers=str, journal=CODEC.journal
     )
 
@@ -111,7 +112,7 @@ class Elector(BaseCore[object]):
         self,
         name: str,
         nodes: Iterable[str],
-        records: Iterable[Life] = (),
+        records: Iterable[IncarnationRecord] = (),
         flaws: Iterable[str] = (),
     ) -> None:
         """`nodes` lists all nodes from the lowest to the highest, the same at each of them."""
@@ -125,7 +126,7 @@ class Elector(BaseCore[object]):
         self.suspected: set[str] = set()
         self.halted: dict[str, int] = {}
         self._started = False
-        self._enter(Status.WAITING, None)
+        self._enter(BullyStage.WAITING, None)
 
     @property
     def favourite(self) -> str:
@@ -139,7 +140,9 @@ class Elector(BaseCore[object]):
         return {"role": role, "leader": self.coordinator, "epoch": self.epoch, "members": members}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Life]) -> tuple[Self, Sequence[object]]:
+    def _open(
+        cls, setup: NodeSetup, records: Sequence[IncarnationRecord]
+    ) -> tuple[Self, Sequence[object]]:
         return cls(setup.name, setup.nodes, records, setup.flaws), ()
 
     def _start(self) -> Effects:
@@ -182,7 +185,7 @@ class Elector(BaseCore[object]):
             return self._start_over()
         if peer not in self.lower:
             raise LocalError(f"{peer!r} is not a peer of {self.name}")
-        if self.status is not Status.HALTING or peer in self.halted:
+        if self.status is not BullyStage.HALTING or peer in self.halted:
             return ()
         self.suspected = suspected
         return self._conclude()
@@ -191,34 +194,35 @@ class Elector(BaseCore[object]):
         self.incarnation += 1
         self.halted = {}
         self.suspected = set(takewhile(self.suspected.__contains__, reversed(self.higher)))
-        saved = Persist(Life(self.incarnation)), Discard((str(1 - self.incarnation % 2),))
+        record = IncarnationRecord(self.incarnation)
+        saved = Persist(record), Discard((str(1 - self.incarnation % 2),))
         if self.favourite != self.name:
-            self._enter(Status.WAITING, None)
+            self._enter(BullyStage.WAITING, None)
             return *saved, Watch((self.favourite,)), CancelTimer(CHECK)
-        self._enter(Status.HALTING, self.incarnation)
+        self._enter(BullyStage.HALTING, self.incarnation)
         return *saved, Watch(self.lower), *self._halt_lower(), *self._conclude()
 
-    def _enter(self, status: Status, epoch: int | None) -> None:
+    def _enter(self, status: BullyStage, epoch: int | None) -> None:
         self.status, self.epoch = status, epoch
         self.coordinator: str | None = None
         self.members: frozenset[str] = frozenset()
 
     def _resume(self, coordinator: str, members: frozenset[str]) -> None:
-        self.status, self.coordinator, self.members = Status.NORMAL, coordinator, members
+        self.status, self.coordinator, self.members = BullyStage.NORMAL, coordinator, members
 
     def _halt_lower(self) -> Effects:
         return *(Send(peer, Halt(self.incarnation)) for peer in self.lower), SetTimer(CHECK)
 
     def _halt(self, epoch: int) -> Effects:
         if self.epoch is None or epoch > self.epoch:
-            self._enter(Status.WAITING, epoch)
-        if self.status is Status.WAITING and epoch == self.epoch:
+            self._enter(BullyStage.WAITING, epoch)
+        if self.status is BullyStage.WAITING and epoch == self.epoch:
             return (Send(self.favourite, Ack(epoch, self.incarnation)),)
         return ()
 
     def _count(self, peer: str, incarnation: int) -> Effects:
         is_new = incarnation > self.halted.get(peer, -1)
-        if self.status is Status.NORMAL:
+        if self.status is BullyStage.NORMAL:
             return self._start_over() if is_new else (self._announcement(peer),)
         if not is_new:
             return ()

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from ...runtime.contract import Flawed, Send, TimedOut
+from ...runtime.contract import FlawedVariant, Send, TimedOut
 from . import bully, ring
 
 
-class FlawedProcess(ring.Process, Flawed, of=ring.Process):
+class FlawedProcess(ring.RingElector, FlawedVariant, of=ring.RingElector):
     """E01 to E03."""
 
     def _is_own(self, token: ring.Token) -> bool:
@@ -23,7 +23,7 @@ class FlawedProcess(ring.Process, Flawed, of=ring.Process):
         return super()._repeat(message)
 
 
-class FlawedElector(bully.Elector, Flawed, of=bully.Elector):
+class FlawedElector(bully.BullyElector, FlawedVariant, of=bully.BullyElector):
     """E04 to E06."""
 
     def _start(self) -> bully.Effects:
@@ -37,9 +37,9 @@ class FlawedElector(bully.Elector, Flawed, of=bully.Elector):
         return effects + self._win_if(self.has("bully_async") and isinstance(event, TimedOut))
 
     def _win_if(self, hasty: bool) -> bully.Effects:
-        return self._win() if hasty and self.status is bully.Status.HALTING else ()
+        return self._win() if hasty and self.status is bully.BullyStage.HALTING else ()
 
     def _expects(self, message: bully.Coordinator) -> bool:
         if self.has("leader_without_epoch"):
-            return self.status is bully.Status.WAITING and self.epoch is not None
+            return self.status is bully.BullyStage.WAITING and self.epoch is not None
         return super()._expects(message)

@@ -8,16 +8,16 @@ from typing import Any, Self
 
 from ...runtime.contract import (
     BaseCore,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Received,
     Send,
     SetTimer,
-    Setup,
     Start,
     TimedOut,
 )
-from .bully import CODEC, Elector, Life, Message, Suspected, Trusted, Watch
+from .bully import CODEC, BullyElector, IncarnationRecord, Message, Suspected, Trusted, Watch
 
 BEAT = "beat"
 
@@ -30,7 +30,7 @@ class Heartbeat:
 class HeartbeatElector(BaseCore[object]):
     """An elector that needs only `Start`, messages and timers. Its detector can err."""
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Message | Heartbeat,
         requests=Suspected | Trusted,
         timers=str,
@@ -38,7 +38,7 @@ class HeartbeatElector(BaseCore[object]):
         journal=CODEC.journal,
     )
 
-    def __init__(self, elector: Elector, patience: int = 3) -> None:
+    def __init__(self, elector: BullyElector, patience: int = 3) -> None:
         """A peer is suspected after more than `patience` beats without one of its own."""
         if patience < 1:
             raise LocalError(f"patience={patience}: it must be at least 1")
@@ -46,12 +46,14 @@ class HeartbeatElector(BaseCore[object]):
         self._silence = dict.fromkeys((*elector.lower, *elector.higher), 0)
 
     def report(self) -> dict[str, Any]:
-        """See `Elector`."""
+        """See `BullyElector`."""
         return self.elector.report()
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Life]) -> tuple[Self, Sequence[object]]:
-        elector = Elector(setup.name, setup.nodes, records, setup.flaws)
+    def _open(
+        cls, setup: NodeSetup, records: Sequence[IncarnationRecord]
+    ) -> tuple[Self, Sequence[object]]:
+        elector = BullyElector(setup.name, setup.nodes, records, setup.flaws)
         return cls(elector, setup.get("patience", int, 3)), ()
 
     def _start(self) -> Sequence[object]:

@@ -9,12 +9,12 @@ from typing import Any, Self
 from ...runtime.contract import (
     BaseCore,
     CancelTimer,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Received,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
     switch_to_flawed,
 )
@@ -41,10 +41,10 @@ class Elected:
 Effects = tuple[Send[Token | Elected] | SetTimer[str] | CancelTimer[str], ...]
 
 
-class Process(BaseCore[object]):
+class RingElector(BaseCore[object]):
     """One place on the ring; `leader` is the result. Restart it with the same arguments."""
 
-    interface = Interface(messages=Token | Elected, timers=str)
+    interface = CoreInterface(messages=Token | Elected, timers=str)
 
     def __init__(
         self,
@@ -68,7 +68,7 @@ class Process(BaseCore[object]):
         return {"role": role, "leader": self.leader}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+    def _open(cls, setup: NodeSetup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
         if setup.name not in setup.nodes:
             raise LocalError(f"the ring {setup.nodes} must include {setup.name!r}")
         at = setup.nodes.index(setup.name)

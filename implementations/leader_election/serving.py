@@ -7,17 +7,17 @@ from dataclasses import dataclass
 from typing import Any
 
 from ...runtime.contract import Inspect, Received, Start, TimedOut
-from ...runtime.node.config import Settings
+from ...runtime.node.config import NodeSettings
 from ...runtime.node.driver import HostedCore, Line
-from ...runtime.node.node import Node
-from ...runtime.node.request import HttpError, Request
-from ...runtime.node.service import Service, route
+from ...runtime.node.node import NodeRuntime
+from ...runtime.node.request import HttpError, HttpRequest
+from ...runtime.node.service import NodeService, route
 from .heartbeats import HeartbeatElector
-from .ring import Process
+from .ring import RingElector
 
 
 @dataclass(frozen=True)
-class _ElectionSettings(Settings):
+class _ElectionSettings(NodeSettings):
     ring: bool = False
 
 
@@ -45,18 +45,18 @@ class _LoggingElector(HeartbeatElector):
         return lines
 
 
-class ElectionService(Service):
+class ElectionService(NodeService):
     """The node whose name sorts last leads. The bully's takes over from one that is silent."""
 
     settings_type = _ElectionSettings
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
         assert isinstance(node.settings, _ElectionSettings)
         self._hosted: HostedCore[Any]
         if node.settings.ring:
             self.require_flaws("duplicate_ids", "no_comparison", "lost_token")
-            self._hosted = node.host(Process)
+            self._hosted = node.host(RingElector)
         else:
             self.require_flaws("bully_async", "bully_no_recovery_check", "leader_without_epoch")
             self._hosted = node.host(_LoggingElector, options={"patience": 10, **node.options})
@@ -67,7 +67,7 @@ class ElectionService(Service):
         return self._hosted.core.report()["leader"] is not None
 
     @route("GET", "/leader")
-    async def leader(self, _: Request) -> object:
+    async def leader(self, _: HttpRequest) -> object:
         """Get the `leader` that this node knows; the bully's has an `epoch` and `members`."""
         report = await self._hosted.ask(Inspect())
         if report["leader"] is None:

@@ -10,12 +10,12 @@ from ...runtime.contract import (
     BaseCore,
     CancelTimer,
     Clock,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Received,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
     UnknownOutcomeError,
     switch_to_flawed,
@@ -24,10 +24,10 @@ from .application import Acquired, Connect, Lock, Put, Status, Unlock
 from .clock import advanced
 from .files import Write, Written
 from .messages import Acquire, Answer, KeepAlive, Lease, Open, Opened, Release, Renewed, Request
-from .options import Options
+from .options import LockOptions
 
 
-class Timer(Enum):
+class LockTimer(Enum):
     """A client's timers. Safety depends on none of their durations.
 
     KEEP_ALIVE and RETRY: longer than a call takes, well below a lease. GRACE: above a fail-over.
@@ -38,21 +38,21 @@ class Timer(Enum):
     GRACE = "grace"
 
 
-class Client(BaseCore[object]):
+class LockClient(BaseCore[object]):
     """One session. It stores nothing: after a crash or EXPIRED, connect a new client.
 
     A `Call` is answered with SAFE for `Connect`, `Acquired` for `Lock`, and `Written` for `Put`.
     """
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Request | Answer | Write | Written,
         receives=Answer | Written,
         requests=Connect | Lock | Unlock | Put,
-        timers=Timer,
+        timers=LockTimer,
         clock=True,
     )
 
-    def __init__(self, cell: Iterable[str], options: Options, *, now: int = 0) -> None:
+    def __init__(self, cell: Iterable[str], options: LockOptions, *, now: int = 0) -> None:
         """`cell` names the replicas, or the single master."""
         switch_to_flawed(self, options.flaws)
         self.cell, self.options, self.now = tuple(cell), options, now
@@ -74,9 +74,9 @@ class Client(BaseCore[object]):
         return lock in self.held and self.status is Status.SAFE
 
     def duration(self, timer: SetTimer[Any]) -> tuple[int, int]:
-        """The times that `Timer` asks for, from `Options.lease`."""
+        """The times that `LockTimer` asks for, from `LockOptions.lease`."""
         lease = self.options.lease
-        return (4 * lease if timer.timer is Timer.GRACE else max(lease // 8, 1),) * 2
+        return (4 * lease if timer.timer is LockTimer.GRACE else max(lease // 8, 1),) * 2
 
     def report(self) -> dict[str, Any]:
         """The state of the session, and the tokens of its locks."""
@@ -84,8 +84,8 @@ class Client(BaseCore[object]):
         return {"status": self.status.value, "session": self.session, "held": held}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
-        return cls(setup.nodes, setup.fill(Options), now=setup.now), ()
+    def _open(cls, setup: NodeSetup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.nodes, setup.fill(LockOptions), now=setup.now), ()
 
     def _handle(self, event: object) -> list[object]:
         match event:
@@ -99,14 +99,14 @@ class Client(BaseCore[object]):
             case Connect(nonce) if self._nonce is None:
                 self._nonce = nonce
                 return self._call()
-            case TimedOut(Timer.KEEP_ALIVE):
+            case TimedOut(LockTimer.KEEP_ALIVE):
                 return self._call()
-            case TimedOut(Timer.RETRY) if self.wanted:
+            case TimedOut(LockTimer.RETRY) if self.wanted:
                 return self._ask()
-            case TimedOut(Timer.GRACE) if self.status is Status.JEOPARDY:
+            case TimedOut(LockTimer.GRACE) if self.status is Status.JEOPARDY:
                 self.status, self.requested_until = Status.EXPIRED, None
                 self.wanted, self.held, self.tokens = set(), set(), {}
-                return [CancelTimer(Timer.KEEP_ALIVE), CancelTimer(Timer.RETRY), self.status]
+                return [*map(CancelTimer, (LockTimer.KEEP_ALIVE, LockTimer.RETRY)), self.status]
             case Lock(lock) if self.session and lock not in self.wanted and lock not in self.held:
                 self.wanted.add(lock)
                 return self._ask()
@@ -172,7 +172,7 @@ class Client(BaseCore[object]):
         self.requested_until = self.now + self._trusted_ticks()
         session = self.session
         call = KeepAlive(session, self._calls) if session else Open(self._nonce, self._calls)
-        return [*self._send(call), SetTimer(Timer.KEEP_ALIVE)]
+        return [*self._send(call), SetTimer(LockTimer.KEEP_ALIVE)]
 
     def _answered(self, master: str) -> list[object]:
         self._masters = (master,)
@@ -186,11 +186,11 @@ class Client(BaseCore[object]):
         self.status = Status.SAFE if safe else Status.JEOPARDY
         if self.status is before:
             return []
-        return [CancelTimer(Timer.GRACE) if safe else SetTimer(Timer.GRACE), self.status]
+        return [CancelTimer(LockTimer.GRACE) if safe else SetTimer(LockTimer.GRACE), self.status]
 
     def _ask(self) -> list[object]:
         requests = (Acquire(self.session, lock) for lock in sorted(self.wanted))
-        return [*self._send(*requests), SetTimer(Timer.RETRY)]
+        return [*self._send(*requests), SetTimer(LockTimer.RETRY)]
 
     def _learn(self, lock: str, token: int) -> list[object]:
         """Take a new grant that is wanted, and return any other."""
@@ -202,7 +202,7 @@ class Client(BaseCore[object]):
             return self._send(Release(self.session, lock, token))
         self.wanted.remove(lock)
         self.held.add(lock)
-        return [*(() if self.wanted else [CancelTimer(Timer.RETRY)]), Acquired(lock, token)]
+        return [*(() if self.wanted else [CancelTimer(LockTimer.RETRY)]), Acquired(lock, token)]
 
     def _send(self, *requests: Request) -> list[object]:
         return [Send(master, request) for request in requests for master in self._masters]

@@ -9,7 +9,7 @@ from ...runtime.contract import JsonCodec
 
 
 @dataclass(frozen=True, order=True)
-class Session:
+class LockSession:
     """A session and its client's address. Numbers are never used again."""
 
     number: int
@@ -22,34 +22,34 @@ class LockState:
 
     name: str
     generation: int = 0
-    holder: Session | None = None
-    waiting: tuple[Session, ...] = ()
+    holder: LockSession | None = None
+    waiting: tuple[LockSession, ...] = ()
     delayed: bool = False
 
     @property
-    def users(self) -> tuple[Session, ...]:
+    def users(self) -> tuple[LockSession, ...]:
         """The sessions that have the lock or wait for it."""
         return (self.holder, *self.waiting) if self.holder else self.waiting
 
 
 @dataclass(frozen=True)
-class Change:
+class LockChange:
     """All that one event changes, so that a crash leaves all of it or nothing."""
 
     locks: tuple[LockState, ...] = ()
-    opened: tuple[Session, ...] = ()
-    closed: tuple[Session, ...] = ()
+    opened: tuple[LockSession, ...] = ()
+    closed: tuple[LockSession, ...] = ()
     last_session: int = 0
 
 
-CODEC = JsonCodec({"change": Change})
+CODEC = JsonCodec({"change": LockChange})
 
 
-class Database:
+class LockDatabase:
     """Sessions and locks. A free lock stays, since its generation must not start again."""
 
-    def __init__(self, changes: Iterable[Change] = ()) -> None:
-        self.sessions: dict[Session, set[str]] = {}
+    def __init__(self, changes: Iterable[LockChange] = ()) -> None:
+        self.sessions: dict[LockSession, set[str]] = {}
         """For each session, the locks that it has or waits for."""
         self.locks: dict[str, LockState] = {}
         self.last_session = 0
@@ -60,11 +60,11 @@ class Database:
         """The state of a lock; one that was never used is free."""
         return self.locks.get(name) or LockState(name)
 
-    def locks_of(self, session: Session) -> list[LockState]:
+    def locks_of(self, session: LockSession) -> list[LockState]:
         """The locks that an open session has or waits for, by name."""
         return [self.locks[name] for name in sorted(self.sessions[session])]
 
-    def apply(self, change: Change) -> None:
+    def apply(self, change: LockChange) -> None:
         """Make a change."""
         self.last_session = max(self.last_session, change.last_session)
         for session in change.opened:
@@ -83,6 +83,6 @@ class Database:
         held = sum(lock.holder is not None for lock in self.locks.values())
         return {"sessions": len(self.sessions), "held": held}
 
-    def snapshot(self) -> Change:
+    def snapshot(self) -> LockChange:
         """The change that turns an empty database into this one."""
-        return Change(tuple(self.locks.values()), tuple(self.sessions), (), self.last_session)
+        return LockChange(tuple(self.locks.values()), tuple(self.sessions), (), self.last_session)

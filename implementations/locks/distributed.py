@@ -9,15 +9,15 @@ from typing import Any, Self
 from ...runtime.contract import (
     BaseCore,
     CancelTimer,
-    Interface,
+    CoreInterface,
     JsonCodec,
     LocalError,
+    NodeSetup,
     Persist,
     Received,
     RemoteError,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
     switch_to_flawed,
 )
@@ -48,7 +48,7 @@ class Locked:
 
 
 @dataclass(frozen=True)
-class State:
+class HostRecord:
     """The record of a host's whole state. `pending` is its unacknowledged grant."""
 
     held: bool = False
@@ -56,23 +56,23 @@ class State:
     pending: Grant | None = None
 
 
-CODEC = JsonCodec({"state": State})
+CODEC = JsonCodec({"state": HostRecord})
 
 
-class Host(BaseCore[object]):
+class LockHost(BaseCore[object]):
     """One host. The lock is unavailable while its holder is down."""
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Transfer | Locked, requests=Grant, timers=str, journal=CODEC.journal
     )
 
     def __init__(
-        self, name: str, first: str, records: Iterable[State] = (), flaws: Iterable[str] = ()
+        self, name: str, first: str, records: Iterable[HostRecord] = (), flaws: Iterable[str] = ()
     ) -> None:
         """All hosts name the same `first` holder. The driver then carries out `resume()`."""
         switch_to_flawed(self, flaws)
         self.name = name
-        *_, self.state = State(held=name == first), *records
+        *_, self.state = HostRecord(held=name == first), *records
 
     def resume(self) -> list[object]:
         """Repeat the pending transfer, or announce that the host has the lock."""
@@ -85,7 +85,9 @@ class Host(BaseCore[object]):
         return {"held": self.state.held, "epoch": self.state.epoch}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[State]) -> tuple[Self, Sequence[object]]:
+    def _open(
+        cls, setup: NodeSetup, records: Sequence[HostRecord]
+    ) -> tuple[Self, Sequence[object]]:
         return cls(setup.name, setup.server, records, setup.flaws), ()
 
     def _start(self) -> Sequence[object]:
@@ -101,7 +103,8 @@ class Host(BaseCore[object]):
                 reply = Send(sender, Locked(epoch))
                 if not self._is_fresh(epoch):
                     return [reply]
-                return [self._save(State(True, epoch)), CancelTimer(RETRY), reply, Locked(epoch)]
+                saved = self._save(HostRecord(True, epoch))
+                return [saved, CancelTimer(RETRY), reply, Locked(epoch)]
             case Received(sender, Locked(epoch)):
                 if self.state.pending != Grant(sender, epoch):
                     return []
@@ -110,12 +113,12 @@ class Host(BaseCore[object]):
                 raise RemoteError(f"{sender} sent {message!r}, which is not for a host")
         raise LocalError(f"{self.name} cannot handle {event!r} in {self.state}")
 
-    def _save(self, state: State) -> Persist[State]:
+    def _save(self, state: HostRecord) -> Persist[HostRecord]:
         self.state = state
         return Persist(state)
 
-    def _after(self, grant: Grant) -> State:
-        return State(False, self.state.epoch, grant)
+    def _after(self, grant: Grant) -> HostRecord:
+        return HostRecord(False, self.state.epoch, grant)
 
     def _may_grant(self, epoch: int) -> bool:
         return epoch > self.state.epoch

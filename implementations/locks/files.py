@@ -9,15 +9,15 @@ from typing import Any, Self
 
 from ...runtime.contract import (
     BaseCore,
+    CoreInterface,
     Discard,
-    Interface,
     JsonCodec,
     LocalError,
+    NodeSetup,
     Persist,
     Received,
     RemoteError,
     Send,
-    Setup,
     switch_to_flawed,
 )
 
@@ -43,28 +43,32 @@ class Written:
 
 
 @dataclass(frozen=True)
-class File:
+class FileRecord:
     """The record of an accepted write."""
 
     writer: str
     write: Write
 
 
-def _key(file: File) -> str:
+def _key(file: FileRecord) -> str:
     """Each write has a key, so that it is discarded after its successor is stored."""
     return json.dumps((file.write.lock, file.write.token, file.write.number))
 
 
-CODEC = JsonCodec({"file": File}, _key)
+CODEC = JsonCodec({"file": FileRecord}, _key)
 
 
 class FileServer(BaseCore[object]):
     """One file for each lock. Without `sequencers` it stands for a server that ignores tokens."""
 
-    interface = Interface(messages=Write | Written, journal=CODEC.journal)
+    interface = CoreInterface(messages=Write | Written, journal=CODEC.journal)
 
     def __init__(
-        self, records: Iterable[File] = (), *, sequencers: bool = True, flaws: Iterable[str] = ()
+        self,
+        records: Iterable[FileRecord] = (),
+        *,
+        sequencers: bool = True,
+        flaws: Iterable[str] = (),
     ) -> None:
         """Start from the stored records."""
         switch_to_flawed(self, flaws)
@@ -80,13 +84,15 @@ class FileServer(BaseCore[object]):
         return {"files": len(self.files)}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[File]) -> tuple[Self, Sequence[object]]:
+    def _open(
+        cls, setup: NodeSetup, records: Sequence[FileRecord]
+    ) -> tuple[Self, Sequence[object]]:
         return cls(records, sequencers=setup.get("sequencers", bool, True), flaws=setup.flaws), ()
 
     def _handle(self, event: object) -> list[object]:
         match event:
             case Received(sender, Write(lock, token, number) as write):
-                new, old = File(sender, write), self.files.get(lock)
+                new, old = FileRecord(sender, write), self.files.get(lock)
                 if old and self.sequencers and self._is_stale(new, old):
                     return [Send(sender, Written(lock, token, number, accepted=False))]
                 self.files[lock] = new
@@ -99,7 +105,7 @@ class FileServer(BaseCore[object]):
                 raise RemoteError(f"{sender} sent {message!r}, which is no write")
         raise LocalError(f"a file server cannot handle {event!r}")
 
-    def _is_stale(self, new: File, old: File) -> bool:
+    def _is_stale(self, new: FileRecord, old: FileRecord) -> bool:
         if (new.writer, new.write.token) == (old.writer, old.write.token):
             return new.write.number < old.write.number
         return new.write.token < old.write.token

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ...runtime.contract import Flawed
-from .client import Client
-from .database import LockState, Session
-from .distributed import Grant, Host, State
-from .files import File, FileServer
-from .master import Master
-from .service import Service
+from ...runtime.contract import FlawedVariant
+from .client import LockClient
+from .database import LockSession, LockState
+from .distributed import Grant, HostRecord, LockHost
+from .files import FileRecord, FileServer
+from .master import LockMaster
+from .service import LeaseServer
 
 
-class FlawedMaster(Master, Flawed, of=Master):
+class FlawedMaster(LockMaster, FlawedVariant, of=LockMaster):
     """K02, K03, K05, K06, and a take-over that cuts leases short."""
 
     def take_over(self) -> list[object]:
@@ -25,18 +25,18 @@ class FlawedMaster(Master, Flawed, of=Master):
             self.deadlines.update(dict.fromkeys(self.database.sessions, self.now))
         return effects
 
-    def _without(self, lock: LockState, expired: Session) -> LockState:
+    def _without(self, lock: LockState, expired: LockSession) -> LockState:
         stays = self.has("grant_after_wait_without_lease_check") and expired in lock.waiting
         return lock if stays else super()._without(lock, expired)
 
     def _delay_ticks(self) -> int:
         return 0 if self.has("no_lock_delay") else super()._delay_ticks()
 
-    def _may_release(self, lock: LockState, session: Session, token: int) -> bool:
+    def _may_release(self, lock: LockState, session: LockSession, token: int) -> bool:
         return self.has("unlock_by_name") or super()._may_release(lock, session, token)
 
 
-class FlawedClient(Client, Flawed, of=Client):
+class FlawedClient(LockClient, FlawedVariant, of=LockClient):
     """K04, and a client that ignores its jeopardy."""
 
     def may_use(self, lock: str) -> bool:
@@ -48,14 +48,14 @@ class FlawedClient(Client, Flawed, of=Client):
         return self.options.lease if whole else super()._trusted_ticks()
 
 
-class FlawedFileServer(FileServer, Flawed, of=FileServer):
+class FlawedFileServer(FileServer, FlawedVariant, of=FileServer):
     """K01."""
 
-    def _is_stale(self, new: File, old: File) -> bool:
+    def _is_stale(self, new: FileRecord, old: FileRecord) -> bool:
         return not self.has("no_fencing") and super()._is_stale(new, old)
 
 
-class FlawedService(Service, Flawed, of=Service):
+class FlawedService(LeaseServer, FlawedVariant, of=LeaseServer):
     """K02 and K06."""
 
     def resume(self) -> list[object]:
@@ -68,10 +68,10 @@ class FlawedService(Service, Flawed, of=Service):
         return self.has("unlock_by_name") or super()._ends_lock(timer)
 
 
-class FlawedHost(Host, Flawed, of=Host):
+class FlawedHost(LockHost, FlawedVariant, of=LockHost):
     """Mistakes in the hand-over."""
 
-    def _after(self, grant: Grant) -> State:
+    def _after(self, grant: Grant) -> HostRecord:
         return replace(super()._after(grant), held=self.has("keeps_lock"))
 
     def _may_grant(self, epoch: int) -> bool:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 
 @dataclass(frozen=True, kw_only=True)
-class Options:
+class LockOptions:
     """Times in the ticks of `Clock`; the defaults suit milliseconds.
 
     All replicas and clients of a cell must have the same. Raises ValueError for invalid values.

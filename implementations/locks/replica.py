@@ -10,24 +10,24 @@ from ...runtime.contract import (
     BaseCore,
     CancelTimer,
     Clock,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Persist,
     Received,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
 )
 from .. import raft
 from .clock import advanced
-from .database import CODEC, Database, Session
-from .master import LockDelayTimer, Master
+from .database import CODEC, LockDatabase, LockSession
+from .master import LockDelayTimer, LockMaster
 from .messages import Answer, Request
-from .options import Options
+from .options import LockOptions
 
-_RAFT = raft.Options(
-    reads=raft.Reads.READ_INDEX, pre_vote=True, check_quorum=True, conflict_hints=True
+_RAFT = raft.RaftOptions(
+    reads=raft.ReadMode.READ_INDEX, pre_vote=True, check_quorum=True, conflict_hints=True
 )
 
 
@@ -40,8 +40,8 @@ class _DeferredReplies:
     confirmed: bool = False
 
 
-class Replica(BaseCore[object]):
-    """Drive it like a Raft server: with `raft.Journal`, and `raft.Timer` beside a master's timers.
+class LockReplica(BaseCore[object]):
+    """Drive it like a Raft server: with `RaftJournal`, and `RaftTimer` beside a master's timers.
 
     1. A leader becomes master once it has applied all entries of earlier terms.
     2. The master runs ahead of the log. Its messages wait until its changes so far are committed.
@@ -49,20 +49,22 @@ class Replica(BaseCore[object]):
        master starts after that request, and its extension of the lease covers the client's trust.
     """
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=raft.Message | Request | Answer,
         receives=raft.Message | Request,
-        timers=raft.Timer | Session | LockDelayTimer,
+        timers=raft.RaftTimer | LockSession | LockDelayTimer,
         clock=True,
-        journal=raft.Journal,
+        journal=raft.RaftJournal,
     )
 
-    def __init__(self, server: raft.Raft, options: Options, now: int, snapshot_every: int) -> None:
+    def __init__(
+        self, server: raft.RaftCore, options: LockOptions, now: int, snapshot_every: int
+    ) -> None:
         """Use `recover`, which also applies the stored state."""
         self.raft, self.options, self.now = server, options, now
-        self.database = Database()
+        self.database = LockDatabase()
         """The committed state."""
-        self.master: Master | None = None
+        self.master: LockMaster | None = None
         self._snapshot_every = snapshot_every
         self._term: int | None = None
         """The term in which it leads."""
@@ -75,7 +77,7 @@ class Replica(BaseCore[object]):
         name: str,
         cell: Iterable[str],
         records: Iterable[raft.Record],
-        options: Options,
+        options: LockOptions,
         *,
         now: int = 0,
         snapshot_every: int = 1000,
@@ -85,13 +87,13 @@ class Replica(BaseCore[object]):
         if snapshot_every < 1:
             raise ValueError(f"snapshot_every={snapshot_every}: allowed is 1 or more")
         timed = replace(_RAFT, election_timeout=election_timeout)
-        server, effects = raft.Raft.recover(name, cell, records, timed, now=now)
+        server, effects = raft.RaftCore.recover(name, cell, records, timed, now=now)
         replica = cls(server, options, now, snapshot_every)
         return replica, replica._follow(effects)
 
     def duration(self, timer: SetTimer[Any]) -> tuple[int, int]:
         """Raft's times for its timers."""
-        if isinstance(timer.timer, raft.Timer):
+        if isinstance(timer.timer, raft.RaftTimer):
             return self.raft.duration(timer)
         return super().duration(timer)
 
@@ -100,12 +102,14 @@ class Replica(BaseCore[object]):
         return self.raft.report() | self.database.report()
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[raft.Record]) -> tuple[Self, Sequence[object]]:
+    def _open(
+        cls, setup: NodeSetup, records: Sequence[raft.Record]
+    ) -> tuple[Self, Sequence[object]]:
         return cls.recover(
             setup.name,
             setup.nodes,
             records,
-            setup.fill(Options),
+            setup.fill(LockOptions),
             now=setup.now,
             snapshot_every=setup.get("snapshot_every", int, 1000),
             election_timeout=setup.get("election_timeout", int, 100),
@@ -118,7 +122,7 @@ class Replica(BaseCore[object]):
                 return self._tell_raft(event) + self._tell_master(event)
             case Received(_, message) if isinstance(message, Request):
                 return self._tell_master(event)
-            case TimedOut(Session() | LockDelayTimer()):
+            case TimedOut(LockSession() | LockDelayTimer()):
                 return self._tell_master(event)
             case Received() | TimedOut():
                 return self._tell_raft(event)
@@ -151,7 +155,7 @@ class Replica(BaseCore[object]):
                 case raft.Apply(_, command):
                     self.database.apply(CODEC.decode(command.data))
                 case raft.Restore(snapshot):
-                    self.database = Database([CODEC.decode(snapshot.data)])
+                    self.database = LockDatabase([CODEC.decode(snapshot.data)])
                 case raft.ReadReady(number):
                     self._replies[number].confirmed = True
                 case raft.Accepted() | raft.ReadFailed():
@@ -161,7 +165,7 @@ class Replica(BaseCore[object]):
         return effects + self._change_role() + self._reply() + self._compact()
 
     def _change_role(self) -> list[object]:
-        term = self.raft.current_term if self.raft.role is raft.Role.LEADER else None
+        term = self.raft.current_term if self.raft.role is raft.RaftRole.LEADER else None
         if term == self._term:
             return []
         timers = self.master.deadlines if self.master else {}
@@ -175,7 +179,7 @@ class Replica(BaseCore[object]):
                 break
             effects += self._replies.pop(number).sends
             if self.master is None:  # the first confirmation of this term
-                self.master = Master(self.options, [self.database.snapshot()], now=self.now)
+                self.master = LockMaster(self.options, [self.database.snapshot()], now=self.now)
                 effects += self.master.take_over()
         return effects
 

@@ -9,15 +9,15 @@ from typing import Any
 from ...runtime.contract import Call, Clock, Received, Refusal, Send, TimedOut
 from .. import raft
 from .application import Lock, Put, Status, Unlock
-from .client import Client, Timer
+from .client import LockClient, LockTimer
 from .files import FileServer, Write
 from .messages import KeepAlive, Lease, Open, Opened, Renewed
-from .replica import Replica
+from .replica import LockReplica
 
 Line = dict[str, Any]
 
 
-class LoggingReplica(Replica):
+class LoggingReplica(LockReplica):
     """Notes the steps of its master, and the entries that it applies as leader.
 
     A master runs ahead of the log, so its step counts only if the entry is applied somewhere.
@@ -57,7 +57,7 @@ class LoggingReplica(Replica):
         return effects
 
 
-class LoggingClient(Client):
+class LoggingClient(LockClient):
     """Describes the events that it has not ignored or refused."""
 
     def describe(self, event: Any, effects: Sequence[Any]) -> Iterator[Line]:
@@ -65,7 +65,7 @@ class LoggingClient(Client):
         request, told = event.request if isinstance(event, Call) else event, None
         if any(isinstance(x, Send) and isinstance(x.message, Open | KeepAlive) for x in effects):
             told = {"event": "Call"}
-        elif event == TimedOut(Timer.GRACE):
+        elif event == TimedOut(LockTimer.GRACE):
             told = {"event": "Expired"}
         elif self.status is Status.EXPIRED or any(isinstance(x, Refusal) for x in effects):
             return

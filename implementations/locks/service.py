@@ -13,15 +13,15 @@ from typing import Any, Self
 from ...runtime.contract import (
     BaseCore,
     CancelTimer,
-    Interface,
+    CoreInterface,
     JsonCodec,
     LocalError,
+    NodeSetup,
     Persist,
     Received,
     RemoteError,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
     switch_to_flawed,
 )
@@ -32,7 +32,7 @@ RECOVERY = "recovery"
 """The timer that lasts as long as a lease, and waits out those from before a crash."""
 
 
-class Policy(Enum):
+class GrantPolicy(Enum):
     """The clients that may get the lock."""
 
     ANYBODY = "anybody"
@@ -61,23 +61,23 @@ class Release:
 
 
 @dataclass(frozen=True)
-class State:
+class LeaseRecord:
     """The record of the service's durable state."""
 
     newest: int = 0
     waiting: tuple[str, ...] = ()
 
 
-CODEC = JsonCodec({"state": State})
+CODEC = JsonCodec({"state": LeaseRecord})
 
 
-class Service(BaseCore[object]):
+class LeaseServer(BaseCore[object]):
     """The service. After each event its driver passes it `next_lease()`, or one of its choice.
 
     One that came from `open` grants the next lease by itself.
     """
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Ask | Lease | Release,
         requests=Lease,
         timers=Lease | str,
@@ -87,13 +87,13 @@ class Service(BaseCore[object]):
 
     def __init__(
         self,
-        records: Iterable[State] = (),
-        policy: Policy = Policy.FIRST_WAITER,
+        records: Iterable[LeaseRecord] = (),
+        policy: GrantPolicy = GrantPolicy.FIRST_WAITER,
         flaws: Iterable[str] = (),
     ) -> None:
         """Load the stored records. The driver then carries out `resume()`."""
         switch_to_flawed(self, flaws)
-        *_, self.state = State(), *records
+        *_, self.state = LeaseRecord(), *records
         self.policy = policy
         self.lease: Lease | None = None
         self.locked = self.state.newest > 0
@@ -114,8 +114,11 @@ class Service(BaseCore[object]):
         return {"holder": holder, "token": state.newest, "waiting": [*state.waiting]}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[State]) -> tuple[Self, Sequence[object]]:
-        return cls(records, setup.get("policy", Policy, Policy.FIRST_WAITER), setup.flaws), ()
+    def _open(
+        cls, setup: NodeSetup, records: Sequence[LeaseRecord]
+    ) -> tuple[Self, Sequence[object]]:
+        policy = setup.get("policy", GrantPolicy, GrantPolicy.FIRST_WAITER)
+        return cls(records, policy, setup.flaws), ()
 
     def _start(self) -> Sequence[object]:
         return self.resume() + self._grant_next()
@@ -132,7 +135,7 @@ class Service(BaseCore[object]):
         match event:
             case Lease(token, to) if self._may_grant(event):
                 self.lease, self.locked = event, True
-                self.state = State(token, tuple(one for one in waiting if one != to))
+                self.state = LeaseRecord(token, tuple(one for one in waiting if one != to))
                 return [Persist(self.state), SetTimer(event), Send(to, event)]
             case TimedOut(timer) if self._ends_lock(timer):
                 self.lease, self.locked = None, False
@@ -155,18 +158,18 @@ class Service(BaseCore[object]):
 
     def _may_grant(self, lease: Lease) -> bool:
         waiting = self.state.waiting
-        eligible = waiting[:1] if self.policy is Policy.FIRST_WAITER else waiting
-        in_turn = self.policy is Policy.ANYBODY or lease.to in eligible
+        eligible = waiting[:1] if self.policy is GrantPolicy.FIRST_WAITER else waiting
+        in_turn = self.policy is GrantPolicy.ANYBODY or lease.to in eligible
         return in_turn and not self.locked and lease.token > self.state.newest
 
     def _ends_lock(self, timer: object) -> bool:
         return self.locked and timer == (self.lease or RECOVERY)
 
 
-class Holder(BaseCore[object]):
+class LeaseHolder(BaseCore[object]):
     """A client of one lock. Repeat `Lock` while no `Acquired` answers, or writes are refused."""
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Ask | Lease | Release | Write | Written, requests=Lock | Put | Unlock
     )
 
@@ -181,7 +184,7 @@ class Holder(BaseCore[object]):
         return {"lock": self.lock, "token": self.token}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+    def _open(cls, setup: NodeSetup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
         return cls(setup.server, setup.get("lock", str, "lock")), ()
 
     def _handle(self, event: object) -> list[object]:

@@ -13,11 +13,11 @@ from time import monotonic
 from typing import Any
 
 from ...runtime.contract import Inspect, Start
-from ...runtime.node.config import ConfigError, Settings
+from ...runtime.node.config import ConfigError, NodeSettings
 from ...runtime.node.driver import HostedCore
-from ...runtime.node.node import Node
-from ...runtime.node.request import ForwardRequest, HttpError, Request
-from ...runtime.node.service import Service, route
+from ...runtime.node.node import NodeRuntime
+from ...runtime.node.request import ForwardRequest, HttpError, HttpRequest
+from ...runtime.node.service import NodeService, route
 from .application import Connect, Lock, Put, Status, Unlock
 from .files import FileServer
 from .served_events import LoggingClient, LoggingReplica, at_file_server
@@ -29,7 +29,7 @@ _FLAWS = (
 
 
 @dataclass(frozen=True)
-class _LockSettings(Settings):
+class _LockSettings(NodeSettings):
     max_sessions: int = 256
 
 
@@ -38,12 +38,12 @@ class _FileBody:
     data: str
 
 
-class LockService(Service):
+class LockService(NodeService):
     """A grant comes with a token, by which the file server refuses earlier holders."""
 
     settings_type = _LockSettings
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
         self.require_flaws(*_FLAWS)
         if not node.founders:
@@ -74,7 +74,7 @@ class LockService(Service):
             self._drop(part)
 
     @route("POST", "/sessions")
-    async def open(self, _: Request) -> object:
+    async def open(self, _: HttpRequest) -> object:
         """Open a `session`. It ends unless it is used within each lease."""
         node, times = self.node, self._replica.core.options
         assert isinstance(node.settings, _LockSettings)
@@ -90,12 +90,12 @@ class LockService(Service):
         return {"session": session}
 
     @route("GET", "/sessions/{}")
-    async def session(self, _: Request, session: str) -> object:
+    async def session(self, _: HttpRequest, session: str) -> object:
         """Keep a session alive, and get its `status` and the tokens of its `held` locks."""
         return await self._client(session).ask(Inspect())
 
     @route("DELETE", "/sessions/{}")
-    async def close(self, _: Request, session: str) -> object:
+    async def close(self, _: HttpRequest, session: str) -> object:
         """Release a session's locks and end it."""
         client = self._client(session)
         for lock in sorted(client.core.held):
@@ -104,7 +104,7 @@ class LockService(Service):
         return {"ok": True}
 
     @route("PUT", "/sessions/{}/locks/{*}")
-    async def acquire(self, _: Request, session: str, lock: str) -> object:
+    async def acquire(self, _: HttpRequest, session: str, lock: str) -> object:
         """Wait for a lock, and get its `token`. After a 504, ask again: the place is kept."""
         while True:
             await self._client(session).ask(Inspect())  # which tells the client the time
@@ -116,13 +116,13 @@ class LockService(Service):
             await self._wait()
 
     @route("DELETE", "/sessions/{}/locks/{*}")
-    async def release(self, _: Request, session: str, lock: str) -> object:
+    async def release(self, _: HttpRequest, session: str, lock: str) -> object:
         """Release a lock."""
         await self._client(session).ask(Unlock(lock))
         return {"ok": True}
 
     @route("PUT", "/sessions/{}/files/{*}")
-    async def write(self, request: Request, session: str, lock: str) -> object:
+    async def write(self, request: HttpRequest, session: str, lock: str) -> object:
         """Write the text `data` to the file of a lock that the session holds."""
         put = Put(lock, f"{self.node.founders[0]}/files", request.read(_FileBody).data)
         written = await self._client(session).ask(put)
@@ -131,7 +131,7 @@ class LockService(Service):
         return {"token": written.token}
 
     @route("GET", "/files/{*}")
-    async def read(self, _: Request, lock: str) -> object:
+    async def read(self, _: HttpRequest, lock: str) -> object:
         """Get a file's `data`, and the `token` with which it was written."""
         if (files := self.node.cores.get("files")) is None:
             raise ForwardRequest(self.node.founders[0])

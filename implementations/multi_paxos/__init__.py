@@ -1,6 +1,6 @@
 """Multi-Paxos as a sans-IO core: a replicated log with a leader; events in, effects out.
 
-Each process creates one `Replica` with `Replica.recover`, and drives it as described in
+Each process creates one `PaxosReplica` with `PaxosReplica.recover`, and drives it as described in
 `runtime.contract`. The application executes each `Execute`, takes a `Checkpoint` now and
 then, and answers clients.
 
@@ -32,9 +32,9 @@ from ...runtime.contract import (
 from ..paxos.messages import Ballot
 from . import flaws as flaws  # registers the flawed variants
 from .effects import Effect, Execute, Repeated, Restore, Unavailable
-from .events import Checkpoint, Event, Submit, TakeOver, Timer
+from .events import Checkpoint, Event, PaxosTimer, Submit, TakeOver
 from .leadership import LeaderState
-from .ledger import Ledger
+from .ledger import PaxosLedger
 from .messages import (
     Accept,
     Accepted,
@@ -52,7 +52,7 @@ from .messages import (
     Value,
     Vote,
 )
-from .options import Flaw, Options
+from .options import MultiPaxosFlaw, MultiPaxosOptions
 from .records import (
     CheckpointRecord,
     ChosenRecord,
@@ -65,22 +65,22 @@ from .records import (
     load,
     persist,
 )
-from .replica import Replica, Role
+from .replica import PaxosReplica, ReplicaRole
 
 __all__ = [
     # the core
-    "Replica",
-    "Role",
-    "Ledger",
+    "PaxosReplica",
+    "ReplicaRole",
+    "PaxosLedger",
     "LeaderState",
-    "Options",
-    "Flaw",
+    "MultiPaxosOptions",
+    "MultiPaxosFlaw",
     # events
     "Event",
     "Submit",
     "Received",
     "TimedOut",
-    "Timer",
+    "PaxosTimer",
     "TakeOver",
     "Checkpoint",
     # effects

@@ -15,7 +15,7 @@ from typing import Any
 from ...harness import sessions
 from ...harness.adapter import StepRefused
 from ...models.paxos import multi as spec
-from ...runtime.storage import Log
+from ...runtime.storage import StorageLog
 from .. import multi_paxos as core
 from .adapters.cluster import MultiPaxosCluster
 
@@ -49,12 +49,12 @@ class MultiPaxosSession(sessions.CoreSession[sessions.GrowingNetwork]):
         demands={"lead": core.SetTimer},
     )
 
-    def recover(self, name: str, log: Log, *, disk_lost: bool = False) -> Any:
+    def recover(self, name: str, log: StorageLog, *, disk_lost: bool = False) -> Any:
         """A replica from its log. It votes if it is one of the acceptors."""
         members = (*LEADERS, *self.names)
         acceptors = self.translation.names("acceptors")
-        options = core.Options(flaws=frozenset(map(core.Flaw, self.flaws)))
-        return core.Replica.recover(
+        options = core.MultiPaxosOptions(flaws=frozenset(map(core.MultiPaxosFlaw, self.flaws)))
+        return core.PaxosReplica.recover(
             name, members, core.load(log), options, acceptors=acceptors, disk_lost=disk_lost
         )
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import TypeAlias
 
 from ...runtime.contract import Discard, Persist, Send, SetTimer
-from .events import Timer
+from .events import PaxosTimer
 from .messages import Command, Message
 from .records import Record
 
@@ -48,7 +48,7 @@ Effect: TypeAlias = (
     Send[Message]
     | Persist[Record]
     | Discard
-    | SetTimer[Timer]
+    | SetTimer[PaxosTimer]
     | Execute
     | Repeated
     | Unavailable

@@ -10,7 +10,7 @@ from ...runtime.contract import Received, TimedOut
 from .messages import Command, Message
 
 
-class Timer(Enum):
+class PaxosTimer(Enum):
     """The purpose of a replica's only timer. The driver chooses the duration.
 
     ELECTION: a sign of a leader, or, in a candidate, promises. At random, several times a
@@ -47,4 +47,4 @@ class Checkpoint:
     state: str
 
 
-Event: TypeAlias = Submit | Received[Message] | TimedOut[Timer] | TakeOver | Checkpoint
+Event: TypeAlias = Submit | Received[Message] | TimedOut[PaxosTimer] | TakeOver | Checkpoint

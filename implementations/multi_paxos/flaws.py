@@ -1,48 +1,49 @@
-"""Known mistakes in Multi-Paxos, each an override of one rule; see `Options.flaws`."""
+"""Known mistakes in Multi-Paxos, each an override of one rule; see `MultiPaxosOptions.flaws`."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ...runtime.contract import Flawed, Persist
+from ...runtime.contract import FlawedVariant, Persist
 from .effects import Effect
 from .leadership import LeaderState
-from .ledger import Ledger
+from .ledger import PaxosLedger
 from .messages import Heartbeat, Value, Vote
-from .options import Flaw
+from .options import MultiPaxosFlaw
 from .records import VotingRecord
-from .replica import Replica
+from .replica import PaxosReplica
 
 
-class FlawedLedger(Ledger, Flawed, of=Ledger):
+class FlawedLedger(PaxosLedger, FlawedVariant, of=PaxosLedger):
     """The mistake in the order of execution."""
 
     def _executable(self) -> Iterable[int]:
-        if self.has(Flaw.MULTI_GAP_SKIP):
+        if self.has(MultiPaxosFlaw.MULTI_GAP_SKIP):
             return sorted(slot for slot in self.chosen if slot > self.executed)
         return super()._executable()
 
 
-class FlawedLeadership(LeaderState, Flawed, of=LeaderState):
+class FlawedLeadership(LeaderState, FlawedVariant, of=LeaderState):
     """Mistakes in a new leader's first proposals."""
 
     def _reproposals(self, slots: list[int]) -> dict[int, Value]:
-        if self.has(Flaw.MULTI_REPROPOSE_HIGHEST_ONLY):
+        if self.has(MultiPaxosFlaw.MULTI_REPROPOSE_HIGHEST_ONLY):
             slots = [slot for slot in slots if slot == max(self.reported, default=0)]
         return super()._reproposals(slots)
 
     def _no_ops(self, slots: list[int]) -> dict[int, Value]:
-        return {} if self.has(Flaw.MULTI_GAP_NEVER_FILLED) else super()._no_ops(slots)
+        return {} if self.has(MultiPaxosFlaw.MULTI_GAP_NEVER_FILLED) else super()._no_ops(slots)
 
 
-class FlawedReplica(Replica, Flawed, of=Replica):
+class FlawedReplica(PaxosReplica, FlawedVariant, of=PaxosReplica):
     """Mistakes in retransmission, and after the loss of a disk."""
 
-    def _empty_ledger(self) -> Ledger:
-        return Ledger(skips_gaps=True) if self.has(Flaw.MULTI_GAP_SKIP) else super()._empty_ledger()
+    def _empty_ledger(self) -> PaxosLedger:
+        skips = self.has(MultiPaxosFlaw.MULTI_GAP_SKIP)
+        return PaxosLedger(skips_gaps=True) if skips else super()._empty_ledger()
 
     def _resend(self, leadership: LeaderState) -> tuple[Effect, ...]:
-        return () if self.has(Flaw.LOSSY_PHASE1_NO_RETRY) else super()._resend(leadership)
+        return () if self.has(MultiPaxosFlaw.LOSSY_PHASE1_NO_RETRY) else super()._resend(leadership)
 
     def _note_horizon(self, message: Heartbeat) -> None:
         self._ledger.heard = message.ballot
@@ -50,7 +51,7 @@ class FlawedReplica(Replica, Flawed, of=Replica):
 
     def _learn(self, slot: int, value: Value) -> tuple[Effect, ...]:
         effects = super()._learn(slot, value)
-        if self.has(Flaw.MARK_NONVOTING_REJOIN) and not self._ledger.voting:
+        if self.has(MultiPaxosFlaw.MARK_NONVOTING_REJOIN) and not self._ledger.voting:
             return (*effects, *self._rejoin())
         return effects
 

@@ -8,8 +8,8 @@ from typing import assert_never
 
 from ...runtime.contract import LocalError, Received, RemoteError, TimedOut
 from ..paxos.messages import Ballot, is_above
-from .events import Checkpoint, Event, Submit, TakeOver, Timer
-from .ledger import Ledger
+from .events import Checkpoint, Event, PaxosTimer, Submit, TakeOver
+from .ledger import PaxosLedger
 from .messages import (
     Accept,
     Accepted,
@@ -40,7 +40,7 @@ class EventValidator:
     acceptors: frozenset[str]
     trusts_numbers: bool = True
 
-    def check(self, event: Event, ledger: Ledger, timer: Timer | None) -> None:
+    def check(self, event: Event, ledger: PaxosLedger, timer: PaxosTimer | None) -> None:
         """Raises LocalError or RemoteError if the event cannot happen in this state."""
         match event:
             case Submit(command):
@@ -62,7 +62,7 @@ class EventValidator:
             case _:
                 assert_never(event)
 
-    def _check_message(self, event: Received[Message], ledger: Ledger) -> None:
+    def _check_message(self, event: Received[Message], ledger: PaxosLedger) -> None:
         sender = event.sender
         if sender not in self.members or sender == self.name:
             raise RemoteError(f"{sender!r} is not another member")
@@ -100,12 +100,12 @@ class EventValidator:
             case _:
                 assert_never(event.message)
 
-    def _check_vote(self, sender: str, ballot: Ballot, ledger: Ledger) -> None:
+    def _check_vote(self, sender: str, ballot: Ballot, ledger: PaxosLedger) -> None:
         if sender not in self.acceptors:
             raise RemoteError(f"{sender!r} is no acceptor, and votes in {ballot}")
         self._check_answer(sender, ballot, ledger)
 
-    def _check_answer(self, sender: str, ballot: Ballot, ledger: Ledger) -> None:
+    def _check_answer(self, sender: str, ballot: Ballot, ledger: PaxosLedger) -> None:
         """Any member may refuse a low ballot, so the sender need not be an acceptor."""
         if ballot.proposer != self.name:
             raise RemoteError(f"{sender!r} answers {ballot}, a number of {ballot.proposer!r}")
@@ -113,7 +113,7 @@ class EventValidator:
             raise RemoteError(f"{sender!r} answers {ballot}, which was never used")
 
 
-def _check_take_over(number: int | None, ledger: Ledger) -> None:
+def _check_take_over(number: int | None, ledger: PaxosLedger) -> None:
     if not ledger.voting:
         raise LocalError("this replica lost its disk, and the numbers that it has used")
     seen = -1 if ledger.max_bal is None else ledger.max_bal.round
@@ -131,7 +131,7 @@ def _check_slots(sender: str, slots: Iterable[int]) -> None:
         raise RemoteError(f"{sender!r} names a slot below 1")
 
 
-def _check_choice(sender: str, slot: int, value: Value, ledger: Ledger) -> None:
+def _check_choice(sender: str, slot: int, value: Value, ledger: PaxosLedger) -> None:
     known = ledger.chosen.get(slot)
     if known is not None and known != value:
         raise RemoteError(f"{sender!r} says {value} is chosen in slot {slot}, others say {known}")

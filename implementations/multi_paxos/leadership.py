@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 
 from ...runtime.contract import switch_to_flawed
 from ..paxos.messages import Ballot
-from .ledger import Ledger
+from .ledger import PaxosLedger
 from .messages import Noop, Promise, Value, Vote
-from .options import Flaw
+from .options import MultiPaxosFlaw
 
 
 @dataclass
@@ -44,7 +44,9 @@ class LeaderState:
                 self.reported[slot] = vote
         self.checkpoint = max(self.checkpoint, promise.checkpoint)
 
-    def inherited(self, ledger: Ledger, flaws: AbstractSet[Flaw]) -> dict[int, Value]:
+    def inherited(
+        self, ledger: PaxosLedger, flaws: AbstractSet[MultiPaxosFlaw]
+    ) -> dict[int, Value]:
         """A new leader's first proposals, in slot order. Sets `next_slot` past them.
 
         Section 3: the reported values, and no-ops in the gaps between them.
@@ -64,7 +66,7 @@ class LeaderState:
         """Fill the gaps, which would block the execution of all later slots."""
         return dict.fromkeys(slots, Noop())
 
-    def chosen_ahead(self, ledger: Ledger) -> Iterator[Value]:
+    def chosen_ahead(self, ledger: PaxosLedger) -> Iterator[Value]:
         """Chosen values that wait for earlier slots before they can be executed."""
         for slot in range(ledger.executed + 1, self.next_slot):
             if slot in ledger.chosen:

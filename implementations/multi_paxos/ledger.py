@@ -10,15 +10,15 @@ from ...runtime.contract import Discard, Persist, switch_to_flawed
 from ..paxos.messages import Ballot, is_above
 from .effects import Effect, Execute, Repeated, Restore
 from .messages import Command, Snapshot, Value, Vote
-from .options import Flaw
+from .options import MultiPaxosFlaw
 from .records import CheckpointRecord, ChosenRecord, PromiseRecord, Record, VoteRecord, VotingRecord
 
 T = TypeVar("T")
 
 
 @dataclass
-class Ledger:
-    """A replica as acceptor, learner and executor. Only `Replica` changes it.
+class PaxosLedger:
+    """A replica as acceptor, learner and executor. Only `PaxosReplica` changes it.
 
     Invariants: 1. No vote is above `max_bal`. 2. `votes` and `chosen` are of slots above the
     checkpoint. 3. All slots up to `prefix` are chosen, the next one is not, as far as this replica
@@ -43,7 +43,7 @@ class Ledger:
     skips_gaps: bool = False
 
     def __post_init__(self) -> None:
-        switch_to_flawed(self, [Flaw.MULTI_GAP_SKIP] if self.skips_gaps else [])
+        switch_to_flawed(self, [MultiPaxosFlaw.MULTI_GAP_SKIP] if self.skips_gaps else [])
 
     @property
     def discarded(self) -> int:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from enum import Enum
 
 
-class Flaw(Enum):
+class MultiPaxosFlaw(Enum):
     """Known mistakes, for checking the checkers; the values are the names in specs and traces.
 
     Those of one slot are in `quorate.implementations.paxos`.
@@ -20,14 +20,14 @@ class Flaw(Enum):
 
 
 @dataclass(frozen=True)
-class Options:
+class MultiPaxosOptions:
     """A variant; every replica of a system must run the same one."""
 
     window: int = 64
     """Maximum number of slots in use beyond the chosen prefix (alpha in section 3)."""
     batch: int = 64
     """Maximum number of chosen values sent to a lagging replica at a time."""
-    flaws: frozenset[Flaw] = frozenset()
+    flaws: frozenset[MultiPaxosFlaw] = frozenset()
 
     def __post_init__(self) -> None:
         """Raises ValueError unless window and batch are at least 1."""

@@ -9,24 +9,24 @@ from typing import Any, Self, assert_never
 
 from ...runtime.contract import (
     BaseCore,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     NotLeaderError,
     Persist,
     Received,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
     UnknownOutcomeError,
     switch_to_flawed,
 )
 from ..paxos.messages import Ballot, is_above
 from .effects import Effect, Execute, Repeated, Unavailable
-from .events import Checkpoint, Event, Submit, TakeOver, Timer
+from .events import Checkpoint, Event, PaxosTimer, Submit, TakeOver
 from .gate import EventValidator
 from .leadership import LeaderState
-from .ledger import Ledger
+from .ledger import PaxosLedger
 from .messages import (
     Accept,
     Accepted,
@@ -43,11 +43,11 @@ from .messages import (
     Value,
     Vote,
 )
-from .options import Options
+from .options import MultiPaxosOptions
 from .records import CODEC, Record, VotingRecord
 
 
-class Role(Enum):
+class ReplicaRole(Enum):
     """A replica's part in leadership. It can vote and execute in any role."""
 
     FOLLOWING = "following"
@@ -55,7 +55,7 @@ class Role(Enum):
     LEADING = "leading"
 
 
-class Replica(BaseCore[Effect]):
+class PaxosReplica(BaseCore[Effect]):
     """A replica's core. `handle` either does the whole step or raises and does nothing.
 
     It has one timer: the one that its last `SetTimer` names.
@@ -63,11 +63,11 @@ class Replica(BaseCore[Effect]):
     A `Call` of `Submit` is answered with `Execute` or `Repeated`, on a follower too.
     """
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Message,
         requests=Submit | TakeOver | Checkpoint,
-        timers=Timer,
-        durations={Timer.ELECTION: (100, 200), Timer.HEARTBEAT: (20, 20)},
+        timers=PaxosTimer,
+        durations={PaxosTimer.ELECTION: (100, 200), PaxosTimer.HEARTBEAT: (20, 20)},
         journal=CODEC.journal,
     )
 
@@ -75,7 +75,7 @@ class Replica(BaseCore[Effect]):
         self,
         name: str,
         members: Iterable[str],
-        options: Options | None = None,
+        options: MultiPaxosOptions | None = None,
         *,
         acceptors: Iterable[str] | None = None,
     ) -> None:
@@ -90,7 +90,7 @@ class Replica(BaseCore[Effect]):
             raise LocalError(f"acceptors must be distinct, at least one: {self._acceptors!r}")
         if not set(self._acceptors) <= known:
             raise LocalError(f"acceptors must be members: {self._acceptors!r}")
-        self._options = options or Options()
+        self._options = options or MultiPaxosOptions()
         switch_to_flawed(self, self._options.flaws)
         self._others = tuple(member for member in self._members if member != name)
         self._gate = EventValidator(name, frozenset(known), frozenset(self._acceptors))
@@ -99,7 +99,7 @@ class Replica(BaseCore[Effect]):
         self._leader: str | None = None
         self._above: Ballot | None = None  # the highest ballot heard of
         self._waiting: list[Command] = []
-        self._timer: Timer | None = None
+        self._timer: PaxosTimer | None = None
 
     @classmethod
     def recover(
@@ -107,7 +107,7 @@ class Replica(BaseCore[Effect]):
         name: str,
         members: Iterable[str],
         records: Iterable[Record] = (),
-        options: Options | None = None,
+        options: MultiPaxosOptions | None = None,
         *,
         acceptors: Iterable[str] | None = None,
         disk_lost: bool = False,
@@ -137,14 +137,14 @@ class Replica(BaseCore[Effect]):
         return self._acceptors
 
     @property
-    def role(self) -> Role:
+    def role(self) -> ReplicaRole:
         """Follower, candidate or leader."""
         if self._leadership is None:
-            return Role.FOLLOWING
-        return Role.LEADING if self._leadership.leads else Role.PREPARING
+            return ReplicaRole.FOLLOWING
+        return ReplicaRole.LEADING if self._leadership.leads else ReplicaRole.PREPARING
 
     @property
-    def ledger(self) -> Ledger:
+    def ledger(self) -> PaxosLedger:
         """The promise, votes and chosen values. Read-only."""
         return self._ledger
 
@@ -164,7 +164,7 @@ class Replica(BaseCore[Effect]):
         return tuple(self._waiting)
 
     @property
-    def timer(self) -> Timer | None:
+    def timer(self) -> PaxosTimer | None:
         """The timer that runs."""
         return self._timer
 
@@ -178,12 +178,12 @@ class Replica(BaseCore[Effect]):
         }
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
         return cls.recover(
             setup.name,
             setup.nodes,
             records,
-            setup.fill(Options),
+            setup.fill(MultiPaxosOptions),
             acceptors=setup.get("acceptors", tuple[str, ...], None),
             disk_lost=setup.get("disk_lost", bool, False),
         )
@@ -292,7 +292,7 @@ class Replica(BaseCore[Effect]):
             own = self._ledger.votes_from(leadership.first)
             leadership.count(self._name, Promise(ballot, own, self._ledger.discarded))
         effects += self._to_acceptors(Prepare(ballot, leadership.first))
-        effects.append(self._set_timer(Timer.ELECTION))
+        effects.append(self._set_timer(PaxosTimer.ELECTION))
         return (*effects, *self._lead_with_majority(leadership))
 
     def _phase_1b(self, sender: str, message: Prepare) -> tuple[Effect, ...]:
@@ -385,7 +385,7 @@ class Replica(BaseCore[Effect]):
             return self._missing_votes(leadership)
         request = Prepare(leadership.ballot, leadership.first)
         missing = self._to_acceptors(request, leadership.promised_by)
-        return (*missing, self._set_timer(Timer.ELECTION))
+        return (*missing, self._set_timer(PaxosTimer.ELECTION))
 
     def _missing_votes(self, leading: LeaderState) -> tuple[Effect, ...]:
         effects: list[Effect] = []
@@ -400,7 +400,7 @@ class Replica(BaseCore[Effect]):
         if leading.checkpoint > prefix:
             say.append(Behind(prefix))  # slots that others discarded come as a snapshot
         sends = tuple(Send(other, message) for message in say for other in self._others)
-        return (*sends, self._set_timer(Timer.HEARTBEAT))
+        return (*sends, self._set_timer(PaxosTimer.HEARTBEAT))
 
     def _heartbeat(self, sender: str, message: Heartbeat) -> tuple[Effect, ...]:
         if self._has_promised_above(message.ballot):
@@ -469,8 +469,8 @@ class Replica(BaseCore[Effect]):
 
     # Helpers
 
-    def _empty_ledger(self) -> Ledger:
-        return Ledger()
+    def _empty_ledger(self) -> PaxosLedger:
+        return PaxosLedger()
 
     @property
     def _votes(self) -> bool:
@@ -487,8 +487,8 @@ class Replica(BaseCore[Effect]):
         return tuple(Send(one, message) for one in self._acceptors if one not in spared)
 
     def _wait_for_leader(self) -> tuple[Effect, ...]:
-        return (self._set_timer(Timer.ELECTION),) if self._ledger.voting else ()
+        return (self._set_timer(PaxosTimer.ELECTION),) if self._ledger.voting else ()
 
-    def _set_timer(self, timer: Timer) -> Effect:
+    def _set_timer(self, timer: PaxosTimer) -> Effect:
         self._timer = timer
         return SetTimer(timer)

@@ -11,7 +11,7 @@ from ..paxos.messages import Ballot
 from .effects import Restore
 from .messages import Accept, Command, Value
 from .records import PromiseRecord, VoteRecord
-from .replica import Replica
+from .replica import PaxosReplica
 
 Line = dict[str, Any]
 
@@ -19,7 +19,7 @@ Line = dict[str, Any]
 class PaxosStepLogger:
     """Describes a core's steps. Commands appear as checksums, and clients' data never."""
 
-    def __init__(self, core: Replica) -> None:
+    def __init__(self, core: PaxosReplica) -> None:
         self._core = core
         self._led: Ballot | None = None
         self._executed = 0

@@ -8,19 +8,20 @@ from dataclasses import replace
 from ...runtime.contract import NotLeaderError, Refusal, UnknownOutcomeError
 from ...runtime.node.driver import Done
 from ...runtime.node.key_value import TextKeyValue
-from ...runtime.node.node import Node
+from ...runtime.node.node import NodeRuntime
 from .effects import Execute, Repeated, Restore
-from .events import Checkpoint, Submit, Timer
+from .events import Checkpoint, PaxosTimer, Submit
 from .messages import Command
-from .replica import Replica, Role
+from .replica import PaxosReplica, ReplicaRole
 from .served_events import PaxosStepLogger
 
 
-class _ServedReplica(Replica):
+class _ServedReplica(PaxosReplica):
     """Ends each call, since the store keeps only one open and submits no command twice."""
 
     interface = replace(
-        Replica.interface, durations={Timer.ELECTION: (500, 1000), Timer.HEARTBEAT: (100, 100)}
+        PaxosReplica.interface,
+        durations={PaxosTimer.ELECTION: (500, 1000), PaxosTimer.HEARTBEAT: (100, 100)},
     )
 
     def _answers(self, effect: object) -> tuple[Hashable, object] | None:
@@ -29,14 +30,14 @@ class _ServedReplica(Replica):
         return super()._answers(effect)
 
     def _outcomes(self, keys: Collection[Hashable]) -> Iterable[tuple[Hashable, object]]:
-        if self.role is not Role.LEADING:
+        if self.role is not ReplicaRole.LEADING:
             yield from ((key, UnknownOutcomeError("the leader has stepped down")) for key in keys)
 
 
 class PaxosStore(TextKeyValue):
     """Each batch of writes or reads takes one slot."""
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
         self.hosted = node.host(_ServedReplica, flaws=self.flaws_of_core)
         self.hosted.on_effect = self._on_effect

@@ -25,7 +25,7 @@ from ...runtime.contract import (
 )
 from . import flaws as flaws  # registers the flawed variants
 from .acceptor import Acceptor, AcceptorInstance
-from .effects import CancelTimer, Effect, Learned, SetTimer, Wait
+from .effects import CancelTimer, Effect, Learned, SetTimer, TimerKind
 from .events import (
     Abandon,
     AcceptorEvent,
@@ -49,21 +49,21 @@ from .messages import (
     Refused,
     Vote,
 )
-from .options import Flaw, Options
-from .proposer import Phase, Proposer, ProposerInstance
+from .options import PaxosFlaw, PaxosOptions
+from .proposer import PaxosPhase, Proposer, ProposerInstance
 from .records import AcceptorRecord, BallotRecord, Record, decode, encode, load, persist
 
 __all__ = [
     # cores
     "Proposer",
     "ProposerInstance",
-    "Phase",
+    "PaxosPhase",
     "Acceptor",
     "AcceptorInstance",
     "Learner",
     "LearnerInstance",
-    "Options",
-    "Flaw",
+    "PaxosOptions",
+    "PaxosFlaw",
     # events
     "ProposerEvent",
     "AcceptorEvent",
@@ -79,7 +79,7 @@ __all__ = [
     "Persist",
     "SetTimer",
     "CancelTimer",
-    "Wait",
+    "TimerKind",
     "Learned",
     # messages
     "Message",

@@ -6,7 +6,15 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Self, assert_never
 
-from ...runtime.contract import Interface, LocalError, Persist, Received, RemoteError, Send, Setup
+from ...runtime.contract import (
+    CoreInterface,
+    LocalError,
+    NodeSetup,
+    Persist,
+    Received,
+    RemoteError,
+    Send,
+)
 from .effects import Effect
 from .events import AcceptorEvent
 from .messages import (
@@ -22,7 +30,7 @@ from .messages import (
     Vote,
     is_above,
 )
-from .options import Options
+from .options import PaxosOptions
 from .records import CODEC, AcceptorRecord, BallotRecord, Record
 from .role import PaxosRole
 
@@ -49,9 +57,11 @@ class Acceptor(PaxosRole[AcceptorInstance, AcceptorEvent]):
     Votes are sent to `learners`: all of them, or the distinguished ones (section 2.3).
     """
 
-    interface = Interface(messages=Message, journal=CODEC.journal)
+    interface = CoreInterface(messages=Message, journal=CODEC.journal)
 
-    def __init__(self, name: str, learners: Iterable[str], options: Options | None = None) -> None:
+    def __init__(
+        self, name: str, learners: Iterable[str], options: PaxosOptions | None = None
+    ) -> None:
         super().__init__(name, options, AcceptorInstance())
         self._learners = tuple(learners)
 
@@ -61,7 +71,7 @@ class Acceptor(PaxosRole[AcceptorInstance, AcceptorEvent]):
         name: str,
         learners: Iterable[str],
         records: Iterable[Record],
-        options: Options | None = None,
+        options: PaxosOptions | None = None,
     ) -> Self:
         """The core after a crash, from the records of its log. It has nothing to do first.
 
@@ -83,9 +93,9 @@ class Acceptor(PaxosRole[AcceptorInstance, AcceptorEvent]):
         self._instances[record.instance] = AcceptorInstance(record.max_bal, record.vote)
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
         learners = setup.get("learners", tuple[str, ...], ())
-        return cls.recover(setup.name, learners, records, setup.fill(Options)), ()
+        return cls.recover(setup.name, learners, records, setup.fill(PaxosOptions)), ()
 
     def _step(self, name: str, state: AcceptorInstance, event: AcceptorEvent) -> _Step:
         after, effects = self._receive(state, event)

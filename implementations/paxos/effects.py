@@ -11,7 +11,7 @@ from .messages import Message
 from .records import Record
 
 
-class Wait(Enum):
+class TimerKind(Enum):
     """The purpose of a timer. The driver chooses the duration, and raises it after a time-out.
 
     Proposers that back off for different times get out of each other's way (section 2.4).
@@ -28,7 +28,7 @@ class SetTimer(contract.NamedKey, contract.SetTimer[str]):
     """Set the instance's timer, in place of one that is running."""
 
     instance: str
-    wait: Wait
+    wait: TimerKind
 
 
 @dataclass(frozen=True)

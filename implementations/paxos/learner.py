@@ -6,8 +6,16 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Self, assert_never
 
-from ...runtime.contract import Interface, LocalError, Received, RemoteError, Send, Setup, TimedOut
-from .effects import CancelTimer, Effect, Learned, SetTimer, Wait
+from ...runtime.contract import (
+    CoreInterface,
+    LocalError,
+    NodeSetup,
+    Received,
+    RemoteError,
+    Send,
+    TimedOut,
+)
+from .effects import CancelTimer, Effect, Learned, SetTimer, TimerKind
 from .events import Ask, LearnerEvent
 from .messages import (
     Accept,
@@ -21,7 +29,7 @@ from .messages import (
     Vote,
     is_above,
 )
-from .options import Options
+from .options import PaxosOptions
 from .role import PaxosRole
 
 
@@ -50,13 +58,13 @@ class Learner(PaxosRole[LearnerInstance, LearnerEvent]):
     acceptors' answers alone may not reveal the choice.
     """
 
-    interface = Interface(messages=Message, requests=Ask, timers=str)
+    interface = CoreInterface(messages=Message, requests=Ask, timers=str)
 
     def __init__(
         self,
         name: str,
         acceptors: Iterable[str],
-        options: Options | None = None,
+        options: PaxosOptions | None = None,
         *,
         inform: Iterable[str] = (),
         ask: Iterable[str] = (),
@@ -67,9 +75,9 @@ class Learner(PaxosRole[LearnerInstance, LearnerEvent]):
         self._asked = (*self._acceptors, *ask)
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+    def _open(cls, setup: NodeSetup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
         inform, ask = (setup.get(name, tuple[str, ...], ()) for name in ("inform", "ask"))
-        return cls(setup.name, setup.nodes, setup.fill(Options), inform=inform, ask=ask), ()
+        return cls(setup.name, setup.nodes, setup.fill(PaxosOptions), inform=inform, ask=ask), ()
 
     def _step(self, name: str, state: LearnerInstance, event: LearnerEvent) -> _Step:
         match event:
@@ -88,7 +96,7 @@ class Learner(PaxosRole[LearnerInstance, LearnerEvent]):
 
     def _inquiries(self, name: str) -> tuple[Effect, ...]:
         sends = tuple(Send(other, Inquiry(name)) for other in self._asked)
-        return (*sends, SetTimer(name, Wait.ANSWERS))
+        return (*sends, SetTimer(name, TimerKind.ANSWERS))
 
     def _receive(self, name: str, state: LearnerInstance, event: Received[Message]) -> _Step:
         match event.message:

@@ -8,7 +8,7 @@ from enum import Enum
 from ...runtime.contract import switch_to_flawed
 
 
-class Flaw(Enum):
+class PaxosFlaw(Enum):
     """Known mistakes, for checking the checkers; the values are the names in specs and traces."""
 
     FORGET_PROMISE = "forget_promise"
@@ -32,7 +32,7 @@ class Flaw(Enum):
 
 
 @dataclass(frozen=True)
-class Options:
+class PaxosOptions:
     """A variant; every process of a system must run the same one."""
 
     refusals: bool = True
@@ -45,7 +45,7 @@ class Options:
     """
     resends: int | None = 1
     """Number of retries with one ballot before taking a higher one; None for no limit."""
-    flaws: frozenset[Flaw] = frozenset()
+    flaws: frozenset[PaxosFlaw] = frozenset()
 
     def __post_init__(self) -> None:
         """Raises ValueError on a negative number of resends."""
@@ -56,7 +56,7 @@ class Options:
     @property
     def shares_ballots(self) -> bool:
         """True if one of the flaws lets a ballot be used twice."""
-        return bool({Flaw.BALLOT_REUSE, Flaw.FORGET_BALLOT} & self.flaws)
+        return bool({PaxosFlaw.BALLOT_REUSE, PaxosFlaw.FORGET_BALLOT} & self.flaws)
 
     def is_majority(self, count: int, acceptors: int) -> bool:
         """True if `count` out of `acceptors` form a quorum."""

@@ -8,16 +8,16 @@ from enum import Enum
 from typing import Self, assert_never
 
 from ...runtime.contract import (
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Persist,
     Received,
     RemoteError,
     Send,
-    Setup,
     TimedOut,
 )
-from .effects import CancelTimer, Effect, Learned, SetTimer, Wait
+from .effects import CancelTimer, Effect, Learned, SetTimer, TimerKind
 from .events import Abandon, Propose, ProposerEvent
 from .messages import (
     Accept,
@@ -32,12 +32,12 @@ from .messages import (
     Vote,
     is_above,
 )
-from .options import Options
+from .options import PaxosOptions
 from .records import CODEC, AcceptorRecord, BallotRecord, Record
 from .role import PaxosRole
 
 
-class Phase(Enum):
+class PaxosPhase(Enum):
     """A proposer's progress in one instance."""
 
     IDLE = "idle"
@@ -58,7 +58,7 @@ class ProposerInstance:
 
     tried: Ballot | None = None
     """The highest ballot that it has used."""
-    phase: Phase = Phase.IDLE
+    phase: PaxosPhase = PaxosPhase.IDLE
     wanted: str | None = None
     """The application's value."""
     value: str | None = None
@@ -84,11 +84,13 @@ _Step = tuple[ProposerInstance, tuple[Effect, ...]]
 class Proposer(PaxosRole[ProposerInstance, ProposerEvent]):
     """A proposer's core. `handle` either does the whole step or raises and does nothing."""
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Message, requests=Propose | Abandon, timers=str, journal=CODEC.journal
     )
 
-    def __init__(self, name: str, acceptors: Iterable[str], options: Options | None = None) -> None:
+    def __init__(
+        self, name: str, acceptors: Iterable[str], options: PaxosOptions | None = None
+    ) -> None:
         super().__init__(name, options, ProposerInstance())
         self._acceptors = tuple(acceptors)
         if not self._acceptors or len(set(self._acceptors)) < len(self._acceptors):
@@ -100,7 +102,7 @@ class Proposer(PaxosRole[ProposerInstance, ProposerEvent]):
         name: str,
         acceptors: Iterable[str],
         records: Iterable[Record],
-        options: Options | None = None,
+        options: PaxosOptions | None = None,
     ) -> Self:
         """The core after a crash, from the records of its log: idle, and knows its ballots.
 
@@ -123,8 +125,8 @@ class Proposer(PaxosRole[ProposerInstance, ProposerEvent]):
         self._instances[record.instance] = ProposerInstance(tried=record.ballot)
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
-        return cls.recover(setup.name, setup.nodes, records, setup.fill(Options)), ()
+    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        return cls.recover(setup.name, setup.nodes, records, setup.fill(PaxosOptions)), ()
 
     def _step(self, name: str, state: ProposerInstance, event: ProposerEvent) -> _Step:
         match event:
@@ -150,7 +152,7 @@ class Proposer(PaxosRole[ProposerInstance, ProposerEvent]):
             case Chosen(_, value):
                 return _told(name, state, event.sender, value)
             case Inquiry():
-                if state.phase is not Phase.DONE or state.value is None:
+                if state.phase is not PaxosPhase.DONE or state.value is None:
                     return state, ()
                 return state, (Send(event.sender, Chosen(name, state.value)),)
             case Prepare() | Accept() | Accepted():
@@ -180,7 +182,7 @@ class Proposer(PaxosRole[ProposerInstance, ProposerEvent]):
         used = -1 if state.tried is None else state.tried.round
         if number is not None and number <= used:
             raise LocalError(f"round {number} of {name!r} is not above {used}, which was used")
-        if state.phase is Phase.DONE:
+        if state.phase is PaxosPhase.DONE:
             assert state.value is not None
             return state, (Learned(name, state.value),)
         return self._phase_1a(name, replace(state, wanted=value), number)
@@ -191,16 +193,16 @@ class Proposer(PaxosRole[ProposerInstance, ProposerEvent]):
             known = [ballot.round for ballot in (state.tried, state.above) if ballot is not None]
             number = max(known, default=-1) + 1
         ballot = self._own_ballot(number)
-        after = ProposerInstance(ballot, Phase.PREPARING, state.wanted, above=state.above)
+        after = ProposerInstance(ballot, PaxosPhase.PREPARING, state.wanted, above=state.above)
         return after, (
             Persist(BallotRecord(name, ballot), forced=True),
             *(Send(acceptor, Prepare(name, ballot)) for acceptor in self._acceptors),
-            SetTimer(name, Wait.PROMISES),
+            SetTimer(name, TimerKind.PROMISES),
         )
 
     def _promise(self, name: str, state: ProposerInstance, sender: str, promise: Promise) -> _Step:
         """Collect promises, and begin phase 2 once a majority has answered."""
-        if state.phase is not Phase.PREPARING or not self._is_current(state, promise):
+        if state.phase is not PaxosPhase.PREPARING or not self._is_current(state, promise):
             return state, ()
         after, count = self._count(state, sender)
         vote = promise.vote
@@ -232,7 +234,9 @@ class Proposer(PaxosRole[ProposerInstance, ProposerEvent]):
     def _phase_2a(self, name: str, state: ProposerInstance) -> _Step:
         """Section 2.2, phase 2 (a): ask the acceptors to vote."""
         value, above = self._safe_value(state), state.above
-        after = ProposerInstance(state.tried, Phase.PROPOSING, state.wanted, value, above=above)
+        after = ProposerInstance(
+            state.tried, PaxosPhase.PROPOSING, state.wanted, value, above=above
+        )
         return after, self._accept_requests(name, after)
 
     def _accept_requests(self, name: str, state: ProposerInstance) -> tuple[Effect, ...]:
@@ -240,34 +244,34 @@ class Proposer(PaxosRole[ProposerInstance, ProposerEvent]):
         assert state.value is not None
         request = Accept(name, state.tried, state.value)
         sends = tuple(Send(acceptor, request) for acceptor in self._acceptors)
-        return (*sends, SetTimer(name, Wait.CHOICE))
+        return (*sends, SetTimer(name, TimerKind.CHOICE))
 
     # Loss, and other proposers
 
     def _time_out(self, name: str, state: ProposerInstance) -> _Step:
-        if state.phase in (Phase.IDLE, Phase.DONE):
+        if state.phase in (PaxosPhase.IDLE, PaxosPhase.DONE):
             raise LocalError(f"no timer is set for {name!r}")
-        if state.phase is Phase.BACKING_OFF:
+        if state.phase is PaxosPhase.BACKING_OFF:
             return self._phase_1a(name, state)
         return self._retry(name, state)
 
     def _retry(self, name: str, state: ProposerInstance) -> _Step:
-        """Resend unanswered requests; after `Options.resends` tries, take a higher ballot."""
+        """Resend unanswered requests; after `PaxosOptions.resends` tries, take a higher ballot."""
         if self._options.resends is not None and state.silent >= self._options.resends:
             return self._phase_1a(name, state)
         after = replace(state, silent=state.silent + 1)
-        if state.phase is Phase.PROPOSING:
+        if state.phase is PaxosPhase.PROPOSING:
             return after, self._accept_requests(name, state)
         assert state.tried is not None
         request = Prepare(name, state.tried)
         missing = [one for one in self._acceptors if one not in state.promised_by]
         sends = tuple(Send(acceptor, request) for acceptor in missing)
-        return after, (*sends, SetTimer(name, Wait.PROMISES))
+        return after, (*sends, SetTimer(name, TimerKind.PROMISES))
 
 
 def _abandon(name: str, state: ProposerInstance) -> _Step:
     """Section 2.2: a proposer can abandon a proposal in the middle of the protocol."""
-    if state.phase in (Phase.IDLE, Phase.DONE):
+    if state.phase in (PaxosPhase.IDLE, PaxosPhase.DONE):
         raise LocalError(f"nothing is being proposed in {name!r}")
     return ProposerInstance(state.tried, above=state.above), (CancelTimer(name),)
 
@@ -278,21 +282,21 @@ def _refused(
     """Section 2.2: a proposer abandons a ballot that an acceptor has promised to ignore."""
     if max_bal <= ballot:
         raise RemoteError(f"{sender!r} refuses {ballot} for {max_bal}, which is not above it")
-    if ballot != state.tried or state.phase not in (Phase.PREPARING, Phase.PROPOSING):
-        if state.phase is Phase.BACKING_OFF and is_above(max_bal, state.above):
+    if ballot != state.tried or state.phase not in (PaxosPhase.PREPARING, PaxosPhase.PROPOSING):
+        if state.phase is PaxosPhase.BACKING_OFF and is_above(max_bal, state.above):
             return replace(state, above=max_bal), ()
         return state, ()
     above = max_bal if is_above(max_bal, state.above) else state.above
-    after = ProposerInstance(state.tried, Phase.BACKING_OFF, state.wanted, above=above)
-    return after, (SetTimer(name, Wait.BACK_OFF),)
+    after = ProposerInstance(state.tried, PaxosPhase.BACKING_OFF, state.wanted, above=above)
+    return after, (SetTimer(name, TimerKind.BACK_OFF),)
 
 
 def _told(name: str, state: ProposerInstance, sender: str, value: str) -> _Step:
     """Stop proposing: a learner has announced the choice."""
-    if state.phase is Phase.DONE:
+    if state.phase is PaxosPhase.DONE:
         if state.value != value:
             raise RemoteError(f"{sender!r} learned {value!r} in {name!r}, others {state.value!r}")
         return state, ()
-    stop = () if state.phase is Phase.IDLE else (CancelTimer(name),)
-    after = ProposerInstance(state.tried, Phase.DONE, value=value, above=state.above)
+    stop = () if state.phase is PaxosPhase.IDLE else (CancelTimer(name),)
+    after = ProposerInstance(state.tried, PaxosPhase.DONE, value=value, above=state.above)
     return after, (*stop, Learned(name, value))

@@ -10,7 +10,7 @@ from typing import Any, Generic, TypeVar
 from ...runtime.contract import BaseCore, switch_to_flawed
 from .effects import Effect, Learned
 from .events import Ask, LearnerEvent, Propose, ProposerEvent, instance_of
-from .options import Options
+from .options import PaxosOptions
 
 S = TypeVar("S")
 E = TypeVar("E", bound=ProposerEvent | LearnerEvent)
@@ -22,8 +22,8 @@ class PaxosRole(BaseCore[Effect], ABC, Generic[S, E]):
     A `Call` of `Propose` or `Ask` is answered with `Learned`.
     """
 
-    def __init__(self, name: str, options: Options | None, initial: S) -> None:
-        self._options = options or Options()
+    def __init__(self, name: str, options: PaxosOptions | None, initial: S) -> None:
+        self._options = options or PaxosOptions()
         switch_to_flawed(self, self._options.flaws)
         self._name = name
         self._initial = initial

@@ -1,22 +1,22 @@
 """Raft as a sans-IO core: events in, effects out, nothing else.
 
-A driver owns one `Raft` per server and runs it as `runtime.contract` describes.
-`Raft.recover` builds the core from its log, at the first start and after a crash. Time and
+A driver owns one `RaftCore` per server and runs it as `runtime.contract` describes.
+`RaftCore.recover` builds the core from its log, at the first start and after a crash. Time and
 randomness come from the driver, which decides when timers expire.
 
 Network: messages may be lost, duplicated, reordered and delayed without limit, across restarts too;
 they are not forged or altered. A leader is elected once a majority is up and exchanges messages
-well within an election timeout. Only `Reads.LEASE` relies on clocks (`Options.clock_drift`).
+well within an election timeout. Only `ReadMode.LEASE` relies on clocks (`RaftOptions.clock_drift`).
 
 Disk: a crash may come between any two effects. It leaves a prefix of the records, each whole and
 with all its fields, up to the last forced one at least. The records of one step count together or
 not at all; a checkpoint holds the whole state and counts by itself. A server that has lost its log
 must not come back under its name.
 
-Upgrades: with `configuration_at_apply`, never during a membership change (`Options.elects_by_log`).
+Upgrades: with `configuration_at_apply`, never during a membership change (see `elects_by_log`).
 
 The protocol is that of Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm
-(Extended Version)" (2014), Figures 2 and 13. `Options` and further events add the extensions of
+(Extended Version)" (2014), Figures 2 and 13. `RaftOptions` and further events add the extensions of
 Ongaro's dissertation, "Consensus: Bridging Theory and Practice" (2014): Pre-Vote, CheckQuorum,
 leader stickiness, ReadIndex and leases, membership changes, leadership transfer, pipelining.
 Section numbers refer to the paper for the two figures, and to the dissertation otherwise.
@@ -39,7 +39,7 @@ from ...runtime.contract import (
 )
 from . import flaws as flaws  # registers the flawed variant
 from .configuration import Configuration
-from .core import Raft
+from .core import RaftCore
 from .effects import Accepted, AlreadyApplied, Apply, Effect, ReadFailed, ReadReady, Restore
 from .errors import NotLeaderError
 from .events import (
@@ -50,14 +50,14 @@ from .events import (
     Compact,
     Event,
     Heartbeat,
+    RaftTimer,
     ReadRequest,
     Reconfigure,
     RemoveServer,
     Replicate,
-    Timer,
     TransferLeadership,
 )
-from .journal import Journal
+from .journal import RaftJournal
 from .messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -73,23 +73,23 @@ from .messages import (
     Snapshot,
     TimeoutNow,
 )
-from .options import Flaw, Membership, Options, Reads
+from .options import MembershipMode, RaftFlaw, RaftOptions, ReadMode
 from .records import CheckpointRecord, EntriesRecord, Record, TermRecord, decode, encode
-from .server import Role
+from .server import RaftRole
 
 __all__ = [
     # the core
-    "Raft",
-    "Role",
+    "RaftCore",
+    "RaftRole",
     "Configuration",
-    "Options",
-    "Reads",
-    "Membership",
-    "Flaw",
+    "RaftOptions",
+    "ReadMode",
+    "MembershipMode",
+    "RaftFlaw",
     # events
     "Event",
     "TimedOut",
-    "Timer",
+    "RaftTimer",
     "Clock",
     "Received",
     "CatchUp",
@@ -134,7 +134,7 @@ __all__ = [
     "TermRecord",
     "EntriesRecord",
     "CheckpointRecord",
-    "Journal",
+    "RaftJournal",
     "encode",
     "decode",
     # errors

@@ -8,7 +8,7 @@ from typing import Any
 
 from ...harness import sessions
 from ...models.raft import spec
-from ...runtime.storage import Log
+from ...runtime.storage import StorageLog
 from ...traces.partial_states import IGNORE
 from ...traces.trace import Setting
 from .. import raft as core
@@ -25,10 +25,12 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     vocabulary = sessions.Vocabulary(
         spec=spec.Raft,
         sites=("servers",),
-        journal=core.Journal,
-        timers=sessions.TimerEffects(lasts={core.Timer.HEARTBEAT: 20}),
+        journal=core.RaftJournal,
+        timers=sessions.TimerEffects(lasts={core.RaftTimer.HEARTBEAT: 20}),
         actions={
-            "time_out": lambda self, given: self.run_out(given["server"].name, core.Timer.ELECTION),
+            "time_out": lambda self, given: self.run_out(
+                given["server"].name, core.RaftTimer.ELECTION
+            ),
             "step_down": lambda self, given: self.hear_nobody(given["server"].name),
             "client_request": sessions.at_first(lambda v: core.ClientRequest(v.name.encode())),
             "send_entries": sessions.at_first(lambda peer: core.Replicate(peer.name)),
@@ -44,30 +46,30 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         for name in self.names:
             self.restart(name)
 
-    def recover(self, name: str, log: Log) -> tuple[core.Raft, tuple[core.Effect, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[core.RaftCore, tuple[core.Effect, ...]]:
         """Recover a server from its log. Its clock keeps running through a crash."""
         members = self.members or self.names
-        records, now = core.Journal(log).load(), self.clocks.shows(name)
-        return core.Raft.recover(name, members, records, self.options(), now=now)
+        records, now = core.RaftJournal(log).load(), self.clocks.shows(name)
+        return core.RaftCore.recover(name, members, records, self.options(), now=now)
 
-    def options(self) -> core.Options:
+    def options(self) -> core.RaftOptions:
         """The variant that all servers run."""
-        return core.Options(
+        return core.RaftOptions(
             eager=False,
             max_batch=self.parameters["batch"],
             check_quorum=self.parameters["check_quorum"],
-            flaws=frozenset(map(core.Flaw, self.flaws)),
+            flaws=frozenset(map(core.RaftFlaw, self.flaws)),
         )
 
     def hear_nobody(self, leader: str) -> None:
         """Let the quorum timer expire until a whole period has passed without replies."""
-        self.run_out(leader, core.Timer.QUORUM)
-        if self.sites[leader].core.role is core.Role.LEADER:
-            self.run_out(leader, core.Timer.QUORUM)
+        self.run_out(leader, core.RaftTimer.QUORUM)
+        if self.sites[leader].core.role is core.RaftRole.LEADER:
+            self.run_out(leader, core.RaftTimer.QUORUM)
 
     def observe(self, site: sessions.NodeUnderTest) -> None:
         """Record the leaders of each term."""
-        if site.core.role is not core.Role.LEADER:
+        if site.core.role is not core.RaftRole.LEADER:
             return
         elected, term = self.common.get("elected", {}), site.core.current_term
         leaders = elected.get(term, ())
@@ -81,7 +83,7 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         enough = up and all(one.configuration.has_quorum(up) for one in cores)
         if self.parameters["crash_stop"] and not enough:
             return ""  # too many are down for good
-        leaders = [one for one in cores if one.role is core.Role.LEADER]
+        leaders = [one for one in cores if one.role is core.RaftRole.LEADER]
         if not leaders:
             return "there is no leader"
         leader = max(leaders, key=lambda one: one.current_term)
@@ -105,7 +107,7 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     def share(self, site: sessions.NodeUnderTest) -> Mapping[str, Any]:
         """A server's variables. Its nextIndex for itself is unused, and so ignored."""
         # A crashed server shows the volatile state of a new one.
-        volatile: Any = site.running or core.Raft(site.name, ())
+        volatile: Any = site.running or core.RaftCore(site.name, ())
         return {
             "up": site.up,
             "current_term": site.core.current_term,

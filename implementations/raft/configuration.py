@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from .flawed_quorums import QUORUM_FLAWS, has_flawed_quorum
-from .options import Flaw
+from .options import RaftFlaw
 
 
 @dataclass(frozen=True)
@@ -39,7 +39,7 @@ class Configuration:
         """True if decisions need two majorities (4.3)."""
         return bool(self.outgoing)
 
-    def has_quorum(self, names: Collection[str], flaws: frozenset[Flaw] = frozenset()) -> bool:
+    def has_quorum(self, names: Collection[str], flaws: frozenset[RaftFlaw] = frozenset()) -> bool:
         """True if `names` include a majority, or both majorities in a joint configuration."""
         if flaws & QUORUM_FLAWS:
             return has_flawed_quorum(names, self.voters, self.outgoing, flaws)

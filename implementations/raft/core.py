@@ -7,10 +7,10 @@ from typing import Any, Self
 
 from ...runtime.contract import (
     BaseCore,
-    Interface,
+    CoreInterface,
+    NodeSetup,
     NotLeaderError,
     SetTimer,
-    Setup,
     UnknownOutcomeError,
     switch_to_flawed,
 )
@@ -21,24 +21,24 @@ from .events import (
     CatchUp,
     ClientRequest,
     Event,
+    RaftTimer,
     ReadRequest,
     Reconfigure,
     RemoveServer,
     Request,
-    Timer,
 )
-from .journal import Journal
+from .journal import RaftJournal
 from .log import RaftLog
 from .messages import Entry, Message, Snapshot
-from .options import Options
+from .options import RaftOptions
 from .records import Record
 from .rules import RaftRules
-from .server import Role
+from .server import RaftRole
 
 _MEMBERS, _LEARNER = "members", "learner"
 
 
-class Raft(BaseCore[Effect]):
+class RaftCore(BaseCore[Effect]):
     """One server's core. `handle` either does the whole step or raises and does nothing.
 
     A `Call` is answered with `Apply` or `AlreadyApplied` for a command, `ReadReady` for a read, and
@@ -46,17 +46,19 @@ class Raft(BaseCore[Effect]):
     None when its round is over.
     """
 
-    interface = Interface(
-        messages=Message, requests=Request, timers=Timer, clock=True, journal=Journal
+    interface = CoreInterface(
+        messages=Message, requests=Request, timers=RaftTimer, clock=True, journal=RaftJournal
     )
 
-    def __init__(self, name: str, voters: Iterable[str], options: Options | None = None) -> None:
+    def __init__(
+        self, name: str, voters: Iterable[str], options: RaftOptions | None = None
+    ) -> None:
         """Create a server that has never run: a follower in term 0.
 
         `voters` is the initial configuration, the same on all its members. It is empty for a server
         that joins later. The driver must start the election timer; `recover` returns that effect.
         """
-        self._server = RaftRules(name, options or Options(), Configuration.of(voters))
+        self._server = RaftRules(name, options or RaftOptions(), Configuration.of(voters))
         switch_to_flawed(self._server, self._server.options.flaws)
         self._called_in = 0
         """The term of the open calls."""
@@ -67,7 +69,7 @@ class Raft(BaseCore[Effect]):
         name: str,
         voters: Iterable[str],
         records: Iterable[Record],
-        options: Options | None = None,
+        options: RaftOptions | None = None,
         *,
         now: int = 0,
     ) -> tuple[Self, tuple[Effect, ...]]:
@@ -80,11 +82,11 @@ class Raft(BaseCore[Effect]):
         return core, core._server.recover(records, now)
 
     def duration(self, timer: SetTimer[Any]) -> tuple[int, int]:
-        """The times that `Timer` asks for, from `Options.election_timeout`."""
+        """The times that `RaftTimer` asks for, from `RaftOptions.election_timeout`."""
         least = self._server.options.election_timeout
-        if timer.timer is Timer.HEARTBEAT:
+        if timer.timer is RaftTimer.HEARTBEAT:
             return (max(least // 5, 1),) * 2
-        return least, least * (2 if timer.timer is Timer.ELECTION else 1)
+        return least, least * (2 if timer.timer is RaftTimer.ELECTION else 1)
 
     def report(self) -> dict[str, Any]:
         """Role, leader, term, progress and voters."""
@@ -98,11 +100,12 @@ class Raft(BaseCore[Effect]):
         }
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[Effect]]:
-        return cls.recover(setup.name, setup.nodes, records, setup.fill(Options), now=setup.now)
+    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[Effect]]:
+        return cls.recover(setup.name, setup.nodes, records, setup.fill(RaftOptions), now=setup.now)
 
     def _start(self) -> tuple[Effect, ...]:
-        return () if self._from_setup or self.role is Role.LEADER else (SetTimer(Timer.ELECTION),)
+        needless = self._from_setup or self.role is RaftRole.LEADER
+        return () if needless else (SetTimer(RaftTimer.ELECTION),)
 
     def _handle(self, event: Event) -> tuple[Effect, ...]:
         return self._server.handle(event)
@@ -145,7 +148,7 @@ class Raft(BaseCore[Effect]):
             latest = server.configuration_at(self.last_index)
             if not latest.is_joint and latest == server.configuration_at(self.last_applied):
                 yield _MEMBERS, latest
-        if server.role is not Role.LEADER:
+        if server.role is not RaftRole.LEADER:
             yield from ((key, UnknownOutcomeError("the leader has stepped down")) for key in keys)
         elif _LEARNER in keys and server.learner is None:
             yield _LEARNER, None
@@ -194,7 +197,7 @@ class Raft(BaseCore[Effect]):
         return self._server.snapshot
 
     @property
-    def role(self) -> Role:
+    def role(self) -> RaftRole:
         """The server's current role."""
         return self._server.role
 
@@ -229,7 +232,7 @@ class Raft(BaseCore[Effect]):
     def removed(self) -> tuple[str, ...]:
         """The servers whose removal is known to be committed: they may be switched off.
 
-        Without `Options.elects_by_log`, wait until a majority of the remaining servers says so.
+        Without `RaftOptions.elects_by_log`, wait until a majority of the remaining servers says so.
         """
         return self._server.configuration_at(self._server.commit_index).retired
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import TypeAlias
 
 from ...runtime.contract import CancelTimer, Persist, Refusal, Reply, Send, SetTimer
-from .events import Timer
+from .events import RaftTimer
 from .messages import Command, Message, Snapshot
 from .records import Record
 
@@ -59,8 +59,8 @@ class ReadFailed:
 Effect: TypeAlias = (
     Send[Message]
     | Persist[Record]
-    | SetTimer[Timer]
-    | CancelTimer[Timer]
+    | SetTimer[RaftTimer]
+    | CancelTimer[RaftTimer]
     | Accepted
     | Apply
     | AlreadyApplied

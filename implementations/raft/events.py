@@ -10,10 +10,10 @@ from ...runtime.contract import Clock, Received, TimedOut
 from .messages import Message
 
 
-class Timer(Enum):
+class RaftTimer(Enum):
     """A server's timers. The driver chooses their durations.
 
-    ELECTION: random, at least `Options.election_timeout` (5.2). HEARTBEAT: much shorter.
+    ELECTION: random, at least `RaftOptions.election_timeout` (5.2). HEARTBEAT: much shorter.
     QUORUM (6.2) and TRANSFER (3.10): one election timeout.
     """
 
@@ -27,7 +27,7 @@ class Timer(Enum):
 class ClientRequest:
     """A client wants a command executed (5.3).
 
-    With `Options.deduplicate`, a command of a client is executed once for each sequence number;
+    With `RaftOptions.deduplicate`, a command of a client is executed once for each sequence number;
     the client counts upwards and sends a new command only after the answer to the one before.
     """
 
@@ -45,7 +45,7 @@ class ReadRequest:
 
 @dataclass(frozen=True)
 class Replicate:
-    """Send a follower the entries that it lacks. `Options.eager` does this automatically."""
+    """Send a follower the entries that it lacks. `RaftOptions.eager` does this automatically."""
 
     to: str
 
@@ -59,7 +59,7 @@ class Heartbeat:
 
 @dataclass(frozen=True)
 class ApplyCommitted:
-    """With `Options.lazy_apply`: apply the next committed entry."""
+    """With `RaftOptions.lazy_apply`: apply the next committed entry."""
 
 
 @dataclass(frozen=True)
@@ -118,4 +118,4 @@ Request: TypeAlias = (
     | Reconfigure
     | TransferLeadership
 )
-Event: TypeAlias = TimedOut[Timer] | Clock | Received[Message] | Request
+Event: TypeAlias = TimedOut[RaftTimer] | Clock | Received[Message] | Request

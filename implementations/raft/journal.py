@@ -9,7 +9,7 @@ from .effects import Effect
 from .records import CheckpointRecord, Record, decode, encode
 
 
-class Journal:
+class RaftJournal:
     """A server's records, stored under the number of their generation.
 
     A checkpoint starts a new generation and discards the old one. A crash leaves the old

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from enum import Enum
 
 
-class Reads(Enum):
+class ReadMode(Enum):
     """Ways to answer a read without writing to the log (Ongaro's dissertation, 6.4).
 
     NONE: reads go through the log like any other command.
@@ -19,7 +19,7 @@ class Reads(Enum):
     LEASE = "lease"
 
 
-class Membership(Enum):
+class MembershipMode(Enum):
     """Kinds of membership change: none, one server at a time (4.1), or joint consensus (4.3)."""
 
     NONE = "none"
@@ -27,7 +27,7 @@ class Membership(Enum):
     JOINT = "joint"
 
 
-class Flaw(Enum):
+class RaftFlaw(Enum):
     """The mistakes that `flaws.py` implements. The values are their names in specs and traces."""
 
     __hash__ = object.__hash__  # Enum's own is slow, and flawed rules look flaws up all the time.
@@ -67,7 +67,7 @@ class Flaw(Enum):
     NEXT_LE_MATCH = "next_le_match"
     NO_CLIENT_DEDUP = "no_client_dedup"
 
-    # Reads and leases; each needs the matching value of `Options.reads`
+    # Reads and leases; each needs the matching value of `RaftOptions.reads`
     LOCAL_READ_AT_LEADER = "local_read_at_leader"
     READINDEX_WITHOUT_CURRENT_TERM_COMMIT = "readindex_without_current_term_commit"
     READINDEX_ACK_REUSED = "readindex_ack_reused"
@@ -98,7 +98,7 @@ class Flaw(Enum):
 
 
 @dataclass(frozen=True, kw_only=True)
-class Options:
+class RaftOptions:
     """A variant; every server of a cluster must run the same one. The default is Figure 2.
 
     Times are in ticks of the driver's choice, those of `Clock`. Raises ValueError for invalid
@@ -125,14 +125,14 @@ class Options:
     """A leader that hears from no majority for an election time-out steps down (6.2)."""
     stickiness: bool = False
     """Ignore RequestVote while there is a live leader (4.2.3). Use it with `check_quorum`."""
-    reads: Reads = Reads.NONE
+    reads: ReadMode = ReadMode.NONE
     reads_skip_silent: bool = False
     """A read sends nothing to a follower that has missed a heartbeat. The next heartbeat does."""
     election_timeout: int = 100
     """The driver's minimum election timeout, in ticks."""
     clock_drift: int = 10
     """Maximum drift between two clocks over one election timeout, in ticks."""
-    membership: Membership = Membership.NONE
+    membership: MembershipMode = MembershipMode.NONE
     configuration_at_apply: bool = False
     """A configuration takes effect when applied. Between commit and apply, no election starts."""
     elects_by_log: bool = True
@@ -148,7 +148,7 @@ class Options:
     """
     snapshot_chunk: int | None = None
     """Maximum number of snapshot bytes in one InstallSnapshot; None for no limit."""
-    flaws: frozenset[Flaw] = frozenset()
+    flaws: frozenset[RaftFlaw] = frozenset()
     """For tests only: any flaw selects the rules in `flaws.py` instead of the correct ones."""
 
     def __post_init__(self) -> None:
@@ -168,12 +168,12 @@ class Options:
         """
         if self.no_op is not None:
             return self.no_op
-        return self.reads is not Reads.NONE or self.membership is not Membership.NONE
+        return self.reads is not ReadMode.NONE or self.membership is not MembershipMode.NONE
 
     @property
     def sticky(self) -> bool:
         """True if RequestVote is ignored while there is a live leader, as leases need (6.4.1)."""
-        return self.stickiness or self.reads is Reads.LEASE
+        return self.stickiness or self.reads is ReadMode.LEASE
 
     @property
     def strict(self) -> bool:

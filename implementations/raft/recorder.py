@@ -7,9 +7,9 @@ from typing import Any
 
 from ...runtime.contract import Received, Send, TimedOut
 from ...runtime.event_log import Clock, EventLog
-from .core import Raft
+from .core import RaftCore
 from .effects import Effect
-from .events import ClientRequest, Event, Timer
+from .events import ClientRequest, Event, RaftTimer
 from .messages import AppendEntries, Command, Message
 
 
@@ -25,7 +25,7 @@ class RaftRecorder:
         return dict(self._log.clock)
 
     def handled(
-        self, core: Raft, event: Event, effects: Iterable[Effect], heard: Clock | None = None
+        self, core: RaftCore, event: Event, effects: Iterable[Effect], heard: Clock | None = None
     ) -> None:
         """Call after `core.handle(event)`. `heard` is the vector clock of a received message."""
         sent = [one for one in effects if isinstance(one, Send)]
@@ -35,16 +35,16 @@ class RaftRecorder:
             case Received(sender, message):
                 fields = {"sender": sender, "message": _fields(core.name, message)}
                 self._log.write("Received", heard=heard, **fields, sent=answers, state=state)
-            case TimedOut(Timer.ELECTION):
+            case TimedOut(RaftTimer.ELECTION):
                 self._log.write("ElectionTimeout", sent=answers, state=state)
-            case TimedOut(Timer.QUORUM):
+            case TimedOut(RaftTimer.QUORUM):
                 self._log.write("QuorumTimeout", state=state)
             case ClientRequest(data):
                 self._log.write("ClientRequest", data=data, state=state)
         for one in filter(_is_append, sent):
             self._log.write("Send", message=_fields(one.to, one.message))
 
-    def recovered(self, core: Raft) -> None:
+    def recovered(self, core: RaftCore) -> None:
         """Call after each restart."""
         self._log.write("Recovered", state=_state(core))
 
@@ -57,7 +57,7 @@ def _fields(to: str, message: Message) -> dict[str, Any]:
     return {"type": type(message).__name__, "to": to, **vars(message)}
 
 
-def _state(core: Raft) -> dict[str, Any]:
+def _state(core: RaftCore) -> dict[str, Any]:
     last = core.log[-1] if core.log else None
     data = last.payload.data if last and isinstance(last.payload, Command) else None
     return {

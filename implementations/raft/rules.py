@@ -16,11 +16,11 @@ from .events import (
     Compact,
     Event,
     Heartbeat,
+    RaftTimer,
     ReadRequest,
     Reconfigure,
     RemoveServer,
     Replicate,
-    Timer,
     TransferLeadership,
 )
 from .handlers.checks import MessageChecks
@@ -39,16 +39,16 @@ from .messages import (
     RequestVoteReply,
     TimeoutNow,
 )
-from .options import Reads
+from .options import ReadMode
 from .records import CheckpointRecord, EntriesRecord, Record, TermRecord, completed
-from .server import Role
+from .server import RaftRole
 
 
 class RaftRules(ElectionRules, CompactionRules, MembershipChanges, MessageChecks):
     """A server with all its rules. Each base class covers one part of the protocol."""
 
     def handle(self, event: Event) -> tuple[Effect, ...]:
-        """Process one event; see `Raft.handle`."""
+        """Process one event; see `RaftCore.handle`."""
         match event:
             case Received(sender, message):
                 self.check_message(sender, message)
@@ -85,13 +85,13 @@ class RaftRules(ElectionRules, CompactionRules, MembershipChanges, MessageChecks
         | TransferLeadership,
     ) -> None:
         """Handle a request that only a leader accepts."""
-        if self.role is not Role.LEADER:
+        if self.role is not RaftRole.LEADER:
             raise NotLeaderError(self.leader)
         match event:
             case ClientRequest():
                 self._client_request(event)
             case ReadRequest(number):
-                if self.options.reads is Reads.NONE:
+                if self.options.reads is ReadMode.NONE:
                     raise LocalError("reads are off: send a command")
                 self.read(number)
                 if self.options.eager and number in self.reads:
@@ -143,16 +143,16 @@ class RaftRules(ElectionRules, CompactionRules, MembershipChanges, MessageChecks
             case _:
                 assert_never(message)
 
-    def _time_out(self, timer: Timer) -> None:
-        leads = self.role is Role.LEADER
+    def _time_out(self, timer: RaftTimer) -> None:
+        leads = self.role is RaftRole.LEADER
         match timer:
-            case Timer.ELECTION if not leads:
+            case RaftTimer.ELECTION if not leads:
                 self.on_election_timeout()
-            case Timer.HEARTBEAT if leads:
+            case RaftTimer.HEARTBEAT if leads:
                 self.on_heartbeat_timeout()
-            case Timer.QUORUM if leads and self.options.check_quorum:
+            case RaftTimer.QUORUM if leads and self.options.check_quorum:
                 self.check_quorum()
-            case Timer.TRANSFER if leads and self.transferee is not None:
+            case RaftTimer.TRANSFER if leads and self.transferee is not None:
                 self.transferee = None
             case _:
                 raise LocalError(f"the timer {timer.value} is not set")
@@ -167,7 +167,7 @@ class RaftRules(ElectionRules, CompactionRules, MembershipChanges, MessageChecks
             if new is None:
                 break
             self.append(new)
-        if self.role is Role.LEADER and self.options.eager:
+        if self.role is RaftRole.LEADER and self.options.eager:
             self.replicate()
         if self.has_to_retire():
             self.become_follower(None)
@@ -192,7 +192,7 @@ class RaftRules(ElectionRules, CompactionRules, MembershipChanges, MessageChecks
             self.commit_index = max(self.commit_index, self.known_committed())
         if not self.options.lazy_apply:
             self.apply_all()
-        self.set_timer(Timer.ELECTION)
+        self.set_timer(RaftTimer.ELECTION)
         return self.end_step()
 
     def check_recovered_terms(self) -> None:

@@ -8,7 +8,7 @@ from zlib import crc32
 
 from ...runtime.contract import Call, Persist, Received, Send, Start
 from .configuration import Configuration
-from .core import Raft
+from .core import RaftCore
 from .events import AddServer, RemoveServer
 from .messages import (
     AppendEntries,
@@ -21,17 +21,17 @@ from .messages import (
     RequestVoteReply,
 )
 from .records import EntriesRecord
-from .server import Role
+from .server import RaftRole
 
 Line = dict[str, Any]
 
-_ACTIVE = (Role.CANDIDATE, Role.LEADER)
+_ACTIVE = (RaftRole.CANDIDATE, RaftRole.LEADER)
 
 
 class RaftStepLogger:
     """Describes a core's steps. Commands appear as checksums, and clients' data never."""
 
-    def __init__(self, core: Raft) -> None:
+    def __init__(self, core: RaftCore) -> None:
         self._core = core
         self._term, self._role, self._base = core.current_term, core.role, core.history.base_index
 

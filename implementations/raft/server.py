@@ -9,14 +9,14 @@ from enum import Enum
 from ...runtime.contract import CancelTimer, Persist, Send, SetTimer
 from .configuration import Configuration
 from .effects import Effect, ReadFailed
-from .events import Timer
+from .events import RaftTimer
 from .log import RaftLog
 from .messages import Entry, Message, Snapshot
-from .options import Options
+from .options import RaftOptions
 from .records import CheckpointRecord, EntriesRecord, Record, TermRecord
 
 
-class Role(Enum):
+class RaftRole(Enum):
     """The server states of 5.1, and the pre-candidate of 9.6."""
 
     FOLLOWER = "follower"
@@ -68,7 +68,7 @@ class IncomingSnapshot:
 
 
 @dataclass
-class Server:
+class RaftState:
     """The state of one server. Subclasses add the rules, and `rules.SpecRules` combines them.
 
     Invariants: 1. `current_term` >= the term of every entry. 2. base of the log <= `last_applied`
@@ -77,7 +77,7 @@ class Server:
     """
 
     name: str
-    options: Options
+    options: RaftOptions
     first_configuration: Configuration
 
     # Persistent
@@ -87,7 +87,7 @@ class Server:
     snapshot: Snapshot | None = None
 
     # Volatile, on all servers
-    role: Role = Role.FOLLOWER
+    role: RaftRole = RaftRole.FOLLOWER
     leader: str | None = None
     commit_index: int = 0
     last_applied: int = 0
@@ -126,14 +126,14 @@ class Server:
     def configuration(self) -> Configuration:
         """The configuration in force: the last in the log, committed or not (4.1).
 
-        With `configuration_at_apply` it may be an earlier one: see `Options.elects_by_log`.
+        With `configuration_at_apply` it may be an earlier one: see `RaftOptions.elects_by_log`.
         """
         options = self.options
         if not options.configuration_at_apply:
             return self.configuration_at(self.log.last_index)
         if options.elects_by_log:
             for index, configuration in reversed(self.log.configurations):
-                own = self.role is Role.LEADER and self.log.term_at(index) == self.current_term
+                own = self.role is RaftRole.LEADER and self.log.term_at(index) == self.current_term
                 if index <= self.last_applied or not own:
                     return configuration
         return self.configuration_at(self.last_applied)
@@ -178,7 +178,7 @@ class Server:
 
         A new member starts at the entry that added it, so that it gets a message at once.
         """
-        if self.role is not Role.LEADER:
+        if self.role is not RaftRole.LEADER:
             return
         known = self.progress
         if self.learner is not None:
@@ -203,11 +203,11 @@ class Server:
         self.flush()
         self.effects.append(Send(to, message))
 
-    def set_timer(self, timer: Timer) -> None:
+    def set_timer(self, timer: RaftTimer) -> None:
         """Start or restart a timer."""
         self.effects.append(SetTimer(timer))
 
-    def cancel_timer(self, timer: Timer) -> None:
+    def cancel_timer(self, timer: RaftTimer) -> None:
         """Stop a timer."""
         self.effects.append(CancelTimer(timer))
 
@@ -299,17 +299,17 @@ class Server:
 
     def become_follower(self, leader: str | None) -> None:
         """Convert to follower of `leader` (None if unknown), keeping term and vote."""
-        led = self.role is Role.LEADER
-        self.role = Role.FOLLOWER
+        led = self.role is RaftRole.LEADER
+        self.role = RaftRole.FOLLOWER
         self.leader = leader
         self.votes = ()
         if led:
             self._stop_leading()
 
     def _stop_leading(self) -> None:
-        for timer in (Timer.HEARTBEAT, Timer.QUORUM, Timer.TRANSFER):
+        for timer in (RaftTimer.HEARTBEAT, RaftTimer.QUORUM, RaftTimer.TRANSFER):
             self.cancel_timer(timer)
-        self.set_timer(Timer.ELECTION)
+        self.set_timer(RaftTimer.ELECTION)
         self.effects.extend(ReadFailed(number) for number in self.reads)
         self.reads = {}
         self.progress = {}

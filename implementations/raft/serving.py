@@ -9,14 +9,14 @@ from time import monotonic
 from typing import Any
 
 from ...runtime.contract import Send, SetTimer
-from ...runtime.node.config import Address, ConfigError
+from ...runtime.node.config import ConfigError, HostPort
 from ...runtime.node.driver import Done
 from ...runtime.node.key_value import KeyValue, StoreSettings
-from ...runtime.node.node import Node
-from ...runtime.node.request import HttpError, Request
+from ...runtime.node.node import NodeRuntime
+from ...runtime.node.request import HttpError, HttpRequest
 from ...runtime.node.service import route
 from ...runtime.node.store import OperationBatch, OperationKind, StoreOperation
-from .core import Raft
+from .core import RaftCore
 from .effects import Apply, Restore
 from .events import (
     AddServer,
@@ -56,7 +56,7 @@ class RaftSettings(StoreSettings):
     thrifty: bool = True  # followers beyond a majority get their entries a little later
 
 
-class _ServedRaft(Raft):
+class _ServedRaft(RaftCore):
     def duration(self, timer: SetTimer[Any]) -> tuple[int, int]:
         """A new cluster has no leader to wait for, and pre-votes disturb nobody."""
         least, most = super().duration(timer)
@@ -75,7 +75,7 @@ class RaftStore(KeyValue):
 
     settings_type = RaftSettings
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
         if fixed := sorted(_FIXED.keys() & node.options.keys()):
             raise ConfigError(f"the store needs its own value of {fixed[0]}")
@@ -164,7 +164,7 @@ class RaftStore(KeyValue):
         addresses = self._logged_addresses | self.store.addresses
         for name in self.core.configuration.members & addresses.keys() - {self.node.name}:
             try:
-                self.node.dial(name, Address.parse(addresses[name]))
+                self.node.dial(name, HostPort.parse(addresses[name]))
             except ConfigError as error:
                 self.node.warn(str(error))
         for name in self.core.removed:
@@ -183,13 +183,13 @@ class RaftStore(KeyValue):
     # Members
 
     @route("GET", "/members")
-    async def members(self, _: Request) -> object:
+    async def members(self, _: HttpRequest) -> object:
         """List the voters."""
         await self.hosted.ask(ReadRequest(next(self._numbers)))
         return self._members()
 
     @route("POST", "/members")
-    async def add_member(self, request: Request) -> object:
+    async def add_member(self, request: HttpRequest) -> object:
         """Add the `node` that listens for peers at `address`."""
         new = request.read(_MemberBody)
         async with self._changing:
@@ -208,7 +208,7 @@ class RaftStore(KeyValue):
         return self._members()
 
     @route("DELETE", "/members/{}")
-    async def remove_member(self, _: Request, name: str) -> object:
+    async def remove_member(self, _: HttpRequest, name: str) -> object:
         """Remove a node, which can then be stopped."""
         async with self._changing:
             await self.hosted.ask(ReadRequest(next(self._numbers)))
@@ -218,7 +218,7 @@ class RaftStore(KeyValue):
     async def _reach(self, new: _MemberBody) -> None:
         """Wait for a stream to the node: an absent voter can cost the cluster its majority."""
         try:
-            self.node.dial(new.node, Address.parse(new.address))
+            self.node.dial(new.node, HostPort.parse(new.address))
         except ConfigError as error:
             raise HttpError(400, str(error)) from None
         deadline = monotonic() + self.settings.request_seconds / 2

@@ -1,8 +1,8 @@
 """Consistent hashing with virtual nodes and replicas, and the hand-over of ranges."""
 
 from . import flaws as flaws
-from .core import CODEC, Get, Give, Put, Shard, Written
-from .directory import Directory
+from .core import CODEC, Get, Give, Put, ShardServer, Written
+from .directory import ShardDirectory
 from .ring import RangeMove, Ring
 from .store import StoreNode
 from .store_messages import STORE_CODEC, Done, Poll, Publish, Read, Redirect, Unknown, View, Write
@@ -15,9 +15,9 @@ __all__ = [
     "RangeMove",
     "Put",
     "Ring",
-    "Shard",
+    "ShardServer",
     "Written",
-    "Directory",
+    "ShardDirectory",
     "StoreNode",
     "STORE_CODEC",
     "Done",

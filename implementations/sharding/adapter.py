@@ -7,15 +7,15 @@ from typing import Any
 from ...harness import sessions
 from ...models.sharding.spec import Sharding
 from ...runtime.contract import LocalError
-from ...runtime.storage import Log
-from .core import CODEC, Give, Put, Shard
+from ...runtime.storage import StorageLog
+from .core import CODEC, Give, Put, ShardServer
 
 
 def _number(value: Any) -> int:
     return value if isinstance(value, int) else int(dict(value).get("key", 0))
 
 
-def _answers(shard: Shard) -> bool:
+def _answers(shard: ShardServer) -> bool:
     try:
         shard.get("key")
     except LocalError:
@@ -38,9 +38,9 @@ class ShardingSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         },
     )
 
-    def recover(self, name: str, log: Log) -> tuple[Shard, tuple[object, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[ShardServer, tuple[object, ...]]:
         """Rebuild a shard from its log."""
-        shard = Shard(name, self.names[0], CODEC.load(log), self.flaws)
+        shard = ShardServer(name, self.names[0], CODEC.load(log), self.flaws)
         return shard, shard.resume()
 
     def writes(self) -> int:

@@ -1,6 +1,6 @@
 """A Chord member's pointers, and the rules that repair them.
 
-`chord_peer.Peer` adds messages and timers.
+`chord_peer.ChordPeer` adds messages and timers.
 """
 
 from __future__ import annotations

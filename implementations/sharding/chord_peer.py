@@ -15,19 +15,19 @@ from ...runtime.contract import (
     BaseCore,
     BusyError,
     CancelTimer,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Received,
     RemoteError,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
 )
 from .chord import ChordMember, ChordPointers
 
 
-class Timer(Enum):
+class ChordTimer(Enum):
     """Two periods, and two deadlines that must last many periods.
 
     If NO_ANSWER expires although the queried node is a member, the ring may split for good.
@@ -87,17 +87,19 @@ class Notify:
 
 
 Message = Query | Answer | Notify
-Effects = tuple[Send[Message] | SetTimer[Timer] | CancelTimer[Timer] | Joined | JoinFailed, ...]
+Effects = tuple[
+    Send[Message] | SetTimer[ChordTimer] | CancelTimer[ChordTimer] | Joined | JoinFailed, ...
+]
 
 
-class Peer(BaseCore[object]):
+class ChordPeer(BaseCore[object]):
     """One node. Once it has `joined`, `member.pointers` has its neighbours."""
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Message,
         requests=Found | Join,
-        timers=Timer,
-        durations={Timer.NO_ANSWER: (2000, 2000), Timer.NO_NOTIFICATION: (2000, 2000)},
+        timers=ChordTimer,
+        durations={ChordTimer.NO_ANSWER: (2000, 2000), ChordTimer.NO_NOTIFICATION: (2000, 2000)},
     )
 
     def __init__(
@@ -124,29 +126,29 @@ class Peer(BaseCore[object]):
         return {"role": "member", "successors": [*own.successors], "predecessor": own.predecessor}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+    def _open(cls, setup: NodeSetup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
         if not setup.name.isdecimal():
             raise LocalError(f"a node's name is its identifier in decimal, not {setup.name!r}")
         ids, length = setup.get("ids", int, 2**64), setup.get("length", int, 2)
         return cls(int(setup.name), ids, length, f"{setup.nonce:x}", setup.flaws), ()
 
-    def _handle(self, event: Found | Join | TimedOut[Timer] | Received[Message]) -> Effects:
+    def _handle(self, event: Found | Join | TimedOut[ChordTimer] | Received[Message]) -> Effects:
         asked, me = self.asked, self.member.me
         match event:
             case Found(base) if asked is None and me in base and self._are_ids(*base):
                 self.member.found(base, self.length)
-                return SetTimer(Timer.QUERY), self._next_query(), *self._enter()
+                return SetTimer(ChordTimer.QUERY), self._next_query(), *self._enter()
             case Join(via) if asked is None and via != me and self._are_ids(via):
                 self.contact = via
-                return SetTimer(Timer.QUERY), self._next_query()
-            case TimedOut(Timer.QUERY) if asked is not None:
-                return Send(str(asked), Query(self.serial)), SetTimer(Timer.QUERY)
-            case TimedOut(Timer.NO_ANSWER) if asked is not None:
+                return SetTimer(ChordTimer.QUERY), self._next_query()
+            case TimedOut(ChordTimer.QUERY) if asked is not None:
+                return Send(str(asked), Query(self.serial)), SetTimer(ChordTimer.QUERY)
+            case TimedOut(ChordTimer.NO_ANSWER) if asked is not None:
                 return self._give_up(asked)
-            case TimedOut(Timer.NOTIFY) if self.joined:
+            case TimedOut(ChordTimer.NOTIFY) if self.joined:
                 head = self.member.pointers.successors[0]
-                return Send(str(head), Notify()), SetTimer(Timer.NOTIFY)
-            case TimedOut(Timer.NO_NOTIFICATION) if self.joined:
+                return Send(str(head), Notify()), SetTimer(ChordTimer.NOTIFY)
+            case TimedOut(ChordTimer.NO_NOTIFICATION) if self.joined:
                 self.doubting = True
                 return ()
             case Received(sender, message):
@@ -192,22 +194,22 @@ class Peer(BaseCore[object]):
             self.member.stabilize(None)
             return (self._next_query(),)
         self.contact = None
-        return CancelTimer(Timer.QUERY), JoinFailed(silent)
+        return CancelTimer(ChordTimer.QUERY), JoinFailed(silent)
 
     def _rectify(self, sender: int) -> Effects:
         self.member.rectify(sender, predecessor_lives=not self.doubting)
         self.doubting = False
         heard = sender == self.member.pointers.predecessor
-        return (SetTimer(Timer.NO_NOTIFICATION),) if heard else ()
+        return (SetTimer(ChordTimer.NO_NOTIFICATION),) if heard else ()
 
     def _enter(self) -> Effects:
         self.joined, self.contact = True, None
-        return SetTimer(Timer.NOTIFY), SetTimer(Timer.NO_NOTIFICATION), Joined()
+        return SetTimer(ChordTimer.NOTIFY), SetTimer(ChordTimer.NO_NOTIFICATION), Joined()
 
-    def _next_query(self) -> SetTimer[Timer]:
+    def _next_query(self) -> SetTimer[ChordTimer]:
         nonce, number = self.serial
         self.serial = (nonce, number + 1)
-        return SetTimer(Timer.NO_ANSWER)
+        return SetTimer(ChordTimer.NO_ANSWER)
 
     def _fits(self, answer: Answer) -> bool:
         whole = len(answer.successors) == self.member.entries(self.length)

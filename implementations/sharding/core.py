@@ -9,15 +9,15 @@ from typing import Any, Self
 from ...runtime.contract import (
     BaseCore,
     CancelTimer,
-    Interface,
+    CoreInterface,
     JsonCodec,
     LocalError,
+    NodeSetup,
     NotLeaderError,
     Persist,
     Received,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
     switch_to_flawed,
 )
@@ -72,10 +72,10 @@ CODEC = JsonCodec[Record]({"put": Put, "give": Give, "transfer": Transfer, "take
 _RETRY = "retry"
 
 
-class Shard(BaseCore[object]):
+class ShardServer(BaseCore[object]):
     """Serves a range while it owns it, and hands it over on request."""
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Transfer | Taken, requests=Put | Get | Give, timers=str, journal=CODEC.journal
     )
 
@@ -106,7 +106,7 @@ class Shard(BaseCore[object]):
         return {"role": role, "epoch": self.epoch, "keys": len(self.data)}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
         return cls(setup.name, setup.server, records, setup.flaws), ()
 
     def _start(self) -> Sequence[object]:

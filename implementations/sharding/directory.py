@@ -5,14 +5,22 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any, Self
 
-from ...runtime.contract import BaseCore, Interface, LocalError, Persist, Received, Send, Setup
+from ...runtime.contract import (
+    BaseCore,
+    CoreInterface,
+    LocalError,
+    NodeSetup,
+    Persist,
+    Received,
+    Send,
+)
 from .store_messages import STORE_CODEC, Poll, Publish, Record, View
 
 
-class Directory(BaseCore[object]):
+class ShardDirectory(BaseCore[object]):
     """Logs each version of the ring, and gives it to the nodes and clients that ask."""
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Poll | View, receives=Poll, requests=Publish, journal=STORE_CODEC.journal
     )
 
@@ -29,7 +37,7 @@ class Directory(BaseCore[object]):
         return {"version": len(self.views) - 1, "nodes": nodes}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
         return cls(records, arcs=setup.get("arcs", int, 4096)), ()
 
     def _handle(self, event: object) -> list[object]:

@@ -1,14 +1,14 @@
 """The known mistakes of the specs, in the cores."""
 
-from ...runtime.contract import Flawed
+from ...runtime.contract import FlawedVariant
 from .chord import ChordMember
-from .core import Shard, Transfer
-from .replica import Replica
-from .store_messages import Done, Fetch, Message, Read, Round, Write
+from .core import ShardServer, Transfer
+from .replica import ShardReplica
+from .store_messages import Done, Fetch, Read, Round, ShardMessage, Write
 from .tokens import TokenPlacement
 
 
-class FlawedShard(Shard, Flawed, of=Shard):
+class FlawedShard(ShardServer, FlawedVariant, of=ShardServer):
     """A shard with S01, S02 or S10."""
 
     def resume(self) -> tuple[object, ...]:
@@ -26,7 +26,7 @@ class FlawedShard(Shard, Flawed, of=Shard):
         return super()._serves() or (self.has("lookup_during_handover") and self.heir is not None)
 
 
-class FlawedMember(ChordMember, Flawed, of=ChordMember):
+class FlawedMember(ChordMember, FlawedVariant, of=ChordMember):
     """A member with H01, H02 or H03."""
 
     def entries(self, length: int) -> int:
@@ -38,7 +38,7 @@ class FlawedMember(ChordMember, Flawed, of=ChordMember):
         return small or super()._may_found(size, length)
 
 
-class FlawedTokens(TokenPlacement, Flawed, of=TokenPlacement):
+class FlawedTokens(TokenPlacement, FlawedVariant, of=TokenPlacement):
     """A placement with S03 or S04."""
 
     def _holders(self, first: int, members: frozenset[str]) -> tuple[str, ...]:
@@ -50,7 +50,7 @@ class FlawedTokens(TokenPlacement, Flawed, of=TokenPlacement):
         return super()._holders(first, members)
 
 
-class FlawedReplica(Replica, Flawed, of=Replica):
+class FlawedReplica(ShardReplica, FlawedVariant, of=ShardReplica):
     """A replica with S01, S02 or one of S05 to S09."""
 
     def recover(self) -> list[object]:
@@ -64,7 +64,7 @@ class FlawedReplica(Replica, Flawed, of=Replica):
             return [Done(request.request, self.copy.data.get(request.key))]
         return super().request(request)
 
-    def _accepts(self, message: Message) -> bool:
+    def _accepts(self, message: ShardMessage) -> bool:
         if self.has("offer_before_view") and isinstance(message, Fetch):
             return message.epoch >= self.epoch
         if self.has("old_epoch_accepted") and isinstance(message, Round):

@@ -18,12 +18,12 @@ from .store_messages import (
     Done,
     Fetch,
     Leaving,
-    Message,
     Offer,
     Read,
     Redirect,
     Release,
     Round,
+    ShardMessage,
     Snapshot,
     Stored,
     Unknown,
@@ -35,7 +35,7 @@ from .store_messages import (
 MAX_QUEUE = 1024
 
 
-class Replica:
+class ShardReplica:
     """Replicates an arc in rounds, one at a time, and hands it from epoch to epoch.
 
     1. A round is complete when all holders have it, while they are still in its epoch.
@@ -93,7 +93,7 @@ class Replica:
         self.queue.append(request)
         return self._advance()
 
-    def receive(self, sender: str, message: Message) -> list[object]:
+    def receive(self, sender: str, message: ShardMessage) -> list[object]:
         """Take a message. One of another epoch is dropped: its sender repeats it or moves on."""
         if not self._accepts(message):
             return []
@@ -119,7 +119,7 @@ class Replica:
                 return [*self.copy.write(Snapshot(self.arc, NO_COPY, 0, ())), CancelTimer(self.arc)]
         return []
 
-    def unanswered(self) -> list[Send[Message]]:
+    def unanswered(self) -> list[Send[ShardMessage]]:
         """Return the messages that this node needs an answer to."""
         if self.source is not None:
             return [Send(to, Fetch(self.arc, self.epoch)) for to in self.holders[self.source]]
@@ -173,7 +173,7 @@ class Replica:
             )
         return self.copy.write(record)
 
-    def _accepts(self, message: Message) -> bool:
+    def _accepts(self, message: ShardMessage) -> bool:
         return message.epoch == self.epoch
 
     def _is_new(self, record: Round) -> bool:

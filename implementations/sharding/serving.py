@@ -10,15 +10,15 @@ from typing import Any
 from zlib import crc32
 
 from ...runtime.contract import Inspect, Persist, Start
-from ...runtime.node.config import ConfigError, Settings
+from ...runtime.node.config import ConfigError, NodeSettings
 from ...runtime.node.driver import HostedCore, Line
-from ...runtime.node.node import Node
-from ...runtime.node.request import ForwardRequest, HttpError, Request
-from ...runtime.node.service import Service, route
-from .directory import Directory
+from ...runtime.node.node import NodeRuntime
+from ...runtime.node.request import ForwardRequest, HttpError, HttpRequest
+from ...runtime.node.service import NodeService, route
+from .directory import ShardDirectory
 from .ring import Ring
 from .store import StoreNode
-from .store_messages import Done, Message, Publish, Read, Round, View, Write
+from .store_messages import Done, Publish, Read, Round, ShardMessage, View, Write
 from .tokens import TokenPlacement
 
 _FLAWS = (
@@ -29,7 +29,7 @@ _FLAWS = (
 
 
 @dataclass(frozen=True)
-class _ShardingSettings(Settings):
+class _ShardingSettings(NodeSettings):
     arcs: int = 32  # a power of two; each must fit in a message
     copies: int = 2
 
@@ -39,12 +39,12 @@ class _PutBody:
     value: Any
 
 
-class ShardedStore(Service):
+class ShardedStore(NodeService):
     """A key is served by the primary of its arc, and needs all holders of that arc."""
 
     settings_type = _ShardingSettings
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
         self.require_flaws(*_FLAWS)
         assert isinstance(node.settings, _ShardingSettings)
@@ -55,10 +55,10 @@ class ShardedStore(Service):
         options = {**node.options, "directory": f"{self._keeper}/directory"}
         self._store = node.host(StoreNode, options=options)
         self._store.describe = self._describe
-        self._directory: HostedCore[Directory] | None = None
+        self._directory: HostedCore[ShardDirectory] | None = None
         if node.name == self._keeper:
             options = {"arcs": self._settings.arcs}
-            self._directory = node.host(Directory, part="directory", options=options)
+            self._directory = node.host(ShardDirectory, part="directory", options=options)
             self._directory.describe = _describe_directory
 
     def is_ready(self) -> bool:
@@ -71,13 +71,13 @@ class ShardedStore(Service):
             self._directory.handle(Publish(self._ring({*self.node.founders}, None)))
 
     @route("GET", "/kv/{*}")
-    async def get(self, _: Request, key: str) -> object:
+    async def get(self, _: HttpRequest, key: str) -> object:
         """Get a key's `value`, or null."""
         done = await self._store.ask(Read(secrets.token_hex(8), key))
         return {"value": None if done.value is None else json.loads(done.value)}
 
     @route("PUT", "/kv/{*}")
-    async def put(self, request: Request, key: str) -> object:
+    async def put(self, request: HttpRequest, key: str) -> object:
         """Set a key's `value`; null deletes it."""
         value = request.read(_PutBody).value
         text = None if value is None else json.dumps(value)
@@ -85,12 +85,12 @@ class ShardedStore(Service):
         return {"ok": True}
 
     @route("GET", "/ring")
-    async def ring(self, _: Request) -> object:
+    async def ring(self, _: HttpRequest) -> object:
         """Get the latest `version` of the ring, and its `nodes`."""
         return await self._authority().ask(Inspect())
 
     @route("PUT", "/ring/{}")
-    async def join(self, request: Request, name: str) -> object:
+    async def join(self, request: HttpRequest, name: str) -> object:
         """Add a node, which all others must have as a peer. It takes over its arcs."""
         directory = self._authority()
         if name != self.node.name and name not in self.node.config.peers:
@@ -98,18 +98,18 @@ class ShardedStore(Service):
         return await self._publish(directory, {*directory.core.report()["nodes"], name})
 
     @route("DELETE", "/ring/{}")
-    async def leave(self, request: Request, name: str) -> object:
+    async def leave(self, request: HttpRequest, name: str) -> object:
         """Remove a node, which may be down. The others take over its arcs."""
         directory = self._authority()
         return await self._publish(directory, {*directory.core.report()["nodes"]} - {name})
 
-    def _authority(self) -> HostedCore[Directory]:
+    def _authority(self) -> HostedCore[ShardDirectory]:
         if self._directory is None:
             raise ForwardRequest(self._keeper)
         self.tick()
         return self._directory
 
-    async def _publish(self, directory: HostedCore[Directory], members: set[str]) -> object:
+    async def _publish(self, directory: HostedCore[ShardDirectory], members: set[str]) -> object:
         last = directory.core.views[-1].ring
         if not members:
             raise HttpError(409, "the last node cannot leave")
@@ -132,7 +132,7 @@ class ShardedStore(Service):
         if isinstance(event, Start) or (records and isinstance(message, View)):
             yield {**line, "event": "Start" if message is None else "Learn"}
             line["event"] = "Resumed"
-        elif isinstance(message, Message) and core.views:
+        elif isinstance(message, ShardMessage) and core.views:
             fields = {name: value for name, value in vars(message).items() if name != "data"}
             line |= {"sender": event.sender, "message": fields}
             arcs.add(message.arc)

@@ -8,28 +8,28 @@ from typing import Any, Self
 from ...runtime.contract import (
     BaseCore,
     BusyError,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     NotLeaderError,
     Persist,
     Received,
     RemoteError,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
     UnknownOutcomeError,
 )
-from .replica import Replica
+from .replica import ShardReplica
 from .store_messages import (
     STORE_CODEC,
     ArcMessage,
     Done,
-    Message,
     Poll,
     Read,
     Record,
     Redirect,
+    ShardMessage,
     Unknown,
     View,
     Write,
@@ -44,7 +44,7 @@ class StoreNode(BaseCore[object]):
     A `Call` is answered with `Done`. No two open requests may have the same `request`.
     """
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=ArcMessage | View | Poll,
         receives=ArcMessage | View,
         requests=Read | Write,
@@ -63,7 +63,7 @@ class StoreNode(BaseCore[object]):
         """Rebuild the node from its log. Its first event must be `Start`."""
         self.name, self._directory, self._flaws = name, directory, tuple(flaws)
         self.views: list[View] = []
-        self.replicas: list[Replica] = []
+        self.replicas: list[ShardReplica] = []
         self._started = False
         for record in records:
             if isinstance(record, View):
@@ -81,7 +81,7 @@ class StoreNode(BaseCore[object]):
         }
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
         directory = setup.get("directory", str, "directory")
         return cls(setup.name, records, directory=directory, flaws=setup.flaws), ()
 
@@ -102,7 +102,7 @@ class StoreNode(BaseCore[object]):
                 return self.replicas[self.views[-1].arc_of(key)].request(event)
             case Received(_, View() as view):
                 return self._learn(view)
-            case Received(sender, Message() as message):
+            case Received(sender, ShardMessage() as message):
                 return self._receive(sender, message)
             case TimedOut(timer) if timer == POLL:
                 return self._poll()
@@ -127,7 +127,7 @@ class StoreNode(BaseCore[object]):
         """True if the node knows this version of the ring, and waits for no other node."""
         return version < len(self.views) and not any(one.unanswered() for one in self.replicas)
 
-    def _receive(self, sender: str, message: Message) -> list[object]:
+    def _receive(self, sender: str, message: ShardMessage) -> list[object]:
         if not self.views:
             return []
         if message.arc not in range(len(self.replicas)):
@@ -142,10 +142,12 @@ class StoreNode(BaseCore[object]):
         resumed = [effect for one in self._enter(view) for effect in one.resume()]
         return [Persist(view), *resumed, *self._poll()]
 
-    def _enter(self, view: View) -> list[Replica]:
+    def _enter(self, view: View) -> list[ShardReplica]:
         """Take the next view, and return the replicas for which it begins an epoch."""
         if not self.views:
-            self.replicas = [Replica(self.name, arc, view, self._flaws) for arc in range(view.arcs)]
+            self.replicas = [
+                ShardReplica(self.name, arc, view, self._flaws) for arc in range(view.arcs)
+            ]
         self.views.append(view)
         return [one for one in self.replicas if one.enter(view)]
 

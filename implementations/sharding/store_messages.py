@@ -94,7 +94,7 @@ class View:
 
 
 @dataclass(frozen=True)
-class Message:
+class ShardMessage:
     """A message about an arc. Its epoch is the version since which it has had its holders."""
 
     arc: int
@@ -102,12 +102,12 @@ class Message:
 
 
 @dataclass(frozen=True)
-class Fetch(Message):
+class Fetch(ShardMessage):
     """The new primary asks an earlier holder for its copy."""
 
 
 @dataclass(frozen=True)
-class Offer(Message):
+class Offer(ShardMessage):
     """The answer to `Fetch`: data from the epoch `held`, which may be `NO_COPY`."""
 
     held: int
@@ -115,7 +115,7 @@ class Offer(Message):
 
 
 @dataclass(frozen=True)
-class Snapshot(Message):
+class Snapshot(ShardMessage):
     """Message and record: the whole arc after round `serial`. That of round 0 is the transfer."""
 
     serial: int
@@ -123,7 +123,7 @@ class Snapshot(Message):
 
 
 @dataclass(frozen=True)
-class Update(Message):
+class Update(ShardMessage):
     """Message and record: the changes of round `serial`."""
 
     serial: int
@@ -131,19 +131,19 @@ class Update(Message):
 
 
 @dataclass(frozen=True)
-class Stored(Message):
+class Stored(ShardMessage):
     """A round is on the backup's disk."""
 
     serial: int
 
 
 @dataclass(frozen=True)
-class Leaving(Message):
+class Leaving(ShardMessage):
     """A former holder asks whether its copy is still needed."""
 
 
 @dataclass(frozen=True)
-class Release(Message):
+class Release(ShardMessage):
     """The answer to `Leaving`: all holders of the epoch have a copy."""
 
 

@@ -12,12 +12,12 @@ from typing import Any, Self, assert_never
 
 from ...runtime.contract import (
     BaseCore,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Received,
     RemoteError,
     Send,
-    Setup,
     TimedOut,
 )
 from .messages import (
@@ -28,7 +28,6 @@ from .messages import (
     Decision,
     DecisionRequest,
     Effect,
-    Entered,
     Forget,
     Message,
     Notify,
@@ -36,7 +35,8 @@ from .messages import (
     PreCommit,
     SetTimer,
     SiteDown,
-    State,
+    SiteState,
+    StateRecord,
     StateReport,
     StateRequest,
     TakeOver,
@@ -58,7 +58,7 @@ class CoordinatorTransaction:
     """
 
     participants: tuple[str, ...]
-    state: State
+    state: SiteState
     awaited: frozenset[str]
     recovering: bool = False
 
@@ -75,7 +75,7 @@ class Coordinator(BaseCore[Effect]):
     A `Call` of `Begin` is answered with `Notify`.
     """
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Message,
         requests=Begin | SiteDown | Forget,
         timers=str,
@@ -96,7 +96,7 @@ class Coordinator(BaseCore[Effect]):
     def recover(
         cls,
         site: str,
-        records: Iterable[Entered],
+        records: Iterable[StateRecord],
         *,
         flaws: Iterable[str] = (),
         total_recovery: bool = True,
@@ -125,7 +125,9 @@ class Coordinator(BaseCore[Effect]):
         return {"role": "coordinator", "transactions": len(self._transactions)}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Entered]) -> tuple[Self, Sequence[object]]:
+    def _open(
+        cls, setup: NodeSetup, records: Sequence[StateRecord]
+    ) -> tuple[Self, Sequence[object]]:
         total = setup.get("total_recovery", bool, True)
         return cls.recover(setup.name, records, flaws=setup.flaws, total_recovery=total)
 
@@ -179,7 +181,7 @@ class Coordinator(BaseCore[Effect]):
         made = decision_of(known.state)
         if made is not None:
             return known, _announce(name, known, made)
-        if known.state is State.UNCERTAIN:
+        if known.state is SiteState.UNCERTAIN:
             return self._decide(name, known, Decision.ABORT)
         return known, _to_all(known, DecisionRequest(name))
 
@@ -188,7 +190,7 @@ class Coordinator(BaseCore[Effect]):
         after, effects = step
         before = self._transactions.get(name)
         if before is None or before.state is not after.state:
-            record = Entered(name, after.state, self.site, after.participants)
+            record = StateRecord(name, after.state, self.site, after.participants)
             effects = (Persist(record), *effects)
         self._transactions[name] = after
         running = name in self._timers and not fired
@@ -207,7 +209,7 @@ class Coordinator(BaseCore[Effect]):
             raise LocalError(f"participants must be some, and distinct: {list(participants)}")
         if self.site in participants:
             raise LocalError(f"the coordinator {self.site!r} cannot be a participant")
-        fresh = CoordinatorTransaction(participants, State.UNCERTAIN, frozenset(participants))
+        fresh = CoordinatorTransaction(participants, SiteState.UNCERTAIN, frozenset(participants))
         return fresh, _to_all(fresh, VoteRequest(name, participants))
 
     def _receive(self, sender: str, message: Message, known: CoordinatorTransaction) -> _Step:
@@ -216,9 +218,9 @@ class Coordinator(BaseCore[Effect]):
             case Vote(_, yes):
                 return self._count(name, known, sender, yes)
             case Acknowledge():
-                if known.state is State.UNCERTAIN:
+                if known.state is SiteState.UNCERTAIN:
                     raise RemoteError(f"{sender!r} acknowledges a PreCommit that was not sent")
-                if known.state is not State.PREPARED or known.recovering:
+                if known.state is not SiteState.PREPARED or known.recovering:
                     return known, ()
                 return self._no_longer_await(name, known, frozenset({sender}))
             case Decide(_, decision):
@@ -237,7 +239,7 @@ class Coordinator(BaseCore[Effect]):
 
     def _count(self, name: str, known: CoordinatorTransaction, sender: str, yes: bool) -> _Step:
         """BHG 7.5, step 3. A vote that is late or comes again changes nothing."""
-        if known.state is not State.UNCERTAIN or known.recovering:
+        if known.state is not SiteState.UNCERTAIN or known.recovering:
             return known, ()
         if not yes:
             if sender not in known.awaited:
@@ -246,7 +248,7 @@ class Coordinator(BaseCore[Effect]):
         missing = known.awaited - {sender}
         if missing:
             return replace(known, awaited=missing), ()
-        prepared = replace(known, state=State.PREPARED, awaited=frozenset(known.participants))
+        prepared = replace(known, state=SiteState.PREPARED, awaited=frozenset(known.participants))
         return prepared, _to_all(prepared, PreCommit(name))
 
     def _presume_down(
@@ -255,7 +257,7 @@ class Coordinator(BaseCore[Effect]):
         """BHG 7.5: a missing vote aborts; a missing acknowledgement is not waited for."""
         if known.recovering:
             return known, _to_all(known, DecisionRequest(name))
-        if known.state is State.UNCERTAIN:
+        if known.state is SiteState.UNCERTAIN:
             return self._decide(name, known, Decision.ABORT)
         return self._no_longer_await(name, known, sites)
 
@@ -284,28 +286,28 @@ class Coordinator(BaseCore[Effect]):
         return _settled(known, decision), _announce(name, known, decision)
 
 
-def _remembered(record: Entered) -> CoordinatorTransaction:
+def _remembered(record: StateRecord) -> CoordinatorTransaction:
     waiting = decision_of(record.state) is None
     awaited = frozenset(record.participants if waiting else ())
     return CoordinatorTransaction(record.participants, record.state, awaited, recovering=waiting)
 
 
-def decision_of(state: State) -> Decision | None:
+def decision_of(state: SiteState) -> Decision | None:
     """The decision that a state stands for, None where there is none yet."""
     match state:
-        case State.COMMITTED:
+        case SiteState.COMMITTED:
             return Decision.COMMIT
-        case State.ABORTED:
+        case SiteState.ABORTED:
             return Decision.ABORT
-        case State.INITIAL | State.UNCERTAIN | State.PREPARED:
+        case SiteState.INITIAL | SiteState.UNCERTAIN | SiteState.PREPARED:
             return None
         case _:
             assert_never(state)
 
 
-def settled_state(decision: Decision) -> State:
+def settled_state(decision: Decision) -> SiteState:
     """The state that a decision leads to."""
-    return State.COMMITTED if decision is Decision.COMMIT else State.ABORTED
+    return SiteState.COMMITTED if decision is Decision.COMMIT else SiteState.ABORTED
 
 
 def _settled(known: CoordinatorTransaction, decision: Decision) -> CoordinatorTransaction:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
-from ...runtime.contract import Flawed
-from .messages import Decision, State
+from ...runtime.contract import FlawedVariant
+from .messages import Decision, SiteState
 from .participant import Participant, ParticipantTransaction, _Step
 from .quorum import QuorumSite, QuorumTransaction, _decided_among, _is_quorum, _to
 from .quorum_messages import Accept, Attempt, QuorumEffect, QuorumState, Report
@@ -16,12 +16,12 @@ _QuorumStep = tuple[QuorumTransaction, tuple[QuorumEffect, ...]]
 _NO_COUNTERS = "quorum3pc_lost_quorum_blocks"
 
 
-class FlawedParticipant(Participant, Flawed, of=Participant):
+class FlawedParticipant(Participant, FlawedVariant, of=Participant):
     """Mistakes in termination and recovery."""
 
-    def _termination_rule(self, states: set[State]) -> TerminationAction:
+    def _termination_rule(self, states: set[SiteState]) -> TerminationAction:
         ruling = super()._termination_rule(states)
-        if self.has("uncertain_means_commit") and states <= {State.UNCERTAIN}:
+        if self.has("uncertain_means_commit") and states <= {SiteState.UNCERTAIN}:
             return TerminationAction.COMMIT
         if self.has("backup_skips_phase1") and ruling is TerminationAction.PREPARE_OTHERS:
             return TerminationAction.COMMIT
@@ -30,19 +30,19 @@ class FlawedParticipant(Participant, Flawed, of=Participant):
         return ruling
 
     def _recover_undecided(self, name: str, known: ParticipantTransaction) -> _Step:
-        if self.has("recover_p_commits") and known.state is State.PREPARED:
+        if self.has("recover_p_commits") and known.state is SiteState.PREPARED:
             return self._settle(name, known, Decision.COMMIT)
         if self.has("recover_aborts"):
             return self._settle(name, known, Decision.ABORT)
         return super()._recover_undecided(name, known)
 
 
-def rule(states: Iterable[State], flaws: frozenset[str]) -> TerminationAction:
+def rule(states: Iterable[SiteState], flaws: frozenset[str]) -> TerminationAction:
     """The termination rule of a participant that has these flaws."""
     return Participant("", flaws=flaws)._termination_rule(set(states))
 
 
-class FlawedQuorumSite(QuorumSite, Flawed, of=QuorumSite):
+class FlawedQuorumSite(QuorumSite, FlawedVariant, of=QuorumSite):
     """Counts late reports, or runs Skeen's protocol of 1982, which moves only uncertain sites."""
 
     def _is_current(self, known: QuorumTransaction, report: Report) -> bool:

@@ -18,7 +18,7 @@ from ...runtime.contract import Discard, LocalError, Received, Send
 R_co = TypeVar("R_co", covariant=True)
 
 
-class State(Enum):
+class SiteState(Enum):
     """A site's state in a transaction, with the letters of Skeen 1981, figure 3."""
 
     INITIAL = "q"  # has not voted, may abort alone
@@ -85,7 +85,7 @@ class StateReport:
     """Answer to StateRequest."""
 
     transaction: str
-    state: State
+    state: SiteState
 
 
 @dataclass(frozen=True, slots=True)
@@ -166,7 +166,7 @@ Event = Begin | Received[Message] | VoteCast | GiveUp | contract.TimedOut[str] |
 
 
 @dataclass(frozen=True, slots=True)
-class Entered:
+class StateRecord:
     """A record for the log: a transaction entered a state at this site.
 
     1. The last record of a transaction and role is its durable state, never q.
@@ -176,7 +176,7 @@ class Entered:
     """
 
     transaction: str
-    state: State
+    state: SiteState
     coordinator: str = ""
     participants: tuple[str, ...] = ()
 
@@ -217,7 +217,7 @@ class CancelTimer(contract.NamedKey, contract.CancelTimer[str]):
     transaction: str
 
 
-Effect = Persist[Entered] | Send[Message] | AskVote | Notify | SetTimer | CancelTimer | Discard
+Effect = Persist[StateRecord] | Send[Message] | AskVote | Notify | SetTimer | CancelTimer | Discard
 
 
 def forget(transactions: dict[str, Any], name: str) -> tuple[Discard]:

@@ -14,12 +14,12 @@ from typing import Any, Self, assert_never
 
 from ...runtime.contract import (
     BaseCore,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Received,
     RemoteError,
     Send,
-    Setup,
     TimedOut,
     switch_to_flawed,
 )
@@ -32,7 +32,6 @@ from .messages import (
     Decision,
     DecisionRequest,
     Effect,
-    Entered,
     Forget,
     GiveUp,
     Message,
@@ -41,7 +40,8 @@ from .messages import (
     PreCommit,
     SetTimer,
     SiteDown,
-    State,
+    SiteState,
+    StateRecord,
     StateReport,
     StateRequest,
     TakeOver,
@@ -67,7 +67,7 @@ class Polling:
     """It has taken over and collects states; `awaited` have not answered yet."""
 
     awaited: frozenset[str]
-    reports: Mapping[str, State]
+    reports: Mapping[str, SiteState]
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,14 +96,14 @@ class ParticipantTransaction:
 
     coordinator: str
     participants: tuple[str, ...]
-    state: State
+    state: SiteState
     role: Role
     voted: bool
 
 
 _Step = tuple[ParticipantTransaction, tuple[Effect, ...]]
 
-_UNKNOWN = ParticipantTransaction("", (), State.INITIAL, Following(""), False)
+_UNKNOWN = ParticipantTransaction("", (), SiteState.INITIAL, Following(""), False)
 """A transaction that the participant has not heard of. It may still abort it."""
 
 
@@ -114,7 +114,7 @@ class Participant(BaseCore[Effect]):
     unchanged.
     """
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Message,
         requests=VoteCast | GiveUp | SiteDown | Forget,
         timers=str,
@@ -130,7 +130,7 @@ class Participant(BaseCore[Effect]):
 
     @classmethod
     def recover(
-        cls, site: str, records: Iterable[Entered], *, flaws: Iterable[str] = ()
+        cls, site: str, records: Iterable[StateRecord], *, flaws: Iterable[str] = ()
     ) -> tuple[Self, tuple[Effect, ...]]:
         """Rebuild the core from its log; return it with the effects of recovery.
 
@@ -143,7 +143,7 @@ class Participant(BaseCore[Effect]):
         for record in records:
             if record.coordinator == site:
                 continue  # of the site's coordinator, in a shared log
-            voted = record.transaction in core._transactions or record.state is State.UNCERTAIN
+            voted = record.transaction in core._transactions or record.state is SiteState.UNCERTAIN
             core._transactions[record.transaction] = ParticipantTransaction(
                 record.coordinator, record.participants, record.state, Recovering(), voted
             )
@@ -161,7 +161,9 @@ class Participant(BaseCore[Effect]):
         return {"role": "participant", "transactions": len(self._transactions)}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Entered]) -> tuple[Self, Sequence[object]]:
+    def _open(
+        cls, setup: NodeSetup, records: Sequence[StateRecord]
+    ) -> tuple[Self, Sequence[object]]:
         return cls.recover(setup.name, records, flaws=setup.flaws)
 
     def _handle(
@@ -208,7 +210,7 @@ class Participant(BaseCore[Effect]):
         after, effects = step
         before = self._transactions.get(name, _UNKNOWN)
         if before.state is not after.state:
-            record = Entered(name, after.state, after.coordinator, after.participants)
+            record = StateRecord(name, after.state, after.coordinator, after.participants)
             effects = (Persist(record), *effects)
         self._transactions[name] = after
         running = name in self._timers and not fired
@@ -222,7 +224,7 @@ class Participant(BaseCore[Effect]):
 
     def _asked(self, name: str) -> ParticipantTransaction:
         known = self._transactions.get(name)
-        if known is None or known.state is not State.INITIAL:
+        if known is None or known.state is not SiteState.INITIAL:
             raise LocalError(f"no vote is due on {name!r}")
         return known
 
@@ -230,7 +232,7 @@ class Participant(BaseCore[Effect]):
         """BHG 7.5, step 2: a participant that votes No aborts at once."""
         answer = Send(known.coordinator, Vote(name, yes))
         if yes:
-            return replace(known, state=State.UNCERTAIN, voted=True), (answer,)
+            return replace(known, state=SiteState.UNCERTAIN, voted=True), (answer,)
         aborted, effects = self._settle(name, replace(known, voted=True), Decision.ABORT)
         return aborted, (answer, *effects)
 
@@ -280,16 +282,16 @@ class Participant(BaseCore[Effect]):
             raise RemoteError(f"{sender!r} asks {self.site!r} to vote, not {list(participants)}")
         if known is _UNKNOWN:
             fresh = ParticipantTransaction(
-                sender, participants, State.INITIAL, Following(sender), False
+                sender, participants, SiteState.INITIAL, Following(sender), False
             )
             return fresh, (AskVote(name),)
-        if known.state is State.ABORTED and not known.voted:
+        if known.state is SiteState.ABORTED and not known.voted:
             return replace(known, voted=True), (Send(sender, Vote(name, False)),)
         return known, ()
 
     def _no_longer_vote(self, name: str, known: ParticipantTransaction) -> _Step:
         """A site that has not voted counts as aborted, so it aborts before it answers (BHG 7.5)."""
-        if known.state is not State.INITIAL:
+        if known.state is not SiteState.INITIAL:
             return known, ()
         if known is _UNKNOWN:
             return self._settle(name, known, Decision.ABORT)
@@ -297,11 +299,11 @@ class Participant(BaseCore[Effect]):
 
     def _prepare(self, sender: str, name: str, known: ParticipantTransaction) -> _Step:
         """BHG 7.5, step 4; a repeated PreCommit is acknowledged again."""
-        if known.state is State.INITIAL:
+        if known.state is SiteState.INITIAL:
             raise RemoteError(f"{sender!r} sends PreCommit on {name!r}, which has no vote yet")
         if not _waits(known) or not self._heeds(known, sender):
             return known, ()
-        prepared = replace(known, state=State.PREPARED, role=Following(sender))
+        prepared = replace(known, state=SiteState.PREPARED, role=Following(sender))
         return prepared, (Send(sender, Acknowledge(name)),)
 
     def _told(
@@ -310,7 +312,7 @@ class Participant(BaseCore[Effect]):
         made = decision_of(known.state)
         if made is decision:
             return known, ()
-        if made is not None or (known.state is State.INITIAL and decision is Decision.COMMIT):
+        if made is not None or (known.state is SiteState.INITIAL and decision is Decision.COMMIT):
             raise RemoteError(
                 f"{sender!r} decided {decision.value} on {name!r}, here it is in "
                 f"{known.state.value}"
@@ -386,7 +388,7 @@ class Participant(BaseCore[Effect]):
         return known, (*(Send(site, StateRequest(name)) for site in others), *effects)
 
     def _collect(
-        self, sender: str, name: str, known: ParticipantTransaction, state: State
+        self, sender: str, name: str, known: ParticipantTransaction, state: SiteState
     ) -> _Step:
         role = known.role
         if not (_waits(known) and isinstance(role, Polling) and sender in role.awaited):
@@ -398,14 +400,14 @@ class Participant(BaseCore[Effect]):
         name: str,
         known: ParticipantTransaction,
         awaited: frozenset[str],
-        reports: Mapping[str, State],
+        reports: Mapping[str, SiteState],
     ) -> _Step:
         if awaited:
             return replace(known, role=Polling(awaited, reports)), ()
         return self._conclude(name, known, reports)
 
     def _conclude(
-        self, name: str, known: ParticipantTransaction, reports: Mapping[str, State]
+        self, name: str, known: ParticipantTransaction, reports: Mapping[str, SiteState]
     ) -> _Step:
         """The termination rule, on the states of those that answered and its own."""
         match self._termination_rule({known.state, *reports.values()}):
@@ -414,13 +416,13 @@ class Participant(BaseCore[Effect]):
             case TerminationAction.COMMIT:
                 return self._announce(name, known, Decision.COMMIT)
             case TerminationAction.PREPARE_OTHERS:
-                known = replace(known, state=State.PREPARED)
-                uncertain = [s for s, state in reports.items() if state is State.UNCERTAIN]
+                known = replace(known, state=SiteState.PREPARED)
+                uncertain = [s for s, state in reports.items() if state is SiteState.UNCERTAIN]
                 known, effects = self._prepared(name, known, frozenset(uncertain))
                 requests = (Send(site, PreCommit(name)) for site in sorted(uncertain))
                 return known, (*requests, *effects)
 
-    def _termination_rule(self, states: set[State]) -> TerminationAction:
+    def _termination_rule(self, states: set[SiteState]) -> TerminationAction:
         return termination_rule(states)
 
     def _prepared(self, name: str, known: ParticipantTransaction, awaited: frozenset[str]) -> _Step:
@@ -442,4 +444,4 @@ class Participant(BaseCore[Effect]):
 
 
 def _waits(known: ParticipantTransaction) -> bool:
-    return known.state in (State.UNCERTAIN, State.PREPARED)
+    return known.state in (SiteState.UNCERTAIN, SiteState.PREPARED)

@@ -20,12 +20,12 @@ from typing import Any, Self, assert_never
 
 from ...runtime.contract import (
     BaseCore,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Received,
     RemoteError,
     Send,
-    Setup,
     switch_to_flawed,
 )
 from .messages import (
@@ -137,7 +137,7 @@ class QuorumSite(BaseCore[QuorumEffect]):
     A `Call` of `QuorumBegin` is answered with `Notify`.
     """
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=QuorumMessage,
         requests=QuorumBegin | VoteCast | Elected | Forget,
         journal=CODEC.journal,
@@ -174,7 +174,9 @@ class QuorumSite(BaseCore[QuorumEffect]):
         return {"role": "site", "transactions": len(self._transactions)}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[QuorumEntered]) -> tuple[Self, Sequence[object]]:
+    def _open(
+        cls, setup: NodeSetup, records: Sequence[QuorumEntered]
+    ) -> tuple[Self, Sequence[object]]:
         return cls.recover(setup.name, records, flaws=setup.flaws)
 
     def _handle(self, event: QuorumEvent) -> tuple[QuorumEffect, ...]:

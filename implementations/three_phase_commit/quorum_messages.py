@@ -6,7 +6,7 @@ import json
 from dataclasses import dataclass
 from enum import Enum
 
-from ...runtime.contract import Codec, Discard, LocalError, Received, Send, storable
+from ...runtime.contract import Discard, LocalError, Received, RecordCodec, Send, storable
 from .messages import AskVote, Decide, Forget, Notify, Persist, Vote, VoteCast, VoteRequest
 
 
@@ -111,7 +111,7 @@ class QuorumEntered:
 QuorumEffect = Persist[QuorumEntered] | Send[QuorumMessage] | AskVote | Notify | Discard
 
 
-class _QuorumRecordCodec(Codec[QuorumEntered]):
+class _QuorumRecordCodec(RecordCodec[QuorumEntered]):
     """The transaction is the key. A foreign entry raises LocalError."""
 
     def to_entry(self, record: QuorumEntered) -> tuple[str, bytes]:

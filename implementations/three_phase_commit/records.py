@@ -10,16 +10,16 @@ from __future__ import annotations
 
 import json
 
-from ...runtime.contract import Codec, LocalError, storable
-from .messages import Entered, State
+from ...runtime.contract import LocalError, RecordCodec, storable
+from .messages import SiteState, StateRecord
 
 
-class _RecordCodec(Codec[Entered]):
+class _RecordCodec(RecordCodec[StateRecord]):
     """The transaction is the key. A foreign entry raises LocalError."""
 
-    def to_entry(self, record: Entered) -> tuple[str, bytes]:
-        record = storable(record, Entered)
-        if record.state is State.INITIAL:
+    def to_entry(self, record: StateRecord) -> tuple[str, bytes]:
+        record = storable(record, StateRecord)
+        if record.state is SiteState.INITIAL:
             raise LocalError(f"cannot store the initial state: {record}")
         fields = {
             "state": record.state.value,
@@ -28,17 +28,17 @@ class _RecordCodec(Codec[Entered]):
         }
         return record.transaction, json.dumps(fields).encode()
 
-    def from_entry(self, key: str, entry: bytes) -> Entered:
+    def from_entry(self, key: str, entry: bytes) -> StateRecord:
         try:
             fields = json.loads(entry)
             coordinator, participants = fields["coordinator"], tuple(fields["participants"])
-            state = State(fields["state"])
+            state = SiteState(fields["state"])
         except (ValueError, KeyError, TypeError) as error:
             raise LocalError(f"not a record of three-phase commit: {entry!r}") from error
         strings = all(isinstance(name, str) for name in (coordinator, *participants))
-        if not strings or state is State.INITIAL:
+        if not strings or state is SiteState.INITIAL:
             raise LocalError(f"not a record of three-phase commit: {entry!r}")
-        return Entered(key, state, coordinator, participants)
+        return StateRecord(key, state, coordinator, participants)
 
 
 CODEC = _RecordCodec()

@@ -6,14 +6,14 @@ from collections.abc import Collection, Coroutine
 from dataclasses import dataclass
 from typing import Any
 
-from ...runtime.contract import Codec
+from ...runtime.contract import RecordCodec
 from ...runtime.node.driver import HostedCore
-from ...runtime.node.node import Node
+from ...runtime.node.node import NodeRuntime
 from ...runtime.postgres.records import CommitStage, TransactionName
 from ...runtime.postgres.transactions import CommitSettings, TransactionService
 from . import quorum_messages, records
 from .coordinator import Coordinator
-from .messages import AskVote, Begin, Decision, Entered, Forget, Notify, VoteCast
+from .messages import AskVote, Begin, Decision, Forget, Notify, StateRecord, VoteCast
 from .participant import Participant
 from .quorum import QuorumSite
 from .quorum_messages import Elected, QuorumBegin
@@ -33,7 +33,7 @@ class ThreePhaseService(TransactionService):
     site: HostedCore[Any]
     coordinator: HostedCore[Any]
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
         assert isinstance(node.settings, _ThreePhaseSettings)
         self.by_quorum = node.settings.quorum
@@ -47,14 +47,14 @@ class ThreePhaseService(TransactionService):
         self.attach(f"quorum={str(self.by_quorum).lower()}", self.coordinator)
 
     @staticmethod
-    def codec(variant: str) -> Codec[Any]:
+    def codec(variant: str) -> RecordCodec[Any]:
         """See `TransactionService`."""
         return quorum_messages.CODEC if variant == "quorum=true" else records.CODEC
 
     @staticmethod
     def stage(record: Any, node: str, part: str) -> CommitStage | None:
         """See `TransactionService`. The coordinator is the first of a quorum's sites."""
-        coordinates = part if isinstance(record, Entered) else record.sites[:1] == (node,)
+        coordinates = part if isinstance(record, StateRecord) else record.sites[:1] == (node,)
         if record.state.value == "w" and coordinates:
             return CommitStage.BEGUN
         return _STAGES.get(record.state.value, CommitStage.PREPARED)

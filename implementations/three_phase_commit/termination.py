@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from enum import Enum
 
-from .messages import State
+from .messages import SiteState
 
 
 class TerminationAction(Enum):
@@ -19,14 +19,14 @@ class TerminationAction(Enum):
     PREPARE_OTHERS = "prepare the uncertain ones, then commit"
 
 
-def termination_rule(known: set[State]) -> TerminationAction:
+def termination_rule(known: set[SiteState]) -> TerminationAction:
     """The ruling for the states of all sites that answered, the backup's own included."""
-    if known & {State.INITIAL, State.ABORTED}:
+    if known & {SiteState.INITIAL, SiteState.ABORTED}:
         return TerminationAction.ABORT  # TR1
-    if State.COMMITTED in known:
+    if SiteState.COMMITTED in known:
         return TerminationAction.COMMIT  # TR2
-    if State.PREPARED not in known:
+    if SiteState.PREPARED not in known:
         return TerminationAction.ABORT  # TR3
-    if State.UNCERTAIN not in known:
+    if SiteState.UNCERTAIN not in known:
         return TerminationAction.COMMIT  # TR4, with no site left to prepare
     return TerminationAction.PREPARE_OTHERS  # TR4

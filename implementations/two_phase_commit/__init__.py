@@ -4,7 +4,7 @@ Each process runs one `Coordinator` or `Participant` for any number of transacti
 as described in `runtime.contract`. After a crash, `recover` rebuilds it from the log.
 
 The protocol is that of Bernstein, Hadzilacos and Goodman, "Concurrency Control and Recovery in
-Database Systems" (1987), section 7.4, with cooperative termination. `Options` choose presumed
+Database Systems" (1987), section 7.4, with cooperative termination. The options choose presumed
 abort or presumed commit (Mohan, Lindsay, Obermarck, "Transaction Management in the R* Distributed
 Database Management System", 1986), or the non-blocking variant that forwards decisions (Babaoglu,
 Toueg, "Non-Blocking Atomic Commitment", 1993).
@@ -14,8 +14,8 @@ without bound, but not altered, and timers may run out at any time. Every transa
 sites are up and messages arrive again. A transaction's name is used once. Two things need more:
 
 - `Forget(t, copies=False)` needs a bound on the lifetime of messages: see `Forget`.
-- `Termination.FORWARDING` needs no loss between running sites, and a bound on the delay of messages
-  and their copies. `Wait.DECISION` must outlast the coordinator's voting and all forwarding.
+- `TerminationMode.FORWARDING` needs no loss between running sites, and a bound on the delay of
+  messages and their copies. `TimerKind.DECISION` must outlast the voting and all forwarding.
 """
 
 from ...runtime.contract import (
@@ -37,8 +37,8 @@ from .effects import (
     Ended,
     ProceedWhenSent,
     SetTimer,
+    TimerKind,
     VoteRequested,
-    Wait,
 )
 from .events import (
     BackupEvent,
@@ -65,7 +65,7 @@ from .messages import (
     VoteReply,
     VoteRequest,
 )
-from .options import Flaw, Options, Presumption, Termination
+from .options import PresumedOutcome, TerminationMode, TwoPhaseFlaw, TwoPhaseOptions
 from .participant import Participant, ParticipantTransaction
 from .records import (
     DecisionRecord,
@@ -86,10 +86,10 @@ __all__ = [
     "Participant",
     "ParticipantTransaction",
     "BackupCoordinator",
-    "Options",
-    "Presumption",
-    "Termination",
-    "Flaw",
+    "TwoPhaseOptions",
+    "PresumedOutcome",
+    "TerminationMode",
+    "TwoPhaseFlaw",
     # events
     "CoordinatorEvent",
     "ParticipantEvent",
@@ -109,7 +109,7 @@ __all__ = [
     "Persist",
     "SetTimer",
     "CancelTimer",
-    "Wait",
+    "TimerKind",
     "VoteRequested",
     "DecisionReady",
     "ProceedWhenSent",

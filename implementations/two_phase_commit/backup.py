@@ -14,16 +14,16 @@ from typing import Any, Self, assert_never
 
 from ...runtime.contract import (
     BaseCore,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Received,
     RemoteError,
     Send,
-    Setup,
     TimedOut,
     switch_to_flawed,
 )
-from .effects import CancelTimer, Decided, Effect, Ended, SetTimer, Wait
+from .effects import CancelTimer, Decided, Effect, Ended, SetTimer, TimerKind
 from .events import BackupEvent, Forget, TakeOver, transaction_of
 from .messages import (
     Acknowledgement,
@@ -35,7 +35,7 @@ from .messages import (
     VoteReply,
     VoteRequest,
 )
-from .options import Options
+from .options import TwoPhaseOptions
 
 
 @dataclass(frozen=True)
@@ -57,12 +57,12 @@ class BackupCoordinator(BaseCore[Effect]):
     A `Call` of `TakeOver` is answered with `Decided`.
     """
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Message, requests=TakeOver | Forget, timers=str, durations={str: (1000, 1000)}
     )
 
-    def __init__(self, options: Options | None = None) -> None:
-        self._options = options or Options()
+    def __init__(self, options: TwoPhaseOptions | None = None) -> None:
+        self._options = options or TwoPhaseOptions()
         switch_to_flawed(self, self._options.flaws)
         self._transactions: dict[str, BackupTransaction] = {}
 
@@ -76,8 +76,8 @@ class BackupCoordinator(BaseCore[Effect]):
         return {"role": "backup", "transactions": len(self._transactions)}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
-        return cls(setup.fill(Options)), ()
+    def _open(cls, setup: NodeSetup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.fill(TwoPhaseOptions)), ()
 
     def _handle(self, event: BackupEvent) -> tuple[Effect, ...]:
         transaction = transaction_of(event)
@@ -170,4 +170,4 @@ class BackupCoordinator(BaseCore[Effect]):
 def _inquiries(transaction: str, state: BackupTransaction) -> tuple[Effect, ...]:
     ask = DecisionRequest(transaction)
     sends = tuple(Send(participant, ask) for participant in state.participants)
-    return (*sends, SetTimer(transaction, Wait.REPORTS))
+    return (*sends, SetTimer(transaction, TimerKind.REPORTS))

@@ -10,13 +10,13 @@ from typing import Any, Self, assert_never
 
 from ...runtime.contract import (
     BaseCore,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Persist,
     Received,
     RemoteError,
     Send,
-    Setup,
     TimedOut,
     switch_to_flawed,
 )
@@ -28,7 +28,7 @@ from .effects import (
     Ended,
     ProceedWhenSent,
     SetTimer,
-    Wait,
+    TimerKind,
 )
 from .events import CoordinatorEvent, Decide, Proceed, Request, transaction_of
 from .messages import (
@@ -42,7 +42,7 @@ from .messages import (
     VoteReply,
     VoteRequest,
 )
-from .options import Options, Termination
+from .options import TerminationMode, TwoPhaseOptions
 from .records import CODEC, DecisionRecord, EndRecord, Record, StartRecord, YesRecord
 
 
@@ -82,7 +82,7 @@ class Coordinator(BaseCore[Effect]):
     A `Call` of `Request` is answered with `Decided`.
     """
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Message,
         requests=Request | Decide | Proceed,
         timers=str,
@@ -90,14 +90,14 @@ class Coordinator(BaseCore[Effect]):
         journal=CODEC.journal,
     )
 
-    def __init__(self, options: Options | None = None) -> None:
-        self._options = options or Options()
+    def __init__(self, options: TwoPhaseOptions | None = None) -> None:
+        self._options = options or TwoPhaseOptions()
         switch_to_flawed(self, self._options.flaws)
         self._transactions: dict[str, CoordinatorTransaction] = {}
 
     @classmethod
     def recover(
-        cls, records: Iterable[Record], options: Options | None = None
+        cls, records: Iterable[Record], options: TwoPhaseOptions | None = None
     ) -> tuple[Self, tuple[Effect, ...]]:
         """Rebuild the core from its log; return it with the effects of recovery.
 
@@ -125,8 +125,8 @@ class Coordinator(BaseCore[Effect]):
         return {"role": "coordinator", "transactions": len(self._transactions)}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
-        return cls.recover(records, setup.fill(Options))
+    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        return cls.recover(records, setup.fill(TwoPhaseOptions))
 
     def _handle(self, event: CoordinatorEvent) -> tuple[Effect, ...]:
         transaction = transaction_of(event)
@@ -173,7 +173,7 @@ class Coordinator(BaseCore[Effect]):
             effects.append(Persist(StartRecord(transaction, participants), forced=True))
         ask = VoteRequest(transaction, participants)
         effects += [Send(participant, ask) for participant in participants]
-        effects.append(SetTimer(transaction, Wait.VOTES))
+        effects.append(SetTimer(transaction, TimerKind.VOTES))
         return CoordinatorTransaction(participants), tuple(effects)
 
     def _receive(self, transaction: str, state: _State, event: Received[Message]) -> _Step:
@@ -230,7 +230,7 @@ class Coordinator(BaseCore[Effect]):
     def _time_out(self, transaction: str, state: _State) -> _Step:
         if state is None:
             raise LocalError(f"no timer is set for {transaction!r}")
-        again = SetTimer(transaction, Wait.ACKNOWLEDGEMENTS)
+        again = SetTimer(transaction, TimerKind.ACKNOWLEDGEMENTS)
         match state.phase:
             case CoordinatorPhase.COLLECTING if not self._ready(state):
                 # BHG 7.4: waiting for votes, the coordinator may decide Abort.
@@ -253,7 +253,7 @@ class Coordinator(BaseCore[Effect]):
         )
         notices = _notices(transaction, after)
         record = self._decision_record(transaction, after)
-        if self._options.termination is Termination.FORWARDING:
+        if self._options.termination is TerminationMode.FORWARDING:
             after = replace(after, phase=CoordinatorPhase.FORWARDING)
             early = record if decision is Decision.ABORT else ()  # see NOTE(total-failure)
             return after, (*early, CancelTimer(transaction), *notices, ProceedWhenSent(transaction))
@@ -297,7 +297,7 @@ class Coordinator(BaseCore[Effect]):
             return None, (CancelTimer(transaction), Ended(transaction))
         if self._may_forget(state):
             return None, self._ending(transaction)
-        return state, (SetTimer(transaction, Wait.ACKNOWLEDGEMENTS),)
+        return state, (SetTimer(transaction, TimerKind.ACKNOWLEDGEMENTS),)
 
     def _may_forget(self, state: CoordinatorTransaction) -> bool:
         """A participant that has acknowledged the decision will not ask for it again."""
@@ -377,7 +377,7 @@ class Coordinator(BaseCore[Effect]):
 
     def _recovered_undecided(self, transaction: str, state: CoordinatorTransaction) -> _Step:
         """BHG 7.4, recovery: a start record and no decision. Nobody can have been told Commit."""
-        if self._options.termination is Termination.FORWARDING:
+        if self._options.termination is TerminationMode.FORWARDING:
             # Here notices leave before the record is forced, so somebody may have been told.
             asking = replace(state, phase=CoordinatorPhase.ASKING)
             return asking, _inquiries(transaction, asking)
@@ -394,7 +394,7 @@ def _notices(transaction: str, state: CoordinatorTransaction) -> tuple[Effect, .
 def _inquiries(transaction: str, state: CoordinatorTransaction) -> tuple[Effect, ...]:
     ask = DecisionRequest(transaction)
     sends = tuple(Send(participant, ask) for participant in state.participants)
-    return (*sends, SetTimer(transaction, Wait.DECISION))
+    return (*sends, SetTimer(transaction, TimerKind.DECISION))
 
 
 def _expect_participant(transaction: str, state: CoordinatorTransaction, sender: str) -> None:

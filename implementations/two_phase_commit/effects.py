@@ -12,7 +12,7 @@ from .messages import Decision, Message
 from .records import Record
 
 
-class Wait(Enum):
+class TimerKind(Enum):
     """The purpose of a timer. The driver chooses the duration."""
 
     VOTE_REQUEST = "vote request"
@@ -27,7 +27,7 @@ class SetTimer(contract.NamedKey, contract.SetTimer[str]):
     """Set the transaction's timer, in place of one that is running."""
 
     transaction: str
-    wait: Wait
+    wait: TimerKind
 
 
 @dataclass(frozen=True)
@@ -45,26 +45,26 @@ class VoteRequested:
 
 
 @dataclass(frozen=True)
-class DecisionReady(contract.Continue):
+class DecisionReady(contract.FollowUpEffect):
     """The coordinator can decide; it does with `Decide`."""
 
     transaction: str
 
     @property
     def event(self) -> Decide:
-        """See `contract.Continue`."""
+        """See `contract.FollowUpEffect`."""
         return Decide(self.transaction)
 
 
 @dataclass(frozen=True)
-class ProceedWhenSent(contract.Continue):
+class ProceedWhenSent(contract.FollowUpEffect):
     """Answer with `Proceed` once the sends before this are with the network."""
 
     transaction: str
 
     @property
     def event(self) -> Proceed:
-        """See `contract.Continue`."""
+        """See `contract.FollowUpEffect`."""
         return Proceed(self.transaction)
 
 

@@ -9,7 +9,7 @@ from ...runtime.contract import switch_to_flawed
 from .messages import Decision
 
 
-class Presumption(Enum):
+class PresumedOutcome(Enum):
     """The outcome assumed for an unknown transaction, which saves records and messages.
 
     NOTHING: two-phase commit as in BHG 7.4; both outcomes are logged and acknowledged.
@@ -23,7 +23,7 @@ class Presumption(Enum):
     COMMIT = "commit"
 
 
-class Termination(Enum):
+class TerminationMode(Enum):
     """The protocol by which an uncertain participant reaches a decision.
 
     COOPERATIVE: it asks coordinator and peers, and blocks while nobody knows (BHG 7.4).
@@ -37,7 +37,7 @@ class Termination(Enum):
     FORWARDING = "forwarding"
 
 
-class Flaw(Enum):
+class TwoPhaseFlaw(Enum):
     """Known mistakes, for checking the checkers; the values are the names in specs and traces."""
 
     ABORT_AFTER_YES = "abort_after_yes"
@@ -56,12 +56,12 @@ class Flaw(Enum):
 
 
 @dataclass(frozen=True)
-class Options:
+class TwoPhaseOptions:
     """A variant; every process of a system must run the same one."""
 
-    presumption: Presumption = Presumption.NOTHING
-    termination: Termination = Termination.COOPERATIVE
-    flaws: frozenset[Flaw] = frozenset()
+    presumption: PresumedOutcome = PresumedOutcome.NOTHING
+    termination: TerminationMode = TerminationMode.COOPERATIVE
+    flaws: frozenset[TwoPhaseFlaw] = frozenset()
 
     def __post_init__(self) -> None:
         switch_to_flawed(self, self.flaws)
@@ -78,16 +78,17 @@ class Options:
     @property
     def _saves_records(self) -> bool:
         # Forwarding sends Commit before it is logged, so an empty log would not imply Abort.
-        return self.presumption is Presumption.ABORT and self.termination is Termination.COOPERATIVE
+        cooperative = self.termination is TerminationMode.COOPERATIVE
+        return self.presumption is PresumedOutcome.ABORT and cooperative
 
     def acknowledged(self, decision: Decision) -> bool:
         """True if the coordinator waits for acknowledgements of this decision."""
         match self.presumption:
-            case Presumption.NOTHING:
+            case PresumedOutcome.NOTHING:
                 return True
-            case Presumption.ABORT:
+            case PresumedOutcome.ABORT:
                 return decision is Decision.COMMIT
-            case Presumption.COMMIT:
+            case PresumedOutcome.COMMIT:
                 return decision is Decision.ABORT
 
     @property
@@ -97,4 +98,4 @@ class Options:
         Abort is safe under NOTHING too: a commit is kept until all participants have acknowledged
         it, and after that none of them asks.
         """
-        return Decision.COMMIT if self.presumption is Presumption.COMMIT else Decision.ABORT
+        return Decision.COMMIT if self.presumption is PresumedOutcome.COMMIT else Decision.ABORT

@@ -10,13 +10,13 @@ from typing import Any, Self, assert_never
 
 from ...runtime.contract import (
     BaseCore,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Persist,
     Received,
     RemoteError,
     Send,
-    Setup,
     TimedOut,
     switch_to_flawed,
 )
@@ -27,8 +27,8 @@ from .effects import (
     Ended,
     ProceedWhenSent,
     SetTimer,
+    TimerKind,
     VoteRequested,
-    Wait,
 )
 from .events import CastVote, Enlist, Forget, ParticipantEvent, Proceed, transaction_of
 from .messages import (
@@ -42,7 +42,7 @@ from .messages import (
     VoteReply,
     VoteRequest,
 )
-from .options import Options, Termination
+from .options import TerminationMode, TwoPhaseOptions
 from .records import CODEC, DecisionRecord, EndRecord, Record, StartRecord, YesRecord
 
 
@@ -87,7 +87,7 @@ class Participant(BaseCore[Effect]):
     A `Call` of `Enlist` is answered with `Decided`.
     """
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Message,
         requests=Enlist | CastVote | Proceed | Forget,
         timers=str,
@@ -95,9 +95,9 @@ class Participant(BaseCore[Effect]):
         journal=CODEC.journal,
     )
 
-    def __init__(self, name: str, options: Options | None = None) -> None:
+    def __init__(self, name: str, options: TwoPhaseOptions | None = None) -> None:
         self._name = name
-        self._options = options or Options()
+        self._options = options or TwoPhaseOptions()
         switch_to_flawed(self, self._options.flaws)
         self._transactions: dict[str, ParticipantTransaction] = {}
         self._forgotten: dict[str, ParticipantTransaction] = {}
@@ -107,7 +107,7 @@ class Participant(BaseCore[Effect]):
         cls,
         name: str,
         records: Iterable[Record],
-        options: Options | None = None,
+        options: TwoPhaseOptions | None = None,
         *,
         unfinished: Iterable[tuple[str, str]] = (),
     ) -> tuple[Self, tuple[Effect, ...]]:
@@ -157,9 +157,9 @@ class Participant(BaseCore[Effect]):
         return {"role": "participant", "transactions": len(self._transactions)}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
         unfinished = setup.get("unfinished", tuple[tuple[str, str], ...], ())
-        return cls.recover(setup.name, records, setup.fill(Options), unfinished=unfinished)
+        return cls.recover(setup.name, records, setup.fill(TwoPhaseOptions), unfinished=unfinished)
 
     def _handle(self, event: ParticipantEvent) -> tuple[Effect, ...]:
         transaction = transaction_of(event)
@@ -213,7 +213,7 @@ class Participant(BaseCore[Effect]):
     def _enlist(self, transaction: str, state: _State, coordinator: str) -> _Step:
         if state is None:
             working = ParticipantTransaction(ParticipantPhase.WORKING, coordinator)
-            return working, (SetTimer(transaction, Wait.VOTE_REQUEST),)
+            return working, (SetTimer(transaction, TimerKind.VOTE_REQUEST),)
         if state.phase is ParticipantPhase.DECIDED and state.vote is None:
             return state, (Decided(transaction, Decision.ABORT),)  # the work comes too late
         raise LocalError(f"transaction {transaction!r} is known already")
@@ -276,7 +276,7 @@ class Participant(BaseCore[Effect]):
             return aborted, (effects[0], reply, *effects[1:])
         record = YesRecord(transaction, state.coordinator, state.participants)
         after = replace(state, phase=ParticipantPhase.UNCERTAIN, vote=Vote.YES)
-        wait = SetTimer(transaction, Wait.DECISION)
+        wait = SetTimer(transaction, TimerKind.DECISION)
         return after, (self._force_yes(record), reply, wait)
 
     def _force_yes(self, record: Record) -> Effect:
@@ -299,7 +299,7 @@ class Participant(BaseCore[Effect]):
 
     def _time_out_uncertain(self, transaction: str, state: ParticipantTransaction) -> _Step:
         """Waiting for the decision: start the termination protocol, never decide alone."""
-        if self._options.termination is Termination.FORWARDING and not state.recovered:
+        if self._options.termination is TerminationMode.FORWARDING and not state.recovered:
             # Sites forward before they decide, so silence means that none has decided.
             return self._decided(transaction, state, Decision.ABORT)
         return state, self._inquiries(transaction, state)
@@ -309,7 +309,7 @@ class Participant(BaseCore[Effect]):
         assert state.coordinator is not None
         ask = DecisionRequest(transaction)
         sends = (Send(site, ask) for site in (state.coordinator, *self._peers(state)))
-        return (*sends, SetTimer(transaction, Wait.DECISION))
+        return (*sends, SetTimer(transaction, TimerKind.DECISION))
 
     def _peers(self, state: ParticipantTransaction) -> tuple[str, ...]:
         return tuple(name for name in state.participants if name != self._name)
@@ -324,7 +324,7 @@ class Participant(BaseCore[Effect]):
                 after, effects = self._abort_alone(transaction, state)
                 return after, (*effects, Send(sender, DecisionNotice(transaction, Decision.ABORT)))
             case ParticipantPhase.UNCERTAIN | ParticipantPhase.FORWARDING:
-                forwards = self._options.termination is Termination.FORWARDING
+                forwards = self._options.termination is TerminationMode.FORWARDING
                 return state, (Send(sender, Uncertain(transaction, forwards and state.recovered)),)
             case ParticipantPhase.DECIDED:
                 assert state.decision is not None
@@ -346,7 +346,7 @@ class Participant(BaseCore[Effect]):
                     raise RemoteError(f"{sender!r} commits {transaction!r} without our vote")
                 return self._acknowledging(transaction, state, sender, decision)
             case ParticipantPhase.UNCERTAIN:
-                if self._options.termination is Termination.FORWARDING:
+                if self._options.termination is TerminationMode.FORWARDING:
                     return self._forward(transaction, state, decision)
                 return self._acknowledging(transaction, state, sender, decision)
             case ParticipantPhase.FORWARDING:
@@ -423,7 +423,7 @@ class Participant(BaseCore[Effect]):
         return self._decided(transaction, replace(state, vote=Vote.NO), Decision.ABORT)
 
     def _forces(self, state: ParticipantTransaction, decision: Decision) -> bool:
-        if self._options.termination is Termination.FORWARDING and decision is Decision.ABORT:
+        if self._options.termination is TerminationMode.FORWARDING and decision is Decision.ABORT:
             return True  # see NOTE(total-failure)
         # An acknowledgement promises the record, so it is forced. So is an abort without a yes
         # record: BHG leave it to a later force, but then a crash forgets that we aborted, and a

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Coroutine
 from typing import Any
 
-from ...runtime.contract import Codec, Discard
+from ...runtime.contract import Discard, RecordCodec
 from ...runtime.node.config import ConfigError
-from ...runtime.node.node import Node
+from ...runtime.node.node import NodeRuntime
 from ...runtime.postgres.records import CommitStage, TransactionName
 from ...runtime.postgres.transactions import TransactionService
 from .coordinator import Coordinator
@@ -21,7 +21,7 @@ from .records import CODEC, DecisionRecord, StartRecord, YesRecord
 class TwoPhaseService(TransactionService):
     """Each node coordinates the transactions that it is sent, and votes for its database."""
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
         if node.options.get("termination", "cooperative") != "cooperative":
             raise ConfigError("on a real network, only termination=cooperative is safe")
@@ -31,7 +31,7 @@ class TwoPhaseService(TransactionService):
         self.attach(f"presumption={node.options.get('presumption', 'nothing')}", self.coordinator)
 
     @staticmethod
-    def codec(variant: str) -> Codec[Any]:
+    def codec(variant: str) -> RecordCodec[Any]:
         """See `TransactionService`."""
         return CODEC
 

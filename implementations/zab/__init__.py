@@ -1,12 +1,12 @@
 """Zab, sans-IO: atomic broadcast from a primary to its backups.
 
-`Server` is a complete member of an ensemble. `Replica` and `Election` are its parts, for a driver
-that has connections and time-outs of its own. The log grows until the application compacts it.
+`ZabServer` is a complete member of an ensemble. `ZabReplica` and `ZabElection` are its parts, for
+a driver with its own connections and time-outs. The log grows until the application compacts it.
 """
 
 from . import flaws as flaws
 from .disk import load, persist
-from .election import Election, Look
+from .election import Look, ZabElection
 from .events import (
     Broadcast,
     BusyError,
@@ -20,12 +20,12 @@ from .events import (
     Ready,
     Restore,
     StepDown,
-    Timer,
+    ZabTimer,
 )
 from .messages import Snapshot, Transaction, Zxid
-from .options import Flaw, Options
-from .replica import Phase, Replica
-from .server import LogLost, Rejected, Server
+from .options import ZabFlaw, ZabOptions
+from .replica import ZabPhase, ZabReplica
+from .server import LogLost, Rejected, ZabServer
 
 __all__ = [
     "Broadcast",
@@ -37,20 +37,20 @@ __all__ = [
     "Deliver",
     "Disconnected",
     "Elected",
-    "Election",
-    "Flaw",
+    "ZabElection",
+    "ZabFlaw",
     "LogLost",
     "Look",
-    "Options",
-    "Phase",
+    "ZabOptions",
+    "ZabPhase",
     "Ready",
     "Rejected",
-    "Replica",
+    "ZabReplica",
     "Restore",
-    "Server",
+    "ZabServer",
     "Snapshot",
     "StepDown",
-    "Timer",
+    "ZabTimer",
     "Transaction",
     "Zxid",
     "load",

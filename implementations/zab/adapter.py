@@ -9,7 +9,7 @@ from ...harness import sessions
 from ...harness.adapter import StepRefused
 from ...models.zab.spec import Zab
 from ...runtime.contract import RemoteError
-from ...runtime.storage import Log
+from ...runtime.storage import StorageLog
 from .. import zab as core
 from .adapters.application import BroadcastSession
 from .adapters.cluster import ZabCluster
@@ -36,9 +36,9 @@ class ZabSession(BroadcastSession, sessions.DialingSession):
         },
     )
 
-    def recover(self, name: str, log: Log) -> Any:
+    def recover(self, name: str, log: StorageLog) -> Any:
         """A replica from its log."""
-        return core.Replica(*self.remains(name, log)), ()
+        return core.ZabReplica(*self.remains(name, log)), ()
 
     def join(self, name: str, leader: str) -> None:
         """The oracle names a leader: to that server unless it leads, then to the follower."""
@@ -53,7 +53,7 @@ class ZabSession(BroadcastSession, sessions.DialingSession):
         """The disk takes the next write, if that is of the kind that the step names."""
         if not isinstance(next(iter(self.replica(name).writes), None), kind):
             raise StepRefused(f"the next write of {name} is no {kind.__name__}")
-        self.run_out(name, core.Timer.DISK)
+        self.run_out(name, core.ZabTimer.DISK)
 
     def receive(self, given: sessions.StepArguments, to: str = "") -> None:
         """Close the connection if the replica rejects the message, as its driver has to."""

@@ -27,14 +27,14 @@ class CurrentEpoch:
 
 
 @dataclass(frozen=True)
-class Started:
+class StartRecord:
     """The server has started for the `count`-th time."""
 
     count: int
 
 
 @dataclass(frozen=True)
-class Checkpoint:
+class CheckpointRecord:
     """The whole durable state. It overrides any earlier records that a crash has left behind."""
 
     number: int
@@ -45,7 +45,7 @@ class Checkpoint:
 
 
 Write = Change | CurrentEpoch | Transaction | Snapshot
-Record = Change | CurrentEpoch | Transaction | AcceptedEpoch | Started | Checkpoint
+Record = Change | CurrentEpoch | Transaction | AcceptedEpoch | StartRecord | CheckpointRecord
 
 _RECORDS = "record"
 
@@ -61,10 +61,10 @@ CODEC: JsonCodec[Record] = JsonCodec(
         "current-epoch": CurrentEpoch,
         "change": Change,
         "transaction": Transaction,
-        "started": Started,
-        "checkpoint": Checkpoint,
+        "started": StartRecord,
+        "checkpoint": CheckpointRecord,
     },
-    key=lambda record: _slot(record.number) if isinstance(record, Checkpoint) else _RECORDS,
+    key=lambda record: _slot(record.number) if isinstance(record, CheckpointRecord) else _RECORDS,
 )
 persist, load = CODEC.persist, CODEC.load
 
@@ -117,7 +117,9 @@ class DurableState:
         else:
             return [self.write(write)]
         old, history = self.checkpoints, Change(ZERO, *split(self.history))
-        new = Checkpoint(old + 1, self.accepted_epoch, self.current_epoch, self.starts, history)
+        new = CheckpointRecord(
+            old + 1, self.accepted_epoch, self.current_epoch, self.starts, history
+        )
         return [self.write(new), Discard((_RECORDS, _slot(old)))]
 
     def write(self, record: Record) -> Persist[Record]:
@@ -131,9 +133,9 @@ class DurableState:
                 apply(self.history, record)
             case Transaction():
                 self.history.append(record)
-            case Started(count):
+            case StartRecord(count):
                 self.starts = count
-            case Checkpoint(number, accepted, current, starts, history):
+            case CheckpointRecord(number, accepted, current, starts, history):
                 self.accepted_epoch, self.current_epoch = accepted, current
                 self.checkpoints, self.starts = number, starts
                 apply(self.history, history)

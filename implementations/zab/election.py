@@ -9,19 +9,19 @@ from typing import Any, Self
 from ...runtime.contract import (
     BaseCore,
     CancelTimer,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Received,
     RemoteError,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
     switch_to_flawed,
 )
-from .events import DURATIONS, Effects, Elected, Timer
+from .events import DURATIONS, Effects, Elected, ZabTimer
 from .messages import Zxid
-from .options import Options
+from .options import ZabOptions
 
 
 @dataclass(frozen=True)
@@ -54,17 +54,17 @@ class Leading:
     """The answer of a server that is elected already."""
 
 
-class Election(BaseCore[object]):
+class ZabElection(BaseCore[object]):
     """One server's part. Nothing is durable, since Zab is safe with any outcome.
 
     Invariant: the timer runs exactly while there is a `vote`.
     """
 
-    interface = Interface(
-        messages=Notification | Leading, requests=Look, timers=Timer, durations=DURATIONS
+    interface = CoreInterface(
+        messages=Notification | Leading, requests=Look, timers=ZabTimer, durations=DURATIONS
     )
 
-    def __init__(self, name: str, options: Options) -> None:
+    def __init__(self, name: str, options: ZabOptions) -> None:
         switch_to_flawed(self, options.flaws)
         options.require_member(name)
         self.name, self.options = name, options
@@ -79,8 +79,8 @@ class Election(BaseCore[object]):
         return {"round": self.round, "leader": self.elected}
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
-        return cls(setup.name, setup.fill(Options, members=setup.nodes)), ()
+    def _open(cls, setup: NodeSetup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+        return cls(setup.name, setup.fill(ZabOptions, members=setup.nodes)), ()
 
     def _handle(self, event: object) -> Effects:
         if isinstance(event, Received):
@@ -94,8 +94,8 @@ class Election(BaseCore[object]):
                 self.options.require_member(message.vote.leader, RemoteError)
                 return self._hear(sender, message)
             case Received(sender, Leading()):
-                return [CancelTimer(Timer.ELECTION), self._settle(sender)] if self.vote else []
-            case TimedOut(Timer.ELECTION) if self.vote:
+                return [CancelTimer(ZabTimer.ELECTION), self._settle(sender)] if self.vote else []
+            case TimedOut(ZabTimer.ELECTION) if self.vote:
                 if self.options.is_quorum(self.agreeing):
                     return [self._settle(self.vote.leader)]
                 return self._notify(self.vote)
@@ -135,7 +135,7 @@ class Election(BaseCore[object]):
     def _notify(self, vote: Vote) -> Effects:
         message = Notification(self.round, vote)
         sends = (Send(peer, message) for peer in self.options.members if peer != self.name)
-        return [*sends, SetTimer(Timer.ELECTION)]
+        return [*sends, SetTimer(ZabTimer.ELECTION)]
 
     def _settle(self, leader: str) -> Elected:
         self.elected, self.vote, self.agreeing = leader, None, set()

@@ -9,7 +9,7 @@ from ...runtime import contract
 from .messages import Snapshot, Transaction
 
 
-class Timer(Enum):
+class ZabTimer(Enum):
     """The timers of a server."""
 
     DISK = "disk"
@@ -20,7 +20,7 @@ class Timer(Enum):
     """The interval of heartbeats and retransmissions: more than a round trip."""
 
 
-DURATIONS = {Timer.DISK: (0, 0), Timer.ELECTION: (20, 40), Timer.TICK: (25, 25)}
+DURATIONS = {ZabTimer.DISK: (0, 0), ZabTimer.ELECTION: (20, 40), ZabTimer.TICK: (25, 25)}
 
 
 @dataclass(frozen=True)
@@ -31,7 +31,7 @@ class Broadcast:
 
 
 class BusyError(contract.BusyError):
-    """The primary has `Options.max_outstanding` open proposals. Repeat the `Broadcast` later."""
+    """The primary has `ZabOptions.max_outstanding` open proposals. Repeat the `Broadcast` later."""
 
 
 @dataclass(frozen=True)

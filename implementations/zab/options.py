@@ -9,7 +9,7 @@ from enum import Enum
 from ...runtime.contract import LocalError
 
 
-class Flaw(Enum):
+class ZabFlaw(Enum):
     """Known mistakes, named as in the specs."""
 
     EPOCH_BEFORE_HISTORY = "epoch_before_history"
@@ -26,7 +26,7 @@ class Flaw(Enum):
 
 
 @dataclass(frozen=True)
-class Options:
+class ZabOptions:
     """Settings that all servers share."""
 
     members: tuple[str, ...]
@@ -35,7 +35,7 @@ class Options:
     """Send only the missing part of a history, as ZooKeeper does; else all, as in the paper."""
     patience: int = 6
     """The ticks after which a silent connection closes, and a leader without a quorum gives up."""
-    flaws: frozenset[Flaw] = frozenset()
+    flaws: frozenset[ZabFlaw] = frozenset()
     max_outstanding: int | None = None
     """The proposals that may wait for a quorum or for the primary's disk; None for any number."""
 

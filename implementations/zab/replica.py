@@ -11,14 +11,14 @@ from typing import Any, Self
 from ...runtime.contract import (
     BaseCore,
     CancelTimer,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     NotLeaderError,
     Received,
     RemoteError,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
     UnknownOutcomeError,
     switch_to_flawed,
@@ -38,11 +38,11 @@ from .disk import (
     last_zxid,
     split,
 )
-from .events import Effects, Timer
-from .options import Options
+from .events import Effects, ZabTimer
+from .options import ZabOptions
 
 
-class Phase(Enum):
+class ZabPhase(Enum):
     """The place of a replica in an iteration of the protocol."""
 
     ELECTION = "election"
@@ -84,11 +84,11 @@ class LeaderView:
         self.acked.pop(peer, None)
 
 
-class Replica(BaseCore[object]):
+class ZabReplica(BaseCore[object]):
     """A leader or follower. Step numbers are those of Junqueira, Reed, Serafini (2011).
 
     The driver supplies the election and ordered connections, and closes a connection on a
-    RemoteError; `Server` does all of that.
+    RemoteError; `ZabServer` does all of that.
 
     Invariants: 1. `memory` is the disk's history after all `writes`. 2. The disk timer runs exactly
     while a write waits. 3. A follower's only peer is its leader.
@@ -96,16 +96,20 @@ class Replica(BaseCore[object]):
     A `Call` of `Broadcast` is answered with `Deliver`.
     """
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=m.Message,
         requests=e.Broadcast | e.Compact | e.Elected | e.Connected | e.Disconnected | e.StepDown,
-        timers=Timer,
+        timers=ZabTimer,
         durations=e.DURATIONS,
         journal=CODEC.journal,
     )
 
     def __init__(
-        self, name: str, options: Options, records: Iterable[Record] = (), applied: m.Zxid = m.ZERO
+        self,
+        name: str,
+        options: ZabOptions,
+        records: Iterable[Record] = (),
+        applied: m.Zxid = m.ZERO,
     ) -> None:
         """Recover from the records of a log. Deliveries continue after the zxid `applied`."""
         switch_to_flawed(self, options.flaws)
@@ -115,7 +119,7 @@ class Replica(BaseCore[object]):
         self._reset()
 
     def _reset(self) -> None:
-        self.phase = Phase.ELECTION
+        self.phase = ZabPhase.ELECTION
         self.leader: str | None = None
         self.peers: set[str] = set()
         self.writes: deque[Write] = deque()
@@ -130,14 +134,14 @@ class Replica(BaseCore[object]):
     @property
     def is_primary(self) -> bool:
         """True if the replica accepts `Broadcast`, given that it `has_room`."""
-        return self.leads and self.phase is Phase.BROADCAST
+        return self.leads and self.phase is ZabPhase.BROADCAST
 
     @property
     def unsaved(self) -> int:
         """The number of proposals that wait for the disk in phase 3."""
         saved = max(last_zxid(self.disk.history), m.Zxid(self.disk.current_epoch, 0))
         last = max(last_zxid(self.memory), saved)
-        return last.counter - saved.counter if self.phase is Phase.BROADCAST else 0
+        return last.counter - saved.counter if self.phase is ZabPhase.BROADCAST else 0
 
     @property
     def has_room(self) -> bool:
@@ -158,15 +162,15 @@ class Replica(BaseCore[object]):
         }
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
-        options = setup.fill(Options, members=setup.nodes)
+    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        options = setup.fill(ZabOptions, members=setup.nodes)
         return cls(setup.name, options, records, setup.get("applied", m.Zxid, m.ZERO)), ()
 
     def _handle(self, event: object) -> Effects:
         running = bool(self.writes) and not isinstance(event, TimedOut)
         effects = self._dispatch(event)
         if running != bool(self.writes):
-            effects.append(CancelTimer(Timer.DISK) if running else SetTimer(Timer.DISK))
+            effects.append(CancelTimer(ZabTimer.DISK) if running else SetTimer(ZabTimer.DISK))
         return effects
 
     def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
@@ -183,7 +187,7 @@ class Replica(BaseCore[object]):
         match event:
             case Received(sender, message) if sender in self.peers:
                 return self._lead(sender, message) if self.leads else self._follow(sender, message)
-            case TimedOut(Timer.DISK) if self.writes:
+            case TimedOut(ZabTimer.DISK) if self.writes:
                 write = self.writes.popleft()
                 effects = self.disk.save(write)
                 return effects if isinstance(write, m.Snapshot) else effects + self._saved(write)
@@ -209,7 +213,7 @@ class Replica(BaseCore[object]):
 
     def _begin(self, leader: str) -> Effects:
         self.options.require_member(leader)
-        self.leader, self.phase = leader, Phase.DISCOVERY
+        self.leader, self.phase = leader, ZabPhase.DISCOVERY
         if self.leads:
             return self._hear(self.name, self.disk.accepted_epoch)
         self.peers.add(leader)
@@ -224,28 +228,28 @@ class Replica(BaseCore[object]):
     # A follower
 
     def _follow(self, leader: str, message: object) -> Effects:
-        synced = self.phase in (Phase.SYNCHRONIZATION, Phase.BROADCAST)
+        synced = self.phase in (ZabPhase.SYNCHRONIZATION, ZabPhase.BROADCAST)
         match message, self.phase:
-            case m.NewEpoch(epoch), Phase.DISCOVERY:
+            case m.NewEpoch(epoch), ZabPhase.DISCOVERY:
                 if epoch < self.disk.accepted_epoch:
                     return self._look()
                 promise, effects = self._promise(epoch)
                 return [*effects, Send(leader, promise)]
-            case m.NewLeader(epoch, change), Phase.PROMISED if epoch == self.disk.accepted_epoch:
+            case m.NewLeader(epoch, change), ZabPhase.PROMISED if epoch == self.disk.accepted_epoch:
                 return self._accept_leader(epoch, change)
-            case m.CommitLeader(zxid), Phase.SYNCHRONIZATION:
-                self.phase = Phase.BROADCAST
+            case m.CommitLeader(zxid), ZabPhase.SYNCHRONIZATION:
+                self.phase = ZabPhase.BROADCAST
                 return self._deliver(zxid)
             case m.Propose(transaction), _ if synced and self._is_new(transaction.zxid):
                 self._accept(transaction)
                 return []
             case m.Commit(zxid), _ if synced and self._knows(zxid):
-                return self._deliver(zxid) if self.phase is Phase.BROADCAST else []
+                return self._deliver(zxid) if self.phase is ZabPhase.BROADCAST else []
         raise RemoteError(f"{self.name} ({self.phase.value}) does not expect {message}")
 
     def _accept_leader(self, epoch: int, change: m.Change) -> Effects:
         """Queue the history, then the epoch, which vouches for it in elections (f.2.1)."""
-        self.phase = Phase.SYNCHRONIZATION
+        self.phase = ZabPhase.SYNCHRONIZATION
         self._change(change)
         self.writes.append(CurrentEpoch(epoch))
         return []
@@ -285,7 +289,7 @@ class Replica(BaseCore[object]):
         view = self.view
         view.heard[sender] = epoch
         effects: Effects = []
-        if self.phase is Phase.DISCOVERY:
+        if self.phase is ZabPhase.DISCOVERY:
             if not self.options.is_quorum(view.heard):
                 return []
             view.best, effects = self._promise(max(view.heard.values()) + 1)
@@ -310,7 +314,7 @@ class Replica(BaseCore[object]):
             if view.best.zxid != last_zxid(self.memory):
                 self._change(m.Change(m.ZERO, view.best.history, view.best.snapshot))
             self.writes.append(CurrentEpoch(self.disk.accepted_epoch))
-            self.phase, view.best = Phase.SYNCHRONIZATION, None
+            self.phase, view.best = ZabPhase.SYNCHRONIZATION, None
             view.promised.clear()
         return []
 
@@ -341,7 +345,7 @@ class Replica(BaseCore[object]):
         self.view.acked[sender] = zxid
         if not self.options.is_quorum(self.view.acked):
             return []
-        self.phase, last = Phase.BROADCAST, last_zxid(self.memory)
+        self.phase, last = ZabPhase.BROADCAST, last_zxid(self.memory)
         commits = self._tell(self.view.acked, m.CommitLeader(last))
         return [*self._deliver(last), e.Ready(self.disk.current_epoch), *commits]
 
@@ -372,7 +376,7 @@ class Replica(BaseCore[object]):
 
     def _promise(self, epoch: int) -> tuple[m.AckEpoch, Effects]:
         fresh = epoch > self.disk.accepted_epoch
-        self.phase = Phase.PROMISED
+        self.phase = ZabPhase.PROMISED
         history = split(() if self.options.diff else self.memory)
         promise = m.AckEpoch(fresh, self.disk.current_epoch, last_zxid(self.memory), *history)
         return promise, [self.disk.write(AcceptedEpoch(epoch))] if fresh else []

@@ -9,7 +9,7 @@ from ...runtime.contract import Persist, Refusal, Start
 from .disk import AcceptedEpoch, CurrentEpoch, last_zxid
 from .events import Broadcast, Deliver, Restore
 from .messages import Transaction, Zxid
-from .replica import Phase, Replica
+from .replica import ZabPhase, ZabReplica
 
 Line = dict[str, Any]
 
@@ -17,7 +17,7 @@ Line = dict[str, Any]
 class ZabStepLogger:
     """Describes a replica's steps by zxids. Clients' data never appears."""
 
-    def __init__(self, replica: Replica) -> None:
+    def __init__(self, replica: ZabReplica) -> None:
         self._replica = replica
         self._saved, self._led = last_zxid(replica.disk.history), 0
 
@@ -37,7 +37,7 @@ class ZabStepLogger:
             elif last != self._saved:
                 yield _line("SaveHistory", last)
         self._saved, proposed = last, last_zxid(replica.memory)
-        if replica.leads and replica.phase is Phase.SYNCHRONIZATION:
+        if replica.leads and replica.phase is ZabPhase.SYNCHRONIZATION:
             if self._led != disk.accepted_epoch:
                 self._led = disk.accepted_epoch
                 yield _line("Lead", proposed)

@@ -8,23 +8,23 @@ from typing import Any, Self
 
 from ...runtime.contract import (
     BaseCore,
-    Interface,
+    CoreInterface,
     LocalError,
+    NodeSetup,
     Received,
     RemoteError,
     Send,
     SetTimer,
-    Setup,
     TimedOut,
 )
 from . import events as e
-from .disk import CODEC, Record, Started, last_zxid
-from .election import Election, Leading, Look, Notification
-from .events import Effects, Timer
+from .disk import CODEC, Record, StartRecord, last_zxid
+from .election import Leading, Look, Notification, ZabElection
+from .events import Effects, ZabTimer
 from .link import End, Frame, Outdated, ReliableLink
 from .messages import ZERO, Zxid
-from .options import Options
-from .replica import Replica
+from .options import ZabOptions
+from .replica import ZabReplica
 
 
 @dataclass(frozen=True)
@@ -45,25 +45,25 @@ class LogLost:
     peer: str
 
 
-class Server(BaseCore[object]):
+class ZabServer(BaseCore[object]):
     """Takes `Broadcast`, `Compact`, `Received` and `TimedOut`, over an unreliable network.
 
     Invariant: there is a link for each peer of the replica, and the election has a vote exactly
     while the replica has no leader.
     """
 
-    interface = Interface(
+    interface = CoreInterface(
         messages=Frame | Outdated | Notification | Leading,
         requests=e.Broadcast | e.Compact,
-        timers=Timer,
+        timers=ZabTimer,
         durations=e.DURATIONS,
         journal=CODEC.journal,
     )
 
-    def __init__(self, replica: Replica) -> None:
+    def __init__(self, replica: ZabReplica) -> None:
         """Use `recover`."""
         self.replica = replica
-        self.election = Election(replica.name, replica.options)
+        self.election = ZabElection(replica.name, replica.options)
         self._links: dict[str, ReliableLink] = {}
         self._connections = 0
         self._latest: dict[str, End] = {}
@@ -73,29 +73,30 @@ class Server(BaseCore[object]):
 
     @classmethod
     def recover(
-        cls, name: str, options: Options, records: Iterable[Record] = (), applied: Zxid = ZERO
+        cls, name: str, options: ZabOptions, records: Iterable[Record] = (), applied: Zxid = ZERO
     ) -> tuple[Self, Effects]:
         """A server and its first effects. Deliveries continue after the zxid `applied`."""
-        server = cls(Replica(name, options, records, applied))
+        server = cls(ZabReplica(name, options, records, applied))
         disk = server.replica.disk
-        return server, [disk.write(Started(disk.starts + 1)), SetTimer(Timer.TICK), *server._look()]
+        started = disk.write(StartRecord(disk.starts + 1))
+        return server, [started, SetTimer(ZabTimer.TICK), *server._look()]
 
     def report(self) -> dict[str, Any]:
         """Role, leader, epoch and progress."""
         return self.replica.report()
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
-        options = setup.fill(Options, members=setup.nodes)
+    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+        options = setup.fill(ZabOptions, members=setup.nodes)
         return cls.recover(setup.name, options, records, setup.get("applied", Zxid, ZERO))
 
     def _handle(self, event: object) -> Effects:
         match event:
-            case e.Broadcast() | e.Compact() | TimedOut(Timer.DISK):
+            case e.Broadcast() | e.Compact() | TimedOut(ZabTimer.DISK):
                 return self._replicate(event)
-            case TimedOut(Timer.TICK):
+            case TimedOut(ZabTimer.TICK):
                 return self._tick()
-            case TimedOut(Timer.ELECTION) | Received(_, Notification() | Leading()):
+            case TimedOut(ZabTimer.ELECTION) | Received(_, Notification() | Leading()):
                 return self._elect(event)
             case Received(sender, Frame() as frame) if sender != self.replica.name:
                 self.replica.options.require_member(sender, RemoteError)
@@ -166,7 +167,7 @@ class Server(BaseCore[object]):
         disk = self.replica.disk
         if latest <= (disk.starts, self._connections):
             return []
-        return [disk.write(Started(latest[0] + 1)), LogLost(leader), *self._close(leader)]
+        return [disk.write(StartRecord(latest[0] + 1)), LogLost(leader), *self._close(leader)]
 
     def _receive(self, peer: str, frame: Frame) -> Effects:
         effects: Effects = []
@@ -189,7 +190,7 @@ class Server(BaseCore[object]):
 
     def _tick(self) -> Effects:
         replica, options = self.replica, self.replica.options
-        effects: Effects = [SetTimer(Timer.TICK)]
+        effects: Effects = [SetTimer(ZabTimer.TICK)]
         for peer, link in list(self._links.items()):
             ends = link.silence >= options.patience or self._lags()
             effects += self._close(peer) if ends else [Send(peer, link.tick())]

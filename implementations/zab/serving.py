@@ -7,24 +7,25 @@ from dataclasses import replace
 from ...runtime.node.config import ConfigError
 from ...runtime.node.driver import Done
 from ...runtime.node.key_value import TextKeyValue
-from ...runtime.node.node import Node
-from .events import DURATIONS, Broadcast, Compact, Deliver, Restore, Timer
+from ...runtime.node.node import NodeRuntime
+from .events import DURATIONS, Broadcast, Compact, Deliver, Restore, ZabTimer
 from .messages import Snapshot
-from .replica import Phase
+from .replica import ZabPhase
 from .served_events import ZabStepLogger
-from .server import LogLost, Rejected, Server
+from .server import LogLost, Rejected, ZabServer
 
 
-class _ServedZab(Server):
+class _ServedZab(ZabServer):
     interface = replace(
-        Server.interface, durations={**DURATIONS, Timer.ELECTION: (50, 100), Timer.TICK: (100, 100)}
+        ZabServer.interface,
+        durations={**DURATIONS, ZabTimer.ELECTION: (50, 100), ZabTimer.TICK: (100, 100)},
     )
 
 
 class ZabStore(TextKeyValue):
     """Each batch of writes or reads is one transaction."""
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
         if fixed := sorted({"applied", "members"} & node.options.keys()):
             raise ConfigError(f"the store needs its own value of {fixed[0]}")
@@ -36,7 +37,7 @@ class ZabStore(TextKeyValue):
     @property
     def leader(self) -> str | None:
         """See `KeyValue`."""
-        return self.replica.leader if self.replica.phase is Phase.BROADCAST else None
+        return self.replica.leader if self.replica.phase is ZabPhase.BROADCAST else None
 
     def propose_text(self, command: str, done: Done) -> None:
         """See `TextKeyValue`."""

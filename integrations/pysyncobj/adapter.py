@@ -8,7 +8,7 @@ from typing import Any
 from ...harness import sessions
 from ...language.values.core import Value
 from ...models.pysyncobj import spec
-from ...runtime.storage import Log
+from ...runtime.storage import StorageLog
 from ...traces.partial_states import IGNORE
 from ...traces.trace import Setting
 from . import server as library
@@ -36,11 +36,13 @@ class PySyncObjSession(sessions.ConnectedSession):
         super().__init__(parameters, flaws)
         self.elected: Any = {term: set() for term in range(self.parameters["max_term"] + 1)}
 
-    def create(self, name: str) -> library.Server:
+    def create(self, name: str) -> library.SyncObjServer:
         """A server that finds no journal."""
-        return library.Server(name, self.names, {}, self.parameters["batch"])
+        return library.SyncObjServer(name, self.names, {}, self.parameters["batch"])
 
-    def recover(self, name: str, log: Log) -> tuple[library.Server, tuple[library.Send, ...]]:
+    def recover(
+        self, name: str, log: StorageLog
+    ) -> tuple[library.SyncObjServer, tuple[library.Send, ...]]:
         """A server that finds the journal of the one before."""
         return self.sites[name].core.successor(), ()
 

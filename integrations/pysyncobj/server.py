@@ -122,7 +122,7 @@ class _NoOpStateMachine(SyncObj):  # type: ignore[misc]
         pass
 
 
-class Server:
+class SyncObjServer:
     """A `SyncObj` that takes one event at a time, each followed by a tick."""
 
     def __init__(
@@ -148,9 +148,9 @@ class Server:
         self._dropped: list[Any] = []
         self._tick(TICK)
 
-    def __deepcopy__(self, memo: object) -> Server:
+    def __deepcopy__(self, memo: object) -> SyncObjServer:
         """An independent copy, made by replaying all events."""
-        copied = Server(*self._given)
+        copied = SyncObjServer(*self._given)
         for event in self._past:
             copied.handle(event)
         return copied
@@ -182,10 +182,11 @@ class Server:
         sent, self._wires.sent = tuple(self._wires.sent), []
         return sent
 
-    def successor(self) -> Server:
+    def successor(self) -> SyncObjServer:
         """The server that starts from the files that this one, which was killed, has left."""
         name, names, _, batch = self._given
-        return Server(name, names, {f.name: f.read_bytes() for f in self._folder.iterdir()}, batch)
+        files = {f.name: f.read_bytes() for f in self._folder.iterdir()}
+        return SyncObjServer(name, names, files, batch)
 
     @property
     def role(self) -> str:

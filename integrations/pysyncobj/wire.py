@@ -13,7 +13,7 @@ from ...models.pysyncobj import spec
 from . import server as library
 
 
-def image(sender: library.Server, message: Mapping[str, Any]) -> Value:
+def image(sender: library.SyncObjServer, message: Mapping[str, Any]) -> Value:
     """A message of a server."""
     match message:
         case {"type": "request_vote", "last_log_index": index, "last_log_term": last}:

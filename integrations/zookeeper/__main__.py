@@ -12,7 +12,7 @@ from contextlib import closing
 from pathlib import Path
 
 from ...support.programs import scratch_folder
-from .ensemble import SERVERS, Ensemble, exercise, missing
+from .ensemble import SERVERS, ZooKeeperEnsemble, exercise, missing
 from .events import Event, extract
 
 MOST_WRITES = 100
@@ -22,7 +22,7 @@ def record(writes: int, keep: Path | None) -> list[Event]:
     """Run the ensemble in a temporary folder. Its text logs are copied to `keep`."""
     with scratch_folder("quorate-zookeeper-") as folder:
         try:
-            with closing(Ensemble(folder)) as ensemble:
+            with closing(ZooKeeperEnsemble(folder)) as ensemble:
                 exercise(ensemble, writes)
         finally:
             for log in folder.glob("*.log") if keep else ():

@@ -67,7 +67,7 @@ def command_of(data: Path, logging: Mapping[str, str]) -> list[str]:
     ]
 
 
-class Ensemble:
+class ZooKeeperEnsemble:
     """Servers that keep their data, and their logs `serverN.log`, in a folder."""
 
     def __init__(self, folder: Path) -> None:
@@ -132,7 +132,7 @@ class Ensemble:
             time.sleep(0.2)
 
 
-def exercise(ensemble: Ensemble, writes: int) -> None:
+def exercise(ensemble: ZooKeeperEnsemble, writes: int) -> None:
     """Kill a follower, then the leader, then twice all servers, and write in between."""
 
     def write(stage: str) -> list[int]:
@@ -163,7 +163,7 @@ def exercise(ensemble: Ensemble, writes: int) -> None:
         write(f"after-{way}")
 
 
-def _strand(ensemble: Ensemble, leader: int, followers: list[int], path: str) -> None:
+def _strand(ensemble: ZooKeeperEnsemble, leader: int, followers: list[int], path: str) -> None:
     """Kill all servers when the leader alone has logged a proposal."""
     files = ensemble.log(leader).with_suffix("") / "version-2"
     with closing(ZooKeeperClient(ensemble.ports[leader])) as client:

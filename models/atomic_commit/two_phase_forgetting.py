@@ -22,7 +22,7 @@ from .two_phase_system import (
     DecisionNotice,
     Log,
     PeerInquiry,
-    Presumption,
+    PresumedOutcome,
     State,
     TwoPhaseCommitSystem,
     VoteRequest,
@@ -58,7 +58,7 @@ class TwoPhaseCommitForgetting(TwoPhaseCommitSystem):
         require(self.has_decided(participant) and not self.forgotten[participant])
         require(
             all(len(self.decisions[p]) > 0 for p in self.participants)
-            or (self.ended() and self.presumption is not Presumption.COMMIT)
+            or (self.ended() and self.presumption is not PresumedOutcome.COMMIT)
         )
         self.released.add(participant)
         self.keep_outcome(participant)

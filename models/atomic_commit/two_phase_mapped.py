@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ...language import Node, Set, assume, deliver, empty, refines, within
 from .two_phase import Abort, Commit, Message, Prepared, TmState, TwoPhaseCommit
-from .two_phase_system import PeerInquiry, Presumption, TwoPhaseCommitSystem, VoteReply
+from .two_phase_system import PeerInquiry, PresumedOutcome, TwoPhaseCommitSystem, VoteReply
 
 
 class TwoPhaseCommitMapped(TwoPhaseCommitSystem):
@@ -19,7 +19,7 @@ class TwoPhaseCommitMapped(TwoPhaseCommitSystem):
     @assume
     def decides_every_abort(self) -> bool:
         """The mapping needs a decision for every abort, which presumed abort omits in a crash."""
-        return self.presumption is not Presumption.ABORT
+        return self.presumption is not PresumedOutcome.ABORT
 
     @deliver
     def receive_vote(self, message: VoteReply) -> None:

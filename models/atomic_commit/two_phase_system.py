@@ -29,7 +29,7 @@ from ..environment import CrashRestart, Partitions, UnorderedNetwork
 from .transaction import RmState, TransactionCommit
 
 
-class Presumption(Enum):
+class PresumedOutcome(Enum):
     """The outcome that a coordinator assumes for an unknown transaction (Mohan et al. 1986)."""
 
     NOTHING = "nothing"
@@ -158,7 +158,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
     """
 
     participants: Nodes
-    presumption: Presumption = parameter(Presumption.NOTHING)
+    presumption: PresumedOutcome = parameter(PresumedOutcome.NOTHING)
     timely: bool = parameter(False)  # no time-outs: nothing is late, and nothing fails
 
     # Stable storage.
@@ -396,17 +396,17 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
 
     def logs_start(self) -> bool:
         """True if the coordinator forces a record before it asks for votes."""
-        return self.presumption is not Presumption.ABORT
+        return self.presumption is not PresumedOutcome.ABORT
 
     def logs_decision(self, decision: Decision) -> bool:
         """True if the coordinator forces a record of this decision."""
-        return self.presumption is not Presumption.ABORT or decision is Decision.COMMIT
+        return self.presumption is not PresumedOutcome.ABORT or decision is Decision.COMMIT
 
     def acknowledges(self, decision: Decision) -> bool:
         """Participants acknowledge every decision except the presumed one."""
-        if self.presumption is Presumption.ABORT:
+        if self.presumption is PresumedOutcome.ABORT:
             return decision is Decision.COMMIT
-        return self.presumption is Presumption.NOTHING or decision is Decision.ABORT
+        return self.presumption is PresumedOutcome.NOTHING or decision is Decision.ABORT
 
     def awaits(self, decision: Decision) -> bool:
         """True if the coordinator keeps this decision until all have acknowledged it."""
@@ -414,7 +414,7 @@ class TwoPhaseCommitSystem(UnorderedNetwork[Message], CrashRestart, Partitions):
 
     def presumed(self) -> Decision:
         """The answer of a coordinator without information."""
-        return Decision.COMMIT if self.presumption is Presumption.COMMIT else Decision.ABORT
+        return Decision.COMMIT if self.presumption is PresumedOutcome.COMMIT else Decision.ABORT
 
     def can_commit(self) -> bool:
         """The coordinator has a Yes vote from every participant."""

@@ -6,7 +6,7 @@ from ...language import Map, Node, flaw, require, timeout
 from .bully import Bully, Status
 from .bully_messages import Coordinator
 from .chang_roberts import ChangRoberts
-from .ring import Message, Number, Process, RingLeaderElection
+from .ring import Message, Number, RingLeaderElection, RingProcess
 
 
 class FlawedRingLeaderElection(RingLeaderElection):
@@ -15,7 +15,7 @@ class FlawedRingLeaderElection(RingLeaderElection):
     duplicate_ids: bool = flaw("E01: two processes may have the same number")
     no_comparison: bool = flaw("E02: lower numbers are passed on too")
 
-    def all_different(self, numbers: Map[Process, Number]) -> bool:
+    def all_different(self, numbers: Map[RingProcess, Number]) -> bool:
         """E01 allows any numbering."""
         return self.duplicate_ids or super().all_different(numbers)
 

@@ -24,7 +24,7 @@ from ..environment.rings import is_between
 Number = Annotated[int, between(0, "numbers - 1")]
 
 
-class Process(Node):
+class RingProcess(Node):
     """A process on the ring."""
 
 
@@ -33,7 +33,7 @@ class Message:
     """A process's number on its way round the ring; `to` is its next receiver."""
 
     number: Number
-    to: Process
+    to: RingProcess
 
 
 class RingLeaderElection(Spec):
@@ -46,16 +46,16 @@ class RingLeaderElection(Spec):
     message is one that is never received. The announcement of the leader is left out.
     """
 
-    processes: OrderedNodes[Process]
+    processes: OrderedNodes[RingProcess]
     numbers: int = parameter(3, at_least=1, at_most=15)  # the size of the pool of numbers
 
-    number: Map[Process, Number] = each(0)  # valid once `numbered` is true
+    number: Map[RingProcess, Number] = each(0)  # valid once `numbered` is true
     numbered: bool = False  # whether the processes have their numbers
     messages: Set[Message] = empty()  # all that were ever sent
-    leaders: Set[Process] = empty()  # those that know their number to be the highest
+    leaders: Set[RingProcess] = empty()  # those that know their number to be the highest
 
     @action
-    def number_processes(self, numbers: Map[Process, Number]) -> None:
+    def number_processes(self, numbers: Map[RingProcess, Number]) -> None:
         """The processes are numbered, in any way that gives each a number of its own.
 
         This comes before the algorithm. A process knows its own number, and no other.
@@ -66,14 +66,14 @@ class RingLeaderElection(Spec):
         self.numbered = True
 
     @action
-    def start_election(self, process: Process, successor: Process) -> None:
+    def start_election(self, process: RingProcess, successor: RingProcess) -> None:
         """A process sends its number to its successor. Any process may start, at any time."""
         require(self.numbered)
         require(self.is_next(process, successor))
         self.messages.add(Message(self.number[process], successor))
 
     @deliver
-    def pass_on(self, message: Message, successor: Process) -> None:
+    def pass_on(self, message: Message, successor: RingProcess) -> None:
         """A process forwards a number above its own. Lower numbers go no further."""
         require(message in self.messages)
         require(self.is_next(message.to, successor))
@@ -91,11 +91,11 @@ class RingLeaderElection(Spec):
         """The number in the message is higher than the receiver's own."""
         return message.number > self.number[message.to]
 
-    def is_between(self, start: Process, middle: Process, end: Process) -> bool:
+    def is_between(self, start: RingProcess, middle: RingProcess, end: RingProcess) -> bool:
         """Going round the ring from `start`, `middle` comes before `end`."""
         return start != end and is_between(start, middle, end)
 
-    def is_next(self, process: Process, successor: Process) -> bool:
+    def is_next(self, process: RingProcess, successor: RingProcess) -> bool:
         """`successor` directly follows `process` on the ring."""
         return all(
             self.is_between(process, successor, other)
@@ -103,7 +103,7 @@ class RingLeaderElection(Spec):
             if other != process and other != successor
         )
 
-    def all_different(self, numbers: Map[Process, Number]) -> bool:
+    def all_different(self, numbers: Map[RingProcess, Number]) -> bool:
         """No two processes have the same number."""
         return all(
             process == other or numbers[process] != numbers[other]

@@ -36,7 +36,7 @@ from ...language import (
 )
 from ..environment import BoundedNetwork, Leases
 from .chubby_messages import Acquire, KeepAlive, Message, Renewed
-from .service import Client, Lease, Release, Token, Write
+from .service import Lease, LockClient, Release, Token, Write
 
 
 class Phase(Enum):
@@ -48,10 +48,10 @@ class Phase(Enum):
     EXPIRED = "expired"
 
 
-class Chubby(BoundedNetwork[Message], Leases[Client]):
+class Chubby(BoundedNetwork[Message], Leases[LockClient]):
     """Clients take turns to write to a file server. A token is a lock generation number (2.3)."""
 
-    clients: Nodes[Client]
+    clients: Nodes[LockClient]
     writing: bool = parameter(True)  # False leaves out the file server, which affects no lock
     sequencers: bool = parameter(True)  # the file server checks tokens (2.4)
     write_delay: int = parameter(1, at_least=0)  # if not: the ticks that a write may be under way
@@ -60,19 +60,19 @@ class Chubby(BoundedNetwork[Message], Leases[Client]):
     max_failovers: int = parameter(1, at_least=0)
 
     # The master
-    sessions: Set[Client] = durable(empty())
-    holder: Client | None = durable(None)
+    sessions: Set[LockClient] = durable(empty())
+    holder: LockClient | None = durable(None)
     generation: Token = durable(0)
-    waiting: Annotated[Seq[Client], at_most("len(clients)")] = durable(empty())
+    waiting: Annotated[Seq[LockClient], at_most("len(clients)")] = durable(empty())
     delayed: bool = durable(False)  # the lock is in its lock-delay
     delay: Annotated[int, between(0, "lock_delay")] = volatile(0)  # the ticks left of that
     master_up: bool = True
     failovers: Annotated[int, between(0, "max_failovers")] = 0
 
     # The clients
-    phase: Map[Client, Phase] = each(Phase.IDLE)
-    token: Map[Client, Token] = each(0)  # the newest that it has heard of
-    write_ticks: Map[Client, Annotated[int, between(0, "write_delay")]] = each(0)
+    phase: Map[LockClient, Phase] = each(Phase.IDLE)
+    token: Map[LockClient, Token] = each(0)  # the newest that it has heard of
+    write_ticks: Map[LockClient, Annotated[int, between(0, "write_delay")]] = each(0)
 
     last: Token = 0  # the file server: the token of the last write that it has accepted
 
@@ -88,7 +88,7 @@ class Chubby(BoundedNetwork[Message], Leases[Client]):
     # Sessions and KeepAlives (2.8)
 
     @timeout
-    def keep_alive(self, client: Client) -> None:
+    def keep_alive(self, client: LockClient) -> None:
         """A client calls KeepAlive, and abandons its previous call."""
         require(self.phase[client] is not Phase.EXPIRED)
         self.network = {m for m in self.network if not (isinstance(m, Renewed) and m.to == client)}
@@ -113,7 +113,7 @@ class Chubby(BoundedNetwork[Message], Leases[Client]):
             self.learn(message.to, message.token)
 
     @timeout
-    def end_grace(self, client: Client) -> None:
+    def end_grace(self, client: LockClient) -> None:
         """A client in jeopardy gives up its session, after a grace period of any length."""
         require(self.phase[client] is not Phase.EXPIRED and self.trusted[client] == 0)
         self.phase[client] = Phase.EXPIRED
@@ -121,7 +121,7 @@ class Chubby(BoundedNetwork[Message], Leases[Client]):
         self.drop_lease(client)
 
     @timeout
-    def expire(self, client: Client) -> None:
+    def expire(self, client: LockClient) -> None:
         """The master ends a session whose lease has run out. Its lock gets a lock-delay (2.4)."""
         require(self.master_up and client in self.sessions and self.promised[client] == 0)
         self.sessions.remove(client)
@@ -135,14 +135,14 @@ class Chubby(BoundedNetwork[Message], Leases[Client]):
     # Locks and sequencers (2.4)
 
     @request
-    def acquire(self, client: Client) -> None:
+    def acquire(self, client: LockClient) -> None:
         """A client asks for the lock."""
         require(self.phase[client] is Phase.IDLE)
         self.phase[client] = Phase.WAITING
         self.send(Acquire(client))
 
     @timeout
-    def acquire_again(self, client: Client) -> None:
+    def acquire_again(self, client: LockClient) -> None:
         """A client that waits repeats its request."""
         require(self.phase[client] is Phase.WAITING)
         self.send(Acquire(client))
@@ -164,7 +164,7 @@ class Chubby(BoundedNetwork[Message], Leases[Client]):
         self.learn(message.to, message.token)
 
     @request
-    def write(self, client: Client) -> None:
+    def write(self, client: LockClient) -> None:
         """A holder sends a write with its token."""
         require(self.writing and self.may_write(client))
         self.send(Write(self.token[client], client))
@@ -179,7 +179,7 @@ class Chubby(BoundedNetwork[Message], Leases[Client]):
             self.last = message.token
 
     @request
-    def release(self, client: Client) -> None:
+    def release(self, client: LockClient) -> None:
         """A holder gives the lock back. Without sequencers it first waits for its writes."""
         require(self.phase[client] is Phase.HOLDING)
         require(self.sequencers or Write(self.token[client], client) not in self.network)
@@ -236,7 +236,7 @@ class Chubby(BoundedNetwork[Message], Leases[Client]):
             self.generation += 1
             self.send(Lease(self.generation, client))
 
-    def learn(self, client: Client, token: int) -> None:
+    def learn(self, client: LockClient, token: int) -> None:
         """A client takes a new grant if it waits. It returns one that it has no use for."""
         if self.phase[client] is Phase.WAITING and token > self.token[client]:
             self.phase[client] = Phase.HOLDING
@@ -245,12 +245,12 @@ class Chubby(BoundedNetwork[Message], Leases[Client]):
             self.token[client] = max(self.token[client], token)
             self.send(Release(token, client))
 
-    def stop_waiting(self, client: Client) -> None:
+    def stop_waiting(self, client: LockClient) -> None:
         """A session that has ended leaves the queue."""
         if client in self.waiting:
             self.waiting.remove(client)
 
-    def may_write(self, client: Client) -> bool:
+    def may_write(self, client: LockClient) -> bool:
         """The client has the lock, and its session is not in jeopardy."""
         return self.phase[client] is Phase.HOLDING and self.trusted[client] > 0
 

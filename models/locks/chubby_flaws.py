@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ...language import flaw, restart
 from .chubby import Chubby, Phase
-from .service import Client, Release, Write
+from .service import LockClient, Release, Write
 
 
 class FlawedChubby(Chubby):
@@ -33,7 +33,7 @@ class FlawedChubby(Chubby):
             for client in self.clients:
                 self.promised[client] = 0
 
-    def stop_waiting(self, client: Client) -> None:
+    def stop_waiting(self, client: LockClient) -> None:
         """K03 leaves the session in the queue."""
         if not self.grant_after_wait_without_lease_check:
             super().stop_waiting(client)
@@ -50,7 +50,7 @@ class FlawedChubby(Chubby):
         """K06 accepts any release."""
         return self.unlock_by_name or super().may_release(message)
 
-    def may_write(self, client: Client) -> bool:
+    def may_write(self, client: LockClient) -> bool:
         """`writes_in_jeopardy` does not look at the lease."""
         if self.writes_in_jeopardy:
             return self.phase[client] is Phase.HOLDING

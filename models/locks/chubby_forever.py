@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ...language import Set, action, assume, crash, require, restart, witness
 from .chubby import Chubby, Phase
-from .service import Client
+from .service import LockClient
 
 
 class ChubbyForever(Chubby):
@@ -22,7 +22,7 @@ class ChubbyForever(Chubby):
         return not self.writing
 
     @crash
-    def crash_client(self, client: Client) -> None:
+    def crash_client(self, client: LockClient) -> None:
         """A client crashes. The master learns of it only when the lease runs out (2.8)."""
         require(self.phase[client] is not Phase.EXPIRED)
         self.phase[client] = Phase.EXPIRED
@@ -30,7 +30,7 @@ class ChubbyForever(Chubby):
         self.drop_lease(client)
 
     @restart
-    def open_session(self, client: Client) -> None:
+    def open_session(self, client: LockClient) -> None:
         """A client opens a new session once its old one is over (2.8)."""
         require(self.master_up and not self.network)
         require(self.phase[client] is Phase.EXPIRED and client not in self.sessions)

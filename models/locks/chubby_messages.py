@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from ...language import record
-from .service import Client, Lease, Release, Token, Write
+from .service import Lease, LockClient, Release, Token, Write
 
 
 @record
 class KeepAlive:
     """A client to the master: extend the lease of my session (2.8)."""
 
-    client: Client
+    client: LockClient
 
 
 @record
@@ -18,14 +18,14 @@ class Renewed:
     """The reply to a KeepAlive. It repeats the token if the session has the lock."""
 
     token: Token
-    to: Client
+    to: LockClient
 
 
 @record
 class Acquire:
     """A client to the master: I wait for the lock (2.6). The answer is a `Lease`."""
 
-    client: Client
+    client: LockClient
 
 
 Message = KeepAlive | Renewed | Acquire | Lease | Release | Write

@@ -28,7 +28,7 @@ from ...language import (
 Token = Annotated[int, between(0, "max_token")]  # the first token is above 0; 0 is none
 
 
-class Client(Node):
+class LockClient(Node):
     """A process that needs exclusive write access to the storage."""
 
 
@@ -37,7 +37,7 @@ class Lease:
     """The lock service to a client: the lock is yours for some time, and this is its token."""
 
     token: Token
-    to: Client
+    to: LockClient
 
 
 @record
@@ -45,7 +45,7 @@ class Release:
     """A client to the lock service: release the lease with this token."""
 
     token: Token
-    client: Client
+    client: LockClient
 
 
 @record
@@ -53,7 +53,7 @@ class Write:
     """A client to the storage: a write, with the token of its lease."""
 
     token: Token
-    client: Client
+    client: LockClient
 
 
 Message = Lease | Release | Write
@@ -72,7 +72,7 @@ class LockService(Spec):
     written.
     """
 
-    clients: Nodes[Client]
+    clients: Nodes[LockClient]
     max_token: int = parameter(2, at_least=1, at_most=15)
 
     # The lock service
@@ -81,7 +81,7 @@ class LockService(Spec):
     newest: Token = durable(0)  # the last token that it has given
 
     # The clients: the token of the lock that each believes it holds
-    believed: Map[Client, Token] = each(0)
+    believed: Map[LockClient, Token] = each(0)
 
     # The storage: the writes it has accepted, and the token of the last of them
     accepted: Set[Write] = empty()
@@ -90,7 +90,7 @@ class LockService(Spec):
     messages: Set[Message] = empty()  # all that were ever sent
 
     @action
-    def grant(self, client: Client, token: Token) -> None:
+    def grant(self, client: LockClient, token: Token) -> None:
         """The service gives the free lock to a client, with a token above all before."""
         require(not self.locked)
         require(token > self.newest)
@@ -113,7 +113,7 @@ class LockService(Spec):
         self.believed[lease.to] = lease.token
 
     @request
-    def write(self, client: Client) -> None:
+    def write(self, client: LockClient) -> None:
         """A client that believes it holds the lock sends a write, with its token."""
         require(self.believed[client] > 0)
         self.messages.add(Write(self.believed[client], client))
@@ -127,7 +127,7 @@ class LockService(Spec):
         self.last = message.token
 
     @request
-    def release(self, client: Client) -> None:
+    def release(self, client: LockClient) -> None:
         """A client that believes it holds the lock gives it back."""
         require(self.believed[client] > 0)
         self.messages.add(Release(self.believed[client], client))

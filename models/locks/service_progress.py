@@ -17,7 +17,7 @@ from ...language import (
     weak_fairness,
     witness,
 )
-from .service import Client, LockService, Token
+from .service import LockClient, LockService, Token
 
 
 class LockServiceProgress(LockService):
@@ -33,20 +33,20 @@ class LockServiceProgress(LockService):
     queue: bool = parameter(True)  # first come, first served; otherwise any client that waits
 
     # The clients that wait, in the order of their requests
-    waiting: Annotated[Seq[Client], at_most("len(clients)")] = durable(empty())
+    waiting: Annotated[Seq[LockClient], at_most("len(clients)")] = durable(empty())
 
     service_grants = weak_fairness("grant", per="client")
     leases_expire = weak_fairness("expire")
     tokens_last = weak_fairness("renumber")
 
     @request
-    def ask(self, client: Client) -> None:
+    def ask(self, client: LockClient) -> None:
         """The service receives the request of a client that neither waits nor has the lock."""
         require(not self.waits(client) and not self.has_lease(client))
         self.waiting.append(client)
 
     @action
-    def grant(self, client: Client, token: Token) -> None:
+    def grant(self, client: LockClient, token: Token) -> None:
         """The service gives the free lock to a client that waits, with the next token."""
         require(self.waits(client))
         require(not self.queue or self.waiting[0] == client)
@@ -65,11 +65,11 @@ class LockServiceProgress(LockService):
         self.accepted = {replace(w, token=w.token - 1) for w in self.accepted if w.token > 1}
         self.messages = {replace(m, token=m.token - 1) for m in self.messages if m.token > 1}
 
-    def waits(self, client: Client) -> bool:
+    def waits(self, client: LockClient) -> bool:
         """The client has asked for the lock, and has not got it since."""
         return client in self.waiting
 
-    def has_lease(self, client: Client) -> bool:
+    def has_lease(self, client: LockClient) -> bool:
         """The current lease is the client's."""
         return any(lease.to == client for lease in self.leases)
 

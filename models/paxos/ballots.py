@@ -16,7 +16,7 @@ from ...language import (
     refines,
     require,
 )
-from .consensus import Value
+from .consensus import ProposedValue
 from .spec import Accept, Accepted, Message, Paxos, Prepare, Promise
 from .voting import Acceptor, Ballot, BallotOrNone, Vote
 
@@ -38,7 +38,7 @@ class Ballots(Spec):
     """
 
     acceptors: Nodes[Acceptor]
-    values: Nodes[Value]
+    values: Nodes[ProposedValue]
     ballots: int = parameter(2, at_least=1, at_most=8)
 
     opened: Set[Ballot] = empty()  # ballots for which promises were asked
@@ -62,7 +62,7 @@ class Ballots(Spec):
         self.reports.add(Report(acceptor, ballot, self.last_vote[acceptor]))
 
     @action
-    def propose(self, ballot: Ballot, value: Value, quorum: Set[Acceptor]) -> None:
+    def propose(self, ballot: Ballot, value: ProposedValue, quorum: Set[Acceptor]) -> None:
         """A leader proposes the latest value that a quorum reports, if any (phase 2 (a))."""
         require(is_quorum(quorum, self.acceptors))
         require(all(one.ballot != ballot for one in self.proposals))
@@ -85,7 +85,7 @@ class Ballots(Spec):
         """The ballot of a vote; -1 for none."""
         return -1 if vote is None else vote.ballot
 
-    def value_of(self, vote: Vote | None) -> Value | None:
+    def value_of(self, vote: Vote | None) -> ProposedValue | None:
         """The value of a vote, if there is one."""
         return None if vote is None else vote.value
 

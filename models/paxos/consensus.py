@@ -5,7 +5,7 @@ from __future__ import annotations
 from ...language import Node, Nodes, Set, Spec, action, empty, require
 
 
-class Value(Node):
+class ProposedValue(Node):
     """A value that may be proposed. Values are interchangeable."""
 
 
@@ -16,24 +16,24 @@ class Consensus(Spec):
     There are no processes or messages: one step chooses. Consensus algorithms refine this spec.
     """
 
-    values: Nodes[Value]
+    values: Nodes[ProposedValue]
 
-    chosen: Set[Value] = empty()  # the values that are chosen: none, or one
+    chosen: Set[ProposedValue] = empty()  # the values that are chosen: none, or one
 
     @action
-    def choose_value(self, value: Value) -> None:
+    def choose_value(self, value: ProposedValue) -> None:
         """A value becomes chosen, as long as none is."""
         require(not self.chosen)
         self.chosen.add(value)
 
-    def choosable(self) -> Set[Value]:
+    def choosable(self) -> Set[ProposedValue]:
         """All values: each counts as proposed."""
         return self.values
 
-    def proposed(self, value: Value) -> bool:
+    def proposed(self, value: ProposedValue) -> bool:
         """Every value counts as proposed."""
         return True
 
-    def is_chosen(self, value: Value) -> bool:
+    def is_chosen(self, value: ProposedValue) -> bool:
         """The value is chosen."""
         return value in self.chosen

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ...language import Set, flaw, is_quorum
-from .consensus import Value
+from .consensus import ProposedValue
 from .spec import Paxos, Promise
 from .voting import Acceptor, Voting
 
@@ -14,11 +14,11 @@ class FlawedVoting(Voting):
     ignore_reported: bool = flaw("P04: an acceptor votes without asking whether the value is safe")
     ballot_reuse: bool = flaw("P10: acceptors vote for different values in one ballot")
 
-    def some_quorum_shows_safe_at(self, ballot: int, value: Value) -> bool:
+    def some_quorum_shows_safe_at(self, ballot: int, value: ProposedValue) -> bool:
         """P04 treats every value as safe."""
         return self.ignore_reported or super().some_quorum_shows_safe_at(ballot, value)
 
-    def no_other_value_at(self, ballot: int, value: Value) -> bool:
+    def no_other_value_at(self, ballot: int, value: ProposedValue) -> bool:
         """P10 ignores the other votes of the ballot."""
         return self.ballot_reuse or super().no_other_value_at(ballot, value)
 
@@ -31,7 +31,7 @@ class FlawedPaxos(Paxos):
     accept_without_check: bool = flaw("P06: an acceptor votes whatever it has promised")
     quorum_half: bool = flaw("P15: half of the acceptors pass for a quorum")
 
-    def adopt_reported_value(self, bal: int, val: Value, quorum: Set[Acceptor]) -> None:
+    def adopt_reported_value(self, bal: int, val: ProposedValue, quorum: Set[Acceptor]) -> None:
         """P04 allows any value."""
         if not self.ignore_reported:
             super().adopt_reported_value(bal, val, quorum)

@@ -29,11 +29,11 @@ from .voting import Acceptor, Ballot, BallotOrNone
 Slot = Annotated[int, between(1, "slots")]
 
 
-class Command(Node):
+class ClientCommand(Node):
     """A client's command to the state machine."""
 
 
-class Replica(Node):
+class PaxosReplica(Node):
     """A process that executes the chosen commands in slot order."""
 
 
@@ -42,7 +42,7 @@ class Vote:
     """A vote for a command in a ballot; None is the command that does nothing, a no-op."""
 
     ballot: Ballot
-    value: Command | None
+    value: ClientCommand | None
 
 
 @record
@@ -67,7 +67,7 @@ class Accept:
 
     ballot: Ballot
     slot: Slot
-    value: Command | None
+    value: ClientCommand | None
 
 
 @record
@@ -89,8 +89,8 @@ class MultiPaxos(Spec):
     """
 
     acceptors: Nodes[Acceptor]
-    replicas: Nodes[Replica]
-    commands: Nodes[Command]
+    replicas: Nodes[PaxosReplica]
+    commands: Nodes[ClientCommand]
     ballots: int = parameter(2, at_least=1, at_most=4)
     slots: int = parameter(2, at_least=1, at_most=4)
 
@@ -104,8 +104,10 @@ class MultiPaxos(Spec):
     accepts: Set[Accept] = empty()
     accepted: Set[Accepted] = empty()
 
-    last_slot: Map[Replica, Annotated[int, between(0, "slots")]] = each(0)  # executed last
-    executed: Map[Replica, Annotated[Seq[Command | None], at_most("slots")]] = each(empty())
+    last_slot: Map[PaxosReplica, Annotated[int, between(0, "slots")]] = each(0)  # executed last
+    executed: Map[PaxosReplica, Annotated[Seq[ClientCommand | None], at_most("slots")]] = each(
+        empty()
+    )
 
     @action
     def phase_1a(self, ballot: Ballot) -> None:
@@ -142,7 +144,7 @@ class MultiPaxos(Spec):
                 self.fill_gap(ballot, slot)
 
     @request
-    def propose(self, ballot: Ballot, command: Command) -> None:
+    def propose(self, ballot: Ballot, command: ClientCommand) -> None:
         """A leader asks for votes for a client's command, in the slot after all others."""
         require(ballot in self.leading)
         slot = 1 + max((a.slot for a in self.accepts if a.ballot == ballot), default=0)
@@ -160,7 +162,7 @@ class MultiPaxos(Spec):
         self.accepted.add(Accepted(acceptor, accept.ballot, accept.slot))
 
     @action
-    def execute(self, replica: Replica, accept: Accept) -> None:
+    def execute(self, replica: PaxosReplica, accept: Accept) -> None:
         """A replica executes the command chosen in its next slot."""
         require(accept in self.accepts)
         require(self.is_next(replica, accept.slot))
@@ -191,7 +193,7 @@ class MultiPaxos(Spec):
         """The leader proposes a no-op, so that the later slots can be executed."""
         self.accepts.add(Accept(ballot, slot, None))
 
-    def is_next(self, replica: Replica, slot: int) -> bool:
+    def is_next(self, replica: PaxosReplica, slot: int) -> bool:
         """The slot directly follows the last one that the replica has executed."""
         return slot == self.last_slot[replica] + 1
 

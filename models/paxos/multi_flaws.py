@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Annotated
 
 from ...language import Set, action, at_most, empty, flaw, require
-from .multi import Accept, MultiPaxos, Promise, Replica, Vote
+from .multi import Accept, MultiPaxos, PaxosReplica, Promise, Vote
 from .multi_disk_loss import MultiPaxosDiskLoss
 from .voting import Acceptor
 
@@ -21,7 +21,7 @@ class FlawedMultiPaxos(MultiPaxos):
     )
     multi_gap_never_filled: bool = flaw("P19: a new leader leaves the gaps that it finds")
 
-    def is_next(self, replica: Replica, slot: int) -> bool:
+    def is_next(self, replica: PaxosReplica, slot: int) -> bool:
         """P17 allows any later slot."""
         if self.multi_gap_skip:
             return slot > self.last_slot[replica]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ...language import Set, action, deliver, empty, request, require, witness
 from ..environment import CrashRestart
-from .multi import Accept, Command, MultiPaxos, Prepare, Replica
+from .multi import Accept, ClientCommand, MultiPaxos, PaxosReplica, Prepare
 from .voting import Acceptor, Ballot
 
 
@@ -49,7 +49,7 @@ class MultiPaxosSystem(MultiPaxos, CrashRestart[Acceptor]):
         super().lead(ballot, quorum)
 
     @request
-    def propose(self, ballot: Ballot, command: Command) -> None:
+    def propose(self, ballot: Ballot, command: ClientCommand) -> None:
         """A leader takes commands until it is refused."""
         require(ballot not in self.resigned)
         super().propose(ballot, command)
@@ -61,7 +61,7 @@ class MultiPaxosSystem(MultiPaxos, CrashRestart[Acceptor]):
         super().phase_2b(acceptor, accept)
 
     @action
-    def execute(self, replica: Replica, accept: Accept) -> None:
+    def execute(self, replica: PaxosReplica, accept: Accept) -> None:
         """A replica learns from a leader that still counts votes."""
         require(accept.ballot not in self.resigned)
         super().execute(replica, accept)

@@ -16,7 +16,7 @@ from ...language import (
     within,
     witness,
 )
-from .consensus import Value
+from .consensus import ProposedValue
 from .system import Accept, Message, PaxosSystem, Prepare, Promise, Proposer
 from .voting import Ballot, Vote
 
@@ -60,7 +60,7 @@ class PaxosProgress(PaxosSystem):
     proposers_retry = weak_fairness("propose", "renumber")
 
     @request
-    def propose(self, proposer: Proposer, ballot: Ballot, value: Value) -> None:
+    def propose(self, proposer: Proposer, ballot: Ballot, value: ProposedValue) -> None:
         """A proposer whose last ballot has failed begins one above all others (2.4)."""
         require(self.may_retry(proposer))
         require(self.proposal[proposer] is None or self.proposal[proposer] == value)

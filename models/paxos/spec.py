@@ -18,7 +18,7 @@ from ...language import (
     refines,
     require,
 )
-from .consensus import Value
+from .consensus import ProposedValue
 from .voting import Acceptor, Ballot, BallotOrNone, Vote, Voting
 
 
@@ -36,7 +36,7 @@ class Promise:
     acc: Acceptor
     bal: Ballot
     mbal: BallotOrNone
-    mval: Value | None
+    mval: ProposedValue | None
 
 
 @record
@@ -44,7 +44,7 @@ class Accept:
     """2a, an accept request: the leader of `bal` asks for votes for `val`."""
 
     bal: Ballot
-    val: Value
+    val: ProposedValue
 
 
 @record
@@ -53,7 +53,7 @@ class Accepted:
 
     acc: Acceptor
     bal: Ballot
-    val: Value
+    val: ProposedValue
 
 
 Message = Prepare | Promise | Accept | Accepted
@@ -69,12 +69,12 @@ class Paxos(Spec):
     """
 
     acceptors: Nodes[Acceptor]
-    values: Nodes[Value]
+    values: Nodes[ProposedValue]
     ballots: int = parameter(2, at_least=1, at_most=8)
 
     max_bal: Map[Acceptor, BallotOrNone] = each(-1)  # the highest ballot it has taken part in
     max_v_bal: Map[Acceptor, BallotOrNone] = each(-1)  # the ballot of its last vote
-    max_val: Map[Acceptor, Value | None] = each(None)  # the value of its last vote
+    max_val: Map[Acceptor, ProposedValue | None] = each(None)  # the value of its last vote
     messages: Set[Message] = empty()  # every message sent so far
 
     @action
@@ -91,7 +91,7 @@ class Paxos(Spec):
         self.messages.add(Promise(acc, prepare.bal, self.max_v_bal[acc], self.max_val[acc]))
 
     @action
-    def phase_2a(self, bal: Ballot, val: Value, quorum: Set[Acceptor]) -> None:
+    def phase_2a(self, bal: Ballot, val: ProposedValue, quorum: Set[Acceptor]) -> None:
         """The leader, promised by a quorum, sends accept requests for one value (phase 2 (a)).
 
         The value is that of the latest vote that the quorum reports, or any if it reports none.
@@ -112,7 +112,7 @@ class Paxos(Spec):
         self.max_val[acc] = accept.val
         self.messages.add(Accepted(acc, accept.bal, accept.val))
 
-    def adopt_reported_value(self, bal: int, val: Value, quorum: Set[Acceptor]) -> None:
+    def adopt_reported_value(self, bal: int, val: ProposedValue, quorum: Set[Acceptor]) -> None:
         """P2c: if the quorum reports any votes, `val` must be the value of the latest."""
         reports = {p for p in self.promises(bal) if p.acc in quorum and p.mbal >= 0}
         if len(reports) > 0:
@@ -167,22 +167,22 @@ class Paxos(Spec):
 
     # Predicates for the invariants
 
-    def choosable(self) -> Set[Value]:
+    def choosable(self) -> Set[ProposedValue]:
         """All values."""
         return self.values
 
-    def proposed(self, value: Value) -> bool:
+    def proposed(self, value: ProposedValue) -> bool:
         """A 2a message carries the value."""
         return any(self.asked_for(bal, value) for bal in range(self.ballots))
 
-    def is_chosen(self, value: Value) -> bool:
+    def is_chosen(self, value: ProposedValue) -> bool:
         """A quorum has voted for the value in some ballot."""
         return any(
             self.is_majority({a for a in self.acceptors if self.voted_for(a, bal, value)})
             for bal in range(self.ballots)
         )
 
-    def voted_for(self, acceptor: Acceptor, ballot: int, value: Value) -> bool:
+    def voted_for(self, acceptor: Acceptor, ballot: int, value: ProposedValue) -> bool:
         """The acceptor has sent this 2b message."""
         return Accepted(acceptor, ballot, value) in self.messages
 
@@ -190,11 +190,11 @@ class Paxos(Spec):
         """The acceptor's current promise is for a higher ballot."""
         return self.max_bal[acceptor] > ballot
 
-    def asked_for(self, ballot: int, value: Value) -> bool:
+    def asked_for(self, ballot: int, value: ProposedValue) -> bool:
         """A 2a message has been sent."""
         return Accept(ballot, value) in self.messages
 
-    def reported(self, acceptor: Acceptor, ballot: int, value: Value) -> bool:
+    def reported(self, acceptor: Acceptor, ballot: int, value: ProposedValue) -> bool:
         """A 1b message names the vote."""
         return any(
             isinstance(m, Promise) and m.acc == acceptor and m.mbal == ballot and m.mval == value
@@ -216,6 +216,6 @@ class Paxos(Spec):
         """The acceptor's stored vote is in this ballot or a later one."""
         return self.max_v_bal[acceptor] >= ballot
 
-    def last_vote(self, acceptor: Acceptor, ballot: int, value: Value) -> bool:
+    def last_vote(self, acceptor: Acceptor, ballot: int, value: ProposedValue) -> bool:
         """The acceptor has stored this as its last vote."""
         return self.max_v_bal[acceptor] == ballot and self.max_val[acceptor] == value

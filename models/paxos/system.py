@@ -27,7 +27,7 @@ from ...language import (
     within,
 )
 from ..environment import CrashRestart, UnorderedNetwork
-from .consensus import Value
+from .consensus import ProposedValue
 from .voting import Acceptor, Ballot, BallotOrNone, Vote, Voting
 
 
@@ -70,7 +70,7 @@ class Accept:
 
     to: Acceptor
     ballot: Ballot
-    value: Value
+    value: ProposedValue
 
 
 @record
@@ -80,7 +80,7 @@ class Accepted:
     sender: Acceptor
     to: Learner
     ballot: Ballot
-    value: Value
+    value: ProposedValue
 
 
 Message = Prepare | Promise | Accept | Accepted
@@ -100,7 +100,7 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
     proposers: Nodes[Proposer]
     acceptors: Nodes[Acceptor]
     learners: Nodes[Learner]
-    values: Nodes[Value]
+    values: Nodes[ProposedValue]
     ballots: int = parameter(2, at_least=1, at_most=8)
     proposers_crash: bool = parameter(False)  # otherwise only acceptors crash
     tells_learners: bool = parameter(True)  # false: no 2b messages; learners read the votes
@@ -110,7 +110,7 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
     # promises it has, with the latest vote that they report.
     tried: Map[Proposer, BallotOrNone] = durable(each(-1))
     phase: Map[Proposer, Phase] = volatile(each(Phase.IDLE))
-    proposal: Map[Proposer, Value | None] = volatile(each(None))
+    proposal: Map[Proposer, ProposedValue | None] = volatile(each(None))
     promised_by: Map[Proposer, Set[Acceptor]] = volatile(each(empty()))
     latest: Map[Proposer, Vote | None] = volatile(each(None))
     proposer_up: Map[Proposer, bool] = each(True)
@@ -124,14 +124,14 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
 
     # History: the owner of each number, requested values, votes cast, learned values.
     owner: Map[Ballot, Proposer | None] = each(None)
-    requested: Set[Value] = empty()
+    requested: Set[ProposedValue] = empty()
     votes: Map[Acceptor, Set[Vote]] = each(empty())
-    decided: Map[Learner, Set[Value]] = each(empty())
+    decided: Map[Learner, Set[ProposedValue]] = each(empty())
 
     # Proposers
 
     @request
-    def propose(self, proposer: Proposer, ballot: Ballot, value: Value) -> None:
+    def propose(self, proposer: Proposer, ballot: Ballot, value: ProposedValue) -> None:
         """Asked by a client, a proposer sends prepare requests with a new number (2.2, 1 (a)).
 
         It abandons its current ballot. The number is its own, and above all that it has used (2.5).
@@ -330,22 +330,22 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
 
     # Predicates for the invariants, and the refinement mapping
 
-    def choosable(self) -> Set[Value]:
+    def choosable(self) -> Set[ProposedValue]:
         """All values."""
         return self.values
 
-    def proposed(self, value: Value) -> bool:
+    def proposed(self, value: ProposedValue) -> bool:
         """A client has requested the value."""
         return value in self.requested
 
-    def is_chosen(self, value: Value) -> bool:
+    def is_chosen(self, value: ProposedValue) -> bool:
         """A quorum has voted for the value in some ballot."""
         return any(
             self.is_majority({a for a in self.acceptors if self.voted_for(a, ballot, value)})
             for ballot in range(self.ballots)
         )
 
-    def voted_for(self, acceptor: Acceptor, ballot: int, value: Value) -> bool:
+    def voted_for(self, acceptor: Acceptor, ballot: int, value: ProposedValue) -> bool:
         """The acceptor has cast this vote at some time."""
         return Vote(ballot, value) in self.votes[acceptor]
 
@@ -357,7 +357,7 @@ class PaxosSystem(UnorderedNetwork[Message], CrashRestart[Acceptor]):
         """The learners."""
         return self.learners
 
-    def learned(self, listener: Learner, value: Value) -> bool:
+    def learned(self, listener: Learner, value: ProposedValue) -> bool:
         """The learner has learned the value; without `tells_learners`, it could learn it."""
         if self.tells_learners:
             return value in self.decided[listener]

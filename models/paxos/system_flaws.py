@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Annotated
 
 from ...language import Map, Set, between, crash, each, flaw, require, timeout, volatile
-from .consensus import Value
+from .consensus import ProposedValue
 from .system import Learner, PaxosSystem, Phase, Promise, Proposer
 from .voting import Acceptor, Vote
 
@@ -138,17 +138,17 @@ class FlawedPaxosSystem(PaxosSystem):
             return {a for a in self.acceptors if self.has_value(self.heard[learner][a], vote.value)}
         return super().agreeing(learner, vote)
 
-    def has_value(self, vote: Vote | None, value: Value) -> bool:
+    def has_value(self, vote: Vote | None, value: ProposedValue) -> bool:
         """There is a vote, and it is for the value."""
         return vote is not None and vote.value == value
 
-    def learned(self, listener: Learner, value: Value) -> bool:
+    def learned(self, listener: Learner, value: ProposedValue) -> bool:
         """Without `tells_learners`, P13 extends the values that a learner could learn."""
         if self.learner_crosses_ballots and not self.tells_learners:
             return self.seems_chosen(value)
         return super().learned(listener, value)
 
-    def seems_chosen(self, value: Value) -> bool:
+    def seems_chosen(self, value: ProposedValue) -> bool:
         """With P13, a majority has voted for the value, in any ballots."""
         voters = {a for a in self.acceptors if any(v.value == value for v in self.votes[a])}
         return self.learner_crosses_ballots and self.is_majority(voters)

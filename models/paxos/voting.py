@@ -20,7 +20,7 @@ from ...language import (
     refines,
     require,
 )
-from .consensus import Consensus, Value
+from .consensus import Consensus, ProposedValue
 
 Ballot = Annotated[int, between(0, "ballots - 1")]
 BallotOrNone = Annotated[int, between(-1, "ballots - 1")]  # -1: none yet
@@ -35,7 +35,7 @@ class Vote:
     """A vote for a value in a ballot."""
 
     ballot: Ballot
-    value: Value
+    value: ProposedValue
 
 
 class Voting(Spec):
@@ -47,7 +47,7 @@ class Voting(Spec):
     """
 
     acceptors: Nodes[Acceptor]
-    values: Nodes[Value]
+    values: Nodes[ProposedValue]
     ballots: int = parameter(2, at_least=1, at_most=8)
 
     votes: Map[Acceptor, Set[Vote]] = each(empty())  # the votes that each has cast
@@ -60,7 +60,7 @@ class Voting(Spec):
         self.max_bal[acceptor] = ballot
 
     @action
-    def vote_for(self, acceptor: Acceptor, ballot: Ballot, value: Value) -> None:
+    def vote_for(self, acceptor: Acceptor, ballot: Ballot, value: ProposedValue) -> None:
         """An acceptor casts its one vote of a ballot, for a safe value that no vote contests."""
         require(self.max_bal[acceptor] <= ballot)
         require(self.did_not_vote_at(acceptor, ballot))
@@ -69,7 +69,7 @@ class Voting(Spec):
         self.votes[acceptor].add(Vote(ballot, value))
         self.max_bal[acceptor] = ballot
 
-    def voted_for(self, acceptor: Acceptor, ballot: int, value: Value) -> bool:
+    def voted_for(self, acceptor: Acceptor, ballot: int, value: ProposedValue) -> bool:
         """The acceptor has voted for the value in the ballot."""
         return Vote(ballot, value) in self.votes[acceptor]
 
@@ -77,7 +77,7 @@ class Voting(Spec):
         """The acceptor has cast no vote in the ballot."""
         return all(vote.ballot != ballot for vote in self.votes[acceptor])
 
-    def no_other_value_at(self, ballot: int, value: Value) -> bool:
+    def no_other_value_at(self, ballot: int, value: ProposedValue) -> bool:
         """Every vote cast in the ballot is for this value."""
         return all(
             vote.value == value
@@ -86,12 +86,12 @@ class Voting(Spec):
             if vote.ballot == ballot
         )
 
-    def chosen_at(self, ballot: int, value: Value) -> bool:
+    def chosen_at(self, ballot: int, value: ProposedValue) -> bool:
         """A quorum has voted for the value in the ballot."""
         voters = {a for a in self.acceptors if self.voted_for(a, ballot, value)}
         return is_quorum(voters, self.acceptors)
 
-    def some_quorum_shows_safe_at(self, ballot: int, value: Value) -> bool:
+    def some_quorum_shows_safe_at(self, ballot: int, value: ProposedValue) -> bool:
         """ShowsSafeAt, for some quorum: no other value can be chosen below `ballot`.
 
         The quorum has promised `ballot`, and its latest vote below that, if any, is for this value.
@@ -109,7 +109,7 @@ class Voting(Spec):
             and all(self.did_not_vote_at(a, skipped) for skipped in range(last + 1, ballot))
         }
 
-    def shows_safe_at(self, silent: Set[Acceptor], last: int, value: Value) -> bool:
+    def shows_safe_at(self, silent: Set[Acceptor], last: int, value: ProposedValue) -> bool:
         """`silent` is a quorum, and a member voted for the value in `last`, unless that is -1."""
         return is_quorum(silent, self.acceptors) and (
             last == -1 or any(self.voted_for(a, last, value) for a in silent)
@@ -119,15 +119,15 @@ class Voting(Spec):
         """The acceptor's current promise is for a higher ballot."""
         return self.max_bal[acceptor] > ballot
 
-    def choosable(self) -> Set[Value]:
+    def choosable(self) -> Set[ProposedValue]:
         """All values."""
         return self.values
 
-    def proposed(self, value: Value) -> bool:
+    def proposed(self, value: ProposedValue) -> bool:
         """Every value counts as proposed."""
         return True
 
-    def is_chosen(self, value: Value) -> bool:
+    def is_chosen(self, value: ProposedValue) -> bool:
         """A quorum has voted for the value in some ballot."""
         return any(self.chosen_at(ballot, value) for ballot in range(self.ballots))
 

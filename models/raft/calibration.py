@@ -34,11 +34,11 @@ from ...language import (
 )
 
 
-class Value(Node):
+class ClientCommand(Node):
     """A client's command."""
 
 
-class Variant(Enum):
+class FaultVariant(Enum):
     """The faults: none, lost messages, restarts, or both and duplicated messages."""
 
     PROTO = "proto"
@@ -68,7 +68,7 @@ class Entry:
     """An entry of a log."""
 
     term: Term
-    value: Value
+    value: ClientCommand
 
 
 @record
@@ -134,12 +134,12 @@ class RaftCore(Spec):
     """
 
     servers: Nodes
-    values: Nodes[Value]
+    values: Nodes[ClientCommand]
     max_term: int = parameter(2, at_least=1, at_most=7)
     max_log: int = parameter(0, at_least=0, at_most=7)
     max_messages: int = parameter(1, at_least=1, at_most=7)
     max_copies: int = parameter(1, at_least=1, at_most=7)
-    variant: Variant = parameter(Variant.PROTO)
+    variant: FaultVariant = parameter(FaultVariant.PROTO)
 
     messages: Annotated[Bag[Message], at_most("max_messages + 1", copies="max_copies + 1")] = (
         empty()
@@ -173,7 +173,7 @@ class RaftCore(Spec):
     @restart
     def restart_server(self, i: Node) -> None:
         """A server restarts with its currentTerm, votedFor and log, and nothing else (Restart)."""
-        require(self.variant is Variant.CRASH or self.variant is Variant.FULL)
+        require(self.variant is FaultVariant.CRASH or self.variant is FaultVariant.FULL)
         self.lose_volatile(i)
 
     @timeout
@@ -233,7 +233,7 @@ class RaftCore(Spec):
         self.match_index[i] = each(0)
 
     @request
-    def client_request(self, i: Node, value: Value) -> None:
+    def client_request(self, i: Node, value: ClientCommand) -> None:
         """A leader appends a client's command to its log (ClientRequest)."""
         require(self.role[i] is Role.LEADER)
         self.log[i].append(Entry(self.current_term[i], value))
@@ -393,14 +393,14 @@ class RaftCore(Spec):
     def duplicate_message(self, message: Message) -> None:
         """The network makes a copy of a message (DuplicateMessage)."""
         require(message in self.messages)
-        require(self.variant is Variant.FULL)
+        require(self.variant is FaultVariant.FULL)
         self.messages.add(message)
 
     @drop
     def drop_message(self, message: Message) -> None:
         """The network loses a copy of a message (DropMessage)."""
         require(message in self.messages)
-        require(self.variant is Variant.LOSS or self.variant is Variant.FULL)
+        require(self.variant is FaultVariant.LOSS or self.variant is FaultVariant.FULL)
         self.messages.remove(message)
 
     # Helpers

@@ -5,10 +5,10 @@ from __future__ import annotations
 from ...language import Node, Set, assume, crash, step_witness, witness
 from .membership import RaftMembership
 from .prevote import RaftPreVote
-from .reads import Call, Exchange, RaftReads, Reads
+from .reads import Call, Exchange, RaftReads, ReadMode
 from .sessions import RaftSessions
 from .snapshots import RaftSnapshots, Transfer
-from .spec import Value
+from .spec import ClientCommand
 
 
 class RaftFull(RaftReads, RaftMembership, RaftSnapshots, RaftPreVote, RaftSessions):
@@ -50,19 +50,19 @@ class RaftFull(RaftReads, RaftMembership, RaftSnapshots, RaftPreVote, RaftSessio
         if not self.is_gone(goes_to(message)):
             super().exchange(message)
 
-    def is_command(self, value: Value) -> bool:
+    def is_command(self, value: ClientCommand) -> bool:
         """A configuration is not for the state machine."""
         return len(self.configurations[value]) == 0
 
     def follow(self, server: Node) -> None:
         """With leases, the timed promise replaces `hears_leader`."""
         super().follow(server)
-        if self.reads is Reads.LEASE:
+        if self.reads is ReadMode.LEASE:
             self.hears_leader[server] = False
 
     def has_leader(self, server: Node) -> bool:
         """A server that has promised not to vote also refuses pre-votes (4.2.3, 9.6)."""
-        if self.reads is Reads.LEASE and not self.leads(server):
+        if self.reads is ReadMode.LEASE and not self.leads(server):
             return self.promised[server] > self.clock(server)
         return super().has_leader(server)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from ...language import Node, action, flaw
 from .full import RaftFull
 from .membership import Configuration
-from .spec import Value
+from .spec import ClientCommand
 
 
 class FlawedRaftFull(RaftFull):
@@ -35,7 +35,7 @@ class FlawedRaftFull(RaftFull):
                 used = self.configurations[entry.value]
         return used
 
-    def is_repetition(self, server: Node, value: Value, position: int) -> bool:
+    def is_repetition(self, server: Node, value: ClientCommand, position: int) -> bool:
         known = super().is_repetition(server, value, position)
         covered = self.snapshot_index[server]
         if self.snapshot_without_sessions and position >= covered:

@@ -29,10 +29,10 @@ from ...language import (
     within,
     witness,
 )
-from .spec import Entry, Raft, Value
+from .spec import ClientCommand, Entry, Raft
 
 
-class Membership(Enum):
+class MembershipMode(Enum):
     """The method of change. Its value is the most majorities that a decision can need."""
 
     NONE = 0
@@ -57,7 +57,7 @@ class RaftMembership(Raft):
     rejoins under the same name.
     """
 
-    membership: Membership = parameter(Membership.NONE)
+    membership: MembershipMode = parameter(MembershipMode.NONE)
     newcomers: int = parameter(0, at_least=0, at_most=8)  # servers that are to join later
     max_applied: int = parameter(0, at_least=0, at_most=15)  # 0: configurations count at append
     elects_by_log: bool = parameter(False)  # only the appending leader waits until apply
@@ -65,23 +65,23 @@ class RaftMembership(Raft):
     @assume
     def somebody_founds(self) -> bool:
         """Changes of members need fewer newcomers than servers: the others form the cluster."""
-        return self.membership is Membership.NONE or self.newcomers < len(self.servers)
+        return self.membership is MembershipMode.NONE or self.newcomers < len(self.servers)
 
     @assume
     def changes_have_room(self) -> bool:
         """Changes of members need two servers, two values (a configuration is one) and a log."""
-        return self.membership is Membership.NONE or (
+        return self.membership is MembershipMode.NONE or (
             len(self.servers) > 1 and len(self.values) > 1 and self.max_log > 0
         )
 
     @assume
     def only_changes_wait(self) -> bool:
         """Applying configurations (max_applied) needs membership changes to be switched on."""
-        return self.max_applied == 0 or self.membership is not Membership.NONE
+        return self.max_applied == 0 or self.membership is not MembershipMode.NONE
 
     # The meaning of values: one is a client command, the others name configurations
-    configurations: Map[Value, Configuration] = each(empty())
-    command: Value | None = None
+    configurations: Map[ClientCommand, Configuration] = each(empty())
+    command: ClientCommand | None = None
 
     # The first configuration
     first: Configuration = empty()
@@ -92,7 +92,7 @@ class RaftMembership(Raft):
     @start
     def found(self) -> None:
         """The first configuration is all servers but those who join later."""
-        if self.membership is not Membership.NONE:
+        if self.membership is not MembershipMode.NONE:
             members = Set(self.servers)
             for _ in range(self.newcomers):
                 newcomer = choose(members)
@@ -102,9 +102,9 @@ class RaftMembership(Raft):
     # Changing one server at a time (4.1)
 
     @request
-    def add_server(self, server: Node, peer: Node, value: Value) -> None:
+    def add_server(self, server: Node, peer: Node, value: ClientCommand) -> None:
         """AddServer: a leader appends the configuration with one server more."""
-        require(self.membership is Membership.SINGLE_SERVER)
+        require(self.membership is MembershipMode.SINGLE_SERVER)
         self.begin_change(server)
         require(self.has_own_term_commit(server))
         require(peer not in self.members(server))
@@ -112,9 +112,9 @@ class RaftMembership(Raft):
         self.change(server, value, [self.members(server) | {peer}])
 
     @request
-    def remove_server(self, server: Node, peer: Node, value: Value) -> None:
+    def remove_server(self, server: Node, peer: Node, value: ClientCommand) -> None:
         """RemoveServer: a leader appends the configuration with one server less, maybe itself."""
-        require(self.membership is Membership.SINGLE_SERVER)
+        require(self.membership is MembershipMode.SINGLE_SERVER)
         self.begin_change(server)
         require(self.has_own_term_commit(server))
         require(peer in self.members(server))
@@ -124,9 +124,11 @@ class RaftMembership(Raft):
     # Changing any number by joint consensus (4.3)
 
     @request
-    def reconfigure(self, server: Node, members: Set[Node], joint: Value, new: Value) -> None:
+    def reconfigure(
+        self, server: Node, members: Set[Node], joint: ClientCommand, new: ClientCommand
+    ) -> None:
         """A leader appends C_old,new; once that is committed, C_new follows (`settle`)."""
-        require(self.membership is Membership.JOINT)
+        require(self.membership is MembershipMode.JOINT)
         self.begin_change(server)
         require(len(members) > 0)
         require(members != self.members(server))
@@ -143,9 +145,9 @@ class RaftMembership(Raft):
         super().time_out(server)
 
     @request
-    def client_request(self, server: Node, value: Value) -> None:
+    def client_request(self, server: Node, value: ClientCommand) -> None:
         """A leader appends a client's command (5.3). If members change, one value is a command."""
-        if self.membership is not Membership.NONE:
+        if self.membership is not MembershipMode.NONE:
             require(not self.configurations[value])
             require(self.command is None or self.command == value)
             self.command = value
@@ -154,7 +156,7 @@ class RaftMembership(Raft):
     @timeout
     def step_down(self, server: Node) -> None:
         """CheckQuorum: a leader steps down, unless it is a quorum by itself (6.2)."""
-        require(self.membership is Membership.NONE or not self.has_quorum(server, {server}))
+        require(self.membership is MembershipMode.NONE or not self.has_quorum(server, {server}))
         super().step_down(server)
 
     @action
@@ -178,27 +180,27 @@ class RaftMembership(Raft):
 
     def peers(self, server: Node) -> Set[Node]:
         """The other servers in the configuration that it uses (4.1)."""
-        if self.membership is Membership.NONE:
+        if self.membership is MembershipMode.NONE:
             return super().peers(server)
         return self.members(server) - {server}
 
     def has_quorum(self, server: Node, group: Set[Node]) -> bool:
         """The group has a majority in each set of the server's configuration (4.1, 4.3)."""
-        if self.membership is Membership.NONE:
+        if self.membership is MembershipMode.NONE:
             return super().has_quorum(server, group)
         return all(is_quorum(group & part, part) for part in self.configuration(server))
 
     def lead_if_elected(self, server: Node) -> None:
         """A new leader tracks its peers only, and continues an unfinished change."""
         super().lead_if_elected(server)
-        if self.membership is not Membership.NONE and self.leads(server):
+        if self.membership is not MembershipMode.NONE and self.leads(server):
             self.keep_track(server, self.peers(server))
             self.settle(server)
 
     def advance_commit_index(self, server: Node) -> None:
         """Commit, then continue a change that was waiting for the commit."""
         super().advance_commit_index(server)
-        if self.membership is not Membership.NONE:
+        if self.membership is not MembershipMode.NONE:
             self.settle(server)
 
     # Rules
@@ -274,7 +276,7 @@ class RaftMembership(Raft):
 
         With `max_applied`, it must first apply every configuration that it knows to be committed.
         """
-        if self.membership is Membership.NONE:
+        if self.membership is MembershipMode.NONE:
             return True
         if self.max_applied > 0 and self.has_unapplied_change(server):
             return False
@@ -297,13 +299,13 @@ class RaftMembership(Raft):
         require(self.is_settled(server, self.done(server)))
         within(len(self.log[server]) < self.max_log, "longer logs")
 
-    def change(self, server: Node, value: Value, configuration: Configuration) -> None:
+    def change(self, server: Node, value: ClientCommand, configuration: Configuration) -> None:
         """Append a configuration, and use it from now on."""
         self.name(value, configuration)
         self.append_configuration(server, value)
         self.advance_commit_index(server)
 
-    def name(self, value: Value, configuration: Configuration) -> None:
+    def name(self, value: ClientCommand, configuration: Configuration) -> None:
         """Bind a value to a configuration: the value that already names it, or an unused one."""
         if any(self.configurations[other] == configuration for other in self.values):
             require(self.configurations[value] == configuration)
@@ -312,7 +314,7 @@ class RaftMembership(Raft):
             require(value != self.command)
             self.configurations[value] = configuration
 
-    def append_configuration(self, server: Node, value: Value) -> None:
+    def append_configuration(self, server: Node, value: ClientCommand) -> None:
         """A leader appends an entry with a configuration."""
         before = self.peers(server)
         self.log[server].append(Entry(self.current_term[server], value))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ...language import Node, Set, deliver, flaw, is_quorum, require
-from .membership import Configuration, Membership, RaftMembership
+from .membership import Configuration, MembershipMode, RaftMembership
 from .spec import AppendEntries
 
 
@@ -41,7 +41,7 @@ class FlawedRaftMembership(RaftMembership):
         return super().configuration(server)
 
     def has_quorum(self, server: Node, group: Set[Node]) -> bool:
-        if self.joint_quorum_over_union and self.membership is not Membership.NONE:
+        if self.joint_quorum_over_union and self.membership is not MembershipMode.NONE:
             members = self.members(server)
             return is_quorum(group & members, members)
         return super().has_quorum(server, group)

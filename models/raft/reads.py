@@ -35,7 +35,7 @@ Time = Annotated[int, between(0, "max_time + election_timeout")]  # ticks; 0: ne
 Number = Annotated[int, between(0, "max_reads + max_time + election_timeout")]  # 0: none
 
 
-class Reads(Enum):
+class ReadMode(Enum):
     """The leader's way to rule out a newer leader: a round of heartbeats, or a lease."""
 
     NONE = "none"
@@ -95,7 +95,7 @@ class RaftReads(Raft):
     client's entry stands in.
     """
 
-    reads: Reads = parameter(Reads.NONE)
+    reads: ReadMode = parameter(ReadMode.NONE)
     max_calls: int = parameter(0, at_least=0, at_most=24)  # AppendEntries and replies in flight
     max_reads: int = parameter(0, at_least=0, at_most=15)  # READ_INDEX: reads in a run
     election_timeout: int = parameter(0, at_least=0, at_most=15)  # LEASE: the shortest, in ticks
@@ -105,22 +105,22 @@ class RaftReads(Raft):
     @assume
     def reads_have_room(self) -> bool:
         """Reads need max_calls above 0 for heartbeats, and max_log above 0 to commit an entry."""
-        return self.reads is Reads.NONE or (self.max_calls > 0 and self.max_log > 0)
+        return self.reads is ReadMode.NONE or (self.max_calls > 0 and self.max_log > 0)
 
     @assume
     def reads_are_asked_for(self) -> bool:
         """ReadIndex needs max_reads above 0, or no client could read."""
-        return self.reads is not Reads.READ_INDEX or self.max_reads > 0
+        return self.reads is not ReadMode.READ_INDEX or self.max_reads > 0
 
     @assume
     def leases_last(self) -> bool:
         """A lease needs election_timeout above clock_drift: it lasts for their difference."""
-        return self.reads is not Reads.LEASE or self.election_timeout > self.clock_drift
+        return self.reads is not ReadMode.LEASE or self.election_timeout > self.clock_drift
 
     @assume
     def leases_end(self) -> bool:
         """A lease needs max_time above 0, or it would never expire."""
-        return self.reads is not Reads.LEASE or self.max_time > 0
+        return self.reads is not ReadMode.LEASE or self.max_time > 0
 
     # Volatile state on leaders: the pending read, and the end of each server's promise by the
     # leader's clock
@@ -149,7 +149,7 @@ class RaftReads(Raft):
 
         The read replaces a pending one, whose client has given up.
         """
-        require(self.reads is Reads.READ_INDEX)
+        require(self.reads is ReadMode.READ_INDEX)
         require(self.role[server] is Role.LEADER)
         within(self.asked < self.max_reads, "more reads")
         self.asked += 1
@@ -159,7 +159,7 @@ class RaftReads(Raft):
     @request
     def read_under_lease(self, server: Node) -> None:
         """A client asks a leader that has a lease, and is answered at once (6.4.1)."""
-        require(self.reads is Reads.LEASE)
+        require(self.reads is ReadMode.LEASE)
         require(self.role[server] is Role.LEADER)
         require(self.knows_what_is_committed(server))
         require(self.has_lease(server))
@@ -202,7 +202,7 @@ class RaftReads(Raft):
     @action
     def tick(self, slow: Node | None) -> None:
         """One tick passes, and one server's clock may miss it. Only leases depend on time."""
-        require(self.reads is Reads.LEASE)
+        require(self.reads is ReadMode.LEASE)
         require(slow is None or self.missed[slow] < self.clock_drift)
         within(self.now < self.max_time, "more ticks of time")
         self.now += 1
@@ -253,7 +253,7 @@ class RaftReads(Raft):
         read = self.waiting[server]
         if read is not None and number == read.number:
             self.waiting[server] = replace(read, confirmed_by=read.confirmed_by | {peer})
-        if self.reads is Reads.LEASE:
+        if self.reads is ReadMode.LEASE:
             self.support[server][peer] = max(self.support[server][peer], number)
 
     def answer_if_certain(self, server: Node) -> None:
@@ -289,13 +289,13 @@ class RaftReads(Raft):
 
     def keeps_leader(self, server: Node) -> bool:
         """The server stays out of elections: it leads, or its promise is in force."""
-        if self.reads is not Reads.LEASE:
+        if self.reads is not ReadMode.LEASE:
             return False
         return self.leads(server) or self.promised[server] > self.clock(server)
 
     def promise(self, server: Node) -> None:
         """Stay out of elections for one election timeout from now."""
-        if self.reads is Reads.LEASE:
+        if self.reads is ReadMode.LEASE:
             self.promised[server] = self.clock(server) + self.election_timeout
 
     def clock(self, server: Node) -> int:
@@ -304,7 +304,7 @@ class RaftReads(Raft):
 
     def number(self, server: Node) -> int:
         """The number for a call: its round, or with leases the end of a promise made now."""
-        if self.reads is Reads.LEASE:
+        if self.reads is ReadMode.LEASE:
             return self.clock(server) + self.election_timeout
         read = self.waiting[server]
         return 0 if read is None else read.number
@@ -321,7 +321,7 @@ class RaftReads(Raft):
     def advance_commit_index(self, server: Node) -> None:
         """Acknowledge committed writes, and answer a read that was waiting for the commit."""
         super().advance_commit_index(server)
-        if self.reads is not Reads.NONE:
+        if self.reads is not ReadMode.NONE:
             self.known = max(self.known, self.commit_index[server])
             self.answer_if_certain(server)
 
@@ -333,7 +333,7 @@ class RaftReads(Raft):
 
     def send(self, message: Message) -> None:
         """AppendEntries travels as a call."""
-        if isinstance(message, AppendEntries) and self.reads is not Reads.NONE:
+        if isinstance(message, AppendEntries) and self.reads is not ReadMode.NONE:
             self.exchange(Call(message, self.number(message.sender)))
         else:
             super().send(message)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ...language import Node, Set, flaw
-from .reads import RaftReads, Reads
+from .reads import RaftReads, ReadMode
 
 
 class FlawedRaftReads(RaftReads):
@@ -38,7 +38,7 @@ class FlawedRaftReads(RaftReads):
         return promised_until if self.lease_ignores_skew else super().lease_end(promised_until)
 
     def note_confirmation(self, server: Node, peer: Node, number: int) -> None:
-        if self.lease_from_ack_time and self.reads is Reads.LEASE and number > 0:
+        if self.lease_from_ack_time and self.reads is ReadMode.LEASE and number > 0:
             number = self.clock(server) + self.election_timeout
         super().note_confirmation(server, peer, number)
 

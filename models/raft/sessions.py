@@ -16,7 +16,7 @@ from ...language import (
     volatile,
     witness,
 )
-from .spec import Raft, Value
+from .spec import ClientCommand, Raft
 
 
 class RaftSessions(Raft):
@@ -43,12 +43,12 @@ class RaftSessions(Raft):
         return self.max_executions == 0 or self.max_log > 1
 
     # Volatile state: the state machine, rebuilt after a crash
-    executed: Map[Node, Map[Value, Annotated[int, between(0, "max_executions")]]] = volatile(
-        each(each(0))
+    executed: Map[Node, Map[ClientCommand, Annotated[int, between(0, "max_executions")]]] = (
+        volatile(each(each(0)))
     )
 
     @request
-    def client_request(self, server: Node, value: Value) -> None:
+    def client_request(self, server: Node, value: ClientCommand) -> None:
         """A client sends or retries a command that the leader has not executed yet (6.3).
 
         An executed command is answered from the session. That changes no state, so it is no step.
@@ -85,11 +85,11 @@ class RaftSessions(Raft):
                 times = self.executed[server][value] + 1
                 self.executed[server][value] = min(times, self.max_executions)
 
-    def is_command(self, value: Value) -> bool:
+    def is_command(self, value: ClientCommand) -> bool:
         """The value is a command for the state machine."""
         return True
 
-    def is_repetition(self, server: Node, value: Value, position: int) -> bool:
+    def is_repetition(self, server: Node, value: ClientCommand, position: int) -> bool:
         """The session records the command as executed by an entry before this position."""
         return self.executed[server][value] > 0
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ...language import Node, flaw
 from .sessions import RaftSessions
-from .spec import Value
+from .spec import ClientCommand
 
 
 class FlawedRaftSessions(RaftSessions):
@@ -12,5 +12,5 @@ class FlawedRaftSessions(RaftSessions):
 
     no_client_dedup: bool = flaw("R29: a command that was executed is executed again")
 
-    def is_repetition(self, server: Node, value: Value, position: int) -> bool:
+    def is_repetition(self, server: Node, value: ClientCommand, position: int) -> bool:
         return not self.no_client_dedup and super().is_repetition(server, value, position)

@@ -33,7 +33,7 @@ Term = Annotated[int, between(0, "max_term")]
 Index = Annotated[int, between(0, "max_log")]  # the first entry has index 1; 0 is before it
 
 
-class Value(Node):
+class ClientCommand(Node):
     """A command for the state machine."""
 
 
@@ -50,7 +50,7 @@ class Entry:
     """An entry of a log: a command, and the term in which a leader received it."""
 
     term: Term
-    value: Value
+    value: ClientCommand
 
 
 @record
@@ -117,7 +117,7 @@ class Raft(BoundedNetwork[Message], CrashRestart):
     """
 
     servers: Nodes
-    values: Nodes[Value]
+    values: Nodes[ClientCommand]
     max_term: int = parameter(2, at_least=1)  # no election starts a later term
     max_log: int = parameter(1, at_least=0)  # a leader with a full log takes no request
     batch: int = parameter(1, at_least=1)  # entries that a message can hold
@@ -201,7 +201,7 @@ class Raft(BoundedNetwork[Message], CrashRestart):
     # Rules for servers: leaders (5.3, 5.4)
 
     @request
-    def client_request(self, server: Node, value: Value) -> None:
+    def client_request(self, server: Node, value: ClientCommand) -> None:
         """A leader appends a command from a client to its log (5.3)."""
         require(self.may_begin())
         require(self.up[server])

@@ -1,13 +1,13 @@
 """The contract between a sans-IO core and its driver. Uses the standard library only.
 
-A driver passes one event at a time to `Core.handle` and carries out the effects in order, each
+A driver passes one event at a time to a core's `handle` and carries out the effects in order, each
 completely before the next: a forced `Persist` is on the device before a later `Send` leaves.
 A protocol adds its own messages and records, the application's requests as further events, and
 its replies as further effects. On a `BaseCore`, a driver needs to know none of them.
 """
 
-from .base import BaseCore, Interface
-from .calls import Call, Cancel, Inspect, Reason, Refusal, Reply
+from .base import BaseCore, CoreInterface
+from .calls import Call, Cancel, Inspect, Refusal, RefusalReason, Reply
 from .errors import (
     BusyError,
     DamagedRecordError,
@@ -17,15 +17,15 @@ from .errors import (
     RemoteError,
     UnknownOutcomeError,
 )
-from .flawed import Flawed, switch_to_flawed
+from .flawed import FlawedVariant, switch_to_flawed
 from .interface import (
     CancelTimer,
     Clock,
-    Continue,
-    Core,
     Discard,
+    FollowUpEffect,
     NamedKey,
     Persist,
+    ProtocolCore,
     Received,
     Send,
     SetTimer,
@@ -34,14 +34,14 @@ from .interface import (
 )
 from .json_codec import JsonCodec
 from .message_codec import MessageCodec
-from .persistence import Codec, Journal, RecordLog, decoding, storable
-from .setup import Setup
+from .persistence import CoreJournal, RecordCodec, RecordLog, decoding, storable
+from .setup import NodeSetup
 
 __all__ = [
-    "Core",
+    "ProtocolCore",
     "BaseCore",
-    "Interface",
-    "Setup",
+    "CoreInterface",
+    "NodeSetup",
     "MessageCodec",
     # events
     "Start",
@@ -54,7 +54,7 @@ __all__ = [
     "Discard",
     "SetTimer",
     "CancelTimer",
-    "Continue",
+    "FollowUpEffect",
     "NamedKey",
     # requests
     "Call",
@@ -62,11 +62,11 @@ __all__ = [
     "Inspect",
     "Reply",
     "Refusal",
-    "Reason",
+    "RefusalReason",
     # persistence
     "RecordLog",
-    "Journal",
-    "Codec",
+    "CoreJournal",
+    "RecordCodec",
     "JsonCodec",
     "decoding",
     "storable",
@@ -79,6 +79,6 @@ __all__ = [
     "BusyError",
     "UnknownOutcomeError",
     # known mistakes
-    "Flawed",
+    "FlawedVariant",
     "switch_to_flawed",
 ]

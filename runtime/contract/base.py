@@ -13,15 +13,15 @@ from .errors import LocalError, ProtocolError, RemoteError
 from .interface import Clock, Received, SetTimer, Start, TimedOut
 from .json_codec import JsonCodec
 from .message_codec import MessageCodec
-from .persistence import Journal, RecordLog
+from .persistence import CoreJournal, RecordLog
 from .schema import alternatives, brief, checker, conform
-from .setup import Setup
+from .setup import NodeSetup
 
 E_co = TypeVar("E_co", covariant=True)
 
 
 @dataclass(frozen=True, kw_only=True)
-class Interface:
+class CoreInterface:
     """A core's events as types, each a class or a union, and the way it stores its records."""
 
     messages: Any
@@ -36,7 +36,7 @@ class Interface:
     """The shortest and longest suitable time in milliseconds, by the key or class of a timer."""
     clock: bool = False
     """True if the core uses the time of `Clock`."""
-    journal: Callable[[RecordLog], Journal] = JsonCodec[object]({}).journal
+    journal: Callable[[RecordLog], CoreJournal] = JsonCodec[object]({}).journal
     """Creates the reader and writer of a log. By default the core stores nothing."""
 
     @cached_property
@@ -93,7 +93,7 @@ class BaseCore(Generic[E_co]):
     later step, `_awaits` gives it a key, and `_answers` or `_outcomes` give that key's outcome.
     """
 
-    interface: ClassVar[Interface]
+    interface: ClassVar[CoreInterface]
 
     # These have defaults here, since constructors need not call that of the base.
     __first: Sequence[Any] = ()
@@ -105,7 +105,7 @@ class BaseCore(Generic[E_co]):
     """The ids of the open calls, by the key that they await."""
 
     @classmethod
-    def open(cls, setup: Setup, records: Iterable[Any] = ()) -> Self:
+    def open(cls, setup: NodeSetup, records: Iterable[Any] = ()) -> Self:
         """Create a core, or recover it from its journal's records. `Start` comes next.
 
         Raises LocalError for a wrong setup, and a ProtocolError for records that do not fit.
@@ -167,7 +167,7 @@ class BaseCore(Generic[E_co]):
         return self.__running is not None
 
     @classmethod
-    def _open(cls, setup: Setup, records: Sequence[Any]) -> tuple[Self, Sequence[Any]]:
+    def _open(cls, setup: NodeSetup, records: Sequence[Any]) -> tuple[Self, Sequence[Any]]:
         """The core and the effects of its recovery."""
         raise NotImplementedError
 

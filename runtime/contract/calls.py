@@ -45,7 +45,7 @@ class Reply:
     result: Any = None
 
 
-class Reason(Enum):
+class RefusalReason(Enum):
     """The kinds of refusal. Only after UNKNOWN can the request have taken effect."""
 
     INVALID = "invalid"
@@ -59,9 +59,9 @@ class Reason(Enum):
 
 
 _REASONS = {
-    NotLeaderError: Reason.NOT_LEADER,
-    BusyError: Reason.BUSY,
-    UnknownOutcomeError: Reason.UNKNOWN,
+    NotLeaderError: RefusalReason.NOT_LEADER,
+    BusyError: RefusalReason.BUSY,
+    UnknownOutcomeError: RefusalReason.UNKNOWN,
 }
 
 
@@ -70,12 +70,13 @@ class Refusal:
     """Effect: a call has failed. With NOT_LEADER, `leader` is the node to try, if one is known."""
 
     id: Hashable
-    reason: Reason
+    reason: RefusalReason
     message: str
     leader: str | None = None
 
     @classmethod
     def of(cls, call: Hashable, error: LocalError) -> Refusal:
         """The refusal of the call with this id that an error stands for."""
-        reason = next((_REASONS[one] for one in _REASONS if isinstance(error, one)), Reason.INVALID)
+        fitting = (_REASONS[one] for one in _REASONS if isinstance(error, one))
+        reason = next(fitting, RefusalReason.INVALID)
         return cls(call, reason, str(error), getattr(error, "leader", None))

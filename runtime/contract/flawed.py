@@ -22,7 +22,7 @@ from typing import Any
 from .errors import LocalError
 
 
-class Flawed:
+class FlawedVariant:
     """Mixin for the subclass that holds the known mistakes of the class named by `of`.
 
     `switch_to_flawed` does not call its `__init__`, so extra state needs immutable class-level

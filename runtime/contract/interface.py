@@ -10,7 +10,7 @@ T_co = TypeVar("T_co", covariant=True)
 K_co = TypeVar("K_co", bound=Hashable, covariant=True)
 
 
-class Core(Protocol):
+class ProtocolCore(Protocol):
     """A protocol's state machine, without sockets, clocks or disks."""
 
     def handle(self, event: Any, /) -> Iterable[object]:
@@ -91,7 +91,7 @@ class CancelTimer(_ErasedGeneric[K_co]):
     timer: K_co
 
 
-class Continue:
+class FollowUpEffect:
     """Base of effects that ask for an event: feed `event` once the earlier effects are done."""
 
     @property

@@ -11,13 +11,13 @@ from types import NoneType, UnionType
 from typing import Any, TypeVar, Union, get_args, get_origin, get_type_hints
 
 from .errors import LocalError
-from .persistence import Codec, decoding, storable
+from .persistence import RecordCodec, decoding, storable
 
 R = TypeVar("R")
 _Reader = Callable[[Any], Any]
 
 
-class JsonCodec(Codec[R]):
+class JsonCodec(RecordCodec[R]):
     """A codec derived from the annotations of record classes.
 
     Fields may be `str`, `int`, `bool`, enumerations, tuples, dataclasses, and `X | None`.
@@ -54,12 +54,12 @@ class JsonCodec(Codec[R]):
         return record
 
     def to_entry(self, record: R) -> tuple[str, bytes]:
-        """See `Codec`."""
+        """See `RecordCodec`."""
         entry = self.encode(record)
         return self._key(record), entry
 
     def from_entry(self, key: str, entry: bytes) -> R:
-        """See `Codec`."""
+        """See `RecordCodec`."""
         return self.decode(entry)
 
 
@@ -96,7 +96,7 @@ def _reader(kind: Any) -> _Reader:
         return kind
     raise TypeError(
         f"cannot store {kind} as JSON: use str, int, bool, an Enum, a tuple, a dataclass or "
-        "X | None, or write a Codec"
+        "X | None, or write a RecordCodec"
     )
 
 

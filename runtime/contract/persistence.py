@@ -37,7 +37,7 @@ class RecordLog(Protocol):
         """Drop all entries of a key atomically; durable with the next force."""
 
 
-class Journal(Protocol):
+class CoreJournal(Protocol):
     """Reads and writes one core's log, from its start to its crash."""
 
     def load(self) -> tuple[Any, ...]:
@@ -47,7 +47,7 @@ class Journal(Protocol):
         """Store the records among some effects with at most one force; return the other effects."""
 
 
-class Codec(ABC, Generic[R]):
+class RecordCodec(ABC, Generic[R]):
     """The stored form of a protocol's records."""
 
     @abstractmethod
@@ -88,14 +88,14 @@ class Codec(ABC, Generic[R]):
         """All records of a log, oldest first. Raises a ProtocolError for a damaged entry."""
         return tuple(self.from_entry(key, entry) for key, entry in log.entries())
 
-    def journal(self, log: RecordLog) -> Journal:
+    def journal(self, log: RecordLog) -> CoreJournal:
         """`persist` and `load` on one log."""
         return _CodecJournal(self, log)
 
 
 @dataclass(frozen=True)
 class _CodecJournal:
-    codec: Codec[Any]
+    codec: RecordCodec[Any]
     log: RecordLog
 
     def load(self) -> tuple[Any, ...]:

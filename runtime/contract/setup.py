@@ -13,7 +13,7 @@ T = TypeVar("T")
 
 
 @dataclass(frozen=True)
-class Setup:
+class NodeSetup:
     """One node's place in a system."""
 
     name: str

@@ -10,8 +10,8 @@ from typing import Generic, TypeVar
 
 from ..contract import Refusal, Reply
 from .driver import Done, error_for
-from .node import Node
-from .request import Request
+from .node import NodeRuntime
+from .request import HttpRequest
 
 T = TypeVar("T")
 
@@ -28,18 +28,20 @@ class RequestBatcher(Generic[T]):
     answered tend to come back at once, so a crowd is waited for, but no longer than a call takes.
     """
 
-    def __init__(self, node: Node, begin: Callable[[list[Request], list[T], Done], None]) -> None:
+    def __init__(
+        self, node: NodeRuntime, begin: Callable[[list[HttpRequest], list[T], Done], None]
+    ) -> None:
         """`begin` makes the call, and answers the requests unless it is refused."""
         self._node = node
         self._begin = begin
-        self._waiting: deque[tuple[Request, T, int]] = deque()
-        self._open: list[Request] = []
+        self._waiting: deque[tuple[HttpRequest, T, int]] = deque()
+        self._open: list[HttpRequest] = []
         self._began = 0.0
         self._busy = self._is_full = False
         self._expected = 0
         self._lingering: asyncio.TimerHandle | None = None
 
-    def add(self, request: Request, item: T, size: int) -> None:
+    def add(self, request: HttpRequest, item: T, size: int) -> None:
         """Put a request's item, of `size` bytes, into the next batch."""
         while self._waiting and self._waiting[0][0].done:
             self._waiting.popleft()

@@ -11,7 +11,7 @@ from enum import Enum
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
 
-S = TypeVar("S", bound="Settings")
+S = TypeVar("S", bound="NodeSettings")
 
 USUAL_TIMEOUT = 0.5
 """The `--timeout` at which a core's milliseconds are real ones."""
@@ -21,14 +21,14 @@ class ConfigError(Exception):
     """A node cannot start as it was told to."""
 
 
-class Address(NamedTuple):
+class HostPort(NamedTuple):
     """A host and a port."""
 
     host: str
     port: int
 
     @classmethod
-    def parse(cls, text: str) -> Address:
+    def parse(cls, text: str) -> HostPort:
         """Read HOST:PORT, with an IPv6 address in brackets. Raises ConfigError."""
         found = re.fullmatch(r"(?:\[([0-9a-fA-F:.]+)\]|([\w.-]{1,253})):(\d{1,5})", text, re.ASCII)
         if not found or int(found[3]) > 65535:
@@ -58,7 +58,7 @@ class TlsFiles(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Settings:
+class NodeSettings:
     """The settings of every node. A service adds its own in a subclass. Numbers are above 0."""
 
     cluster: str = ""  # nodes talk only to those with the same name here
@@ -81,9 +81,9 @@ class NodeConfig:
     protocol: str
     name: str
     data: Path
-    listen: Address
-    http: Address
-    peers: Mapping[str, Address] = field(default_factory=dict)
+    listen: HostPort
+    http: HostPort
+    peers: Mapping[str, HostPort] = field(default_factory=dict)
     role: str | None = None
     timeout: float = USUAL_TIMEOUT
     flaws: tuple[str, ...] = ()
@@ -101,14 +101,14 @@ class NodeConfig:
         for name, address in self.peers.items():
             self.check_peer(name, address)
 
-    def check_peer(self, name: str, address: Address) -> None:
+    def check_peer(self, name: str, address: HostPort) -> None:
         """Raise ConfigError unless this node may dial the peer."""
         check_name(name)
         if name == self.name:
             raise ConfigError(f"{name} cannot be its own peer")
         self._check_reach(address)
 
-    def _check_reach(self, address: Address) -> None:
+    def _check_reach(self, address: HostPort) -> None:
         if self.tls is None and not address.is_loopback:
             raise ConfigError(
                 f"{address} is not on loopback: that needs --tls-ca, --tls-cert and --tls-key"
@@ -125,9 +125,9 @@ class NodeConfig:
             protocol,
             given["node"],
             Path(given["data"]),
-            Address.parse(given["listen"]),
-            Address.parse(given["http"]),
-            {name: Address.parse(text) for name, text in peers.items()},
+            HostPort.parse(given["listen"]),
+            HostPort.parse(given["http"]),
+            {name: HostPort.parse(text) for name, text in peers.items()},
             given["role"],
             given["timeout"],
             tuple(given["flaw"] or ()),

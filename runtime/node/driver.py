@@ -16,7 +16,7 @@ from .. import contract
 from .config import USUAL_TIMEOUT, NodeConfig
 from .disk import DataFolder, LogPartition
 from .events import NodeEventLog
-from .metrics import Metrics
+from .metrics import NodeMetrics
 from .request import ForwardRequest, HttpError
 from .timers import TimerTable
 
@@ -26,7 +26,11 @@ Done = Callable[[contract.Reply | contract.Refusal], None]
 Line = dict[str, Any]
 Describe = Callable[[Any, Sequence[Any]], Iterable[Line]]
 
-_STATUS = {contract.Reason.INVALID: 409, contract.Reason.BUSY: 503, contract.Reason.UNKNOWN: 504}
+_STATUS = {
+    contract.RefusalReason.INVALID: 409,
+    contract.RefusalReason.BUSY: 503,
+    contract.RefusalReason.UNKNOWN: 504,
+}
 _pack, _unpack = msgspec.msgpack.Encoder().encode, msgspec.msgpack.Decoder().decode
 _Deferred = tuple[Callable[[Any], None], Any]
 
@@ -42,7 +46,7 @@ class CoreDriver:
         config: NodeConfig,
         disk: DataFolder,
         events: NodeEventLog,
-        metrics: Metrics,
+        metrics: NodeMetrics,
         send: Callable[[str, str, bytes], None],
     ) -> None:
         """`send` takes the name of the sending core, the receiver, and the encoded message."""
@@ -113,7 +117,7 @@ class CoreDriver:
 
 
 class HostedCore(Generic[C]):
-    """A core that runs on this node. `Node.host` creates one."""
+    """A core that runs on this node. `NodeRuntime.host` creates one."""
 
     def __init__(
         self,
@@ -142,7 +146,7 @@ class HostedCore(Generic[C]):
         self._ids = count()
         self._now = int(monotonic() / driver.tick)
         self.journal = kind.interface.journal(LogPartition(driver.disk, self._part))
-        setup = contract.Setup(
+        setup = contract.NodeSetup(
             name, nodes, options, frozenset(flaws), self._now, secrets.randbits(63)
         )
         self.core = kind.open(setup, self.journal.load())
@@ -253,7 +257,7 @@ class HostedCore(Generic[C]):
         if isinstance(effect, (contract.Reply, contract.Refusal)):
             if done := self._calls.pop(effect.id, None):
                 done(effect)
-        elif isinstance(effect, contract.Continue):
+        elif isinstance(effect, contract.FollowUpEffect):
             self.handle(effect.event)
         elif work := self.on_effect(effect):
             self._driver.spawn(work)
@@ -277,6 +281,6 @@ class HostedCore(Generic[C]):
 
 def error_for(refusal: contract.Refusal) -> HttpError:
     """The error that tells a client of a core's refusal."""
-    if refusal.reason is contract.Reason.NOT_LEADER:
+    if refusal.reason is contract.RefusalReason.NOT_LEADER:
         return ForwardRequest(refusal.leader)
     return HttpError(_STATUS[refusal.reason], refusal.message)

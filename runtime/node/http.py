@@ -14,9 +14,9 @@ from typing import cast
 
 import httptools
 
-from .config import Address, ConfigError, Settings, TlsFiles
-from .metrics import Metrics
-from .request import HttpError, Request, error_body
+from .config import ConfigError, HostPort, NodeSettings, TlsFiles
+from .metrics import NodeMetrics
+from .request import HttpError, HttpRequest, error_body
 
 _MAX_HEAD = 16 << 10
 _MAX_PIPELINED = 128
@@ -31,7 +31,7 @@ class HttpServer:
     """Accepts connections, and passes each whole request to `dispatch`."""
 
     def __init__(
-        self, settings: Settings, metrics: Metrics, dispatch: Callable[[Request], None]
+        self, settings: NodeSettings, metrics: NodeMetrics, dispatch: Callable[[HttpRequest], None]
     ) -> None:
         self.settings = settings
         self.metrics = metrics
@@ -41,17 +41,17 @@ class HttpServer:
         self._socket: socket.socket | None = None
         self._context: ssl.SSLContext | None = None
 
-    def bind(self, address: Address, tls: TlsFiles | None) -> None:
+    def bind(self, address: HostPort, tls: TlsFiles | None) -> None:
         """Take the address. Raises ConfigError."""
         self._context = tls and _context(tls)
         self._socket = bound(address)
         self._socket.setblocking(False)
 
-    def start(self) -> Address:
+    def start(self) -> HostPort:
         """Accept connections, and return the address with the actual port."""
         assert self._socket is not None
         self._loop.add_reader(self._socket, self._accept, self._socket)
-        return Address(*self._socket.getsockname()[:2])
+        return HostPort(*self._socket.getsockname()[:2])
 
     def stop_listening(self) -> None:
         """Accept no more connections."""
@@ -108,12 +108,12 @@ class _HttpConnection(asyncio.Protocol):
     def __init__(
         self, server: HttpServer, accepted: socket.socket, context: ssl.SSLContext | None
     ) -> None:
-        self.request: Request | None = None
+        self.request: HttpRequest | None = None
         self.deadline = monotonic() + server.settings.request_seconds
         self._server = server
         self._transport: asyncio.Transport | None = None
         self._parser = httptools.HttpRequestParser(self)
-        self._queue: deque[tuple[Request, bool] | HttpError] = deque()
+        self._queue: deque[tuple[HttpRequest, bool] | HttpError] = deque()
         self._url, self._body, self._head = b"", bytearray(), 0
         self._receiving = self._served = self._last = self._refused = False
         self._blocked = self._paused = self._serving = False
@@ -219,7 +219,7 @@ class _HttpConnection(asyncio.Protocol):
         if len(self._queue) >= _MAX_PIPELINED:
             raise HttpError(429, f"more than {_MAX_PIPELINED} requests in a pipeline")
         method, path = self._parser.get_method().decode(), self._url.decode("ascii")
-        request = Request(method, path, bytes(self._body), self._respond)
+        request = HttpRequest(method, path, bytes(self._body), self._respond)
         self._queue.append((request, not self._parser.should_keep_alive()))
         self._url, self._head, self._receiving = b"", 0, False
         self._body.clear()
@@ -257,7 +257,7 @@ class _HttpConnection(asyncio.Protocol):
             self._paused = not self._paused
             (transport.pause_reading if self._paused else transport.resume_reading)()
 
-    def _respond(self, request: Request, status: int, body: bytes) -> None:
+    def _respond(self, request: HttpRequest, status: int, body: bytes) -> None:
         now, settings = monotonic(), self._server.settings
         self._server.metrics.answered(status, now - request.began)
         self.request, self._served = None, True
@@ -279,7 +279,7 @@ def _response(status: int, body: bytes, last: bool) -> bytes:
     return b"%b%b%bContent-Length: %d\r\n\r\n%b" % (_HEADS[status], kind, end, len(body), body)
 
 
-def bound(address: Address) -> socket.socket:
+def bound(address: HostPort) -> socket.socket:
     """A socket that listens at the address. Raises ConfigError."""
     family = socket.AF_INET6 if ":" in address.host else socket.AF_INET
     try:

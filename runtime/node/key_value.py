@@ -12,12 +12,12 @@ import msgspec
 
 from ..contract import Refusal, Reply
 from .batching import BYTES, RequestBatcher
-from .config import ConfigError, Settings
+from .config import ConfigError, NodeSettings
 from .driver import Done
 from .flaws import OF_SESSIONS, store_with
-from .node import Node
-from .request import ForwardRequest, HttpError, Request
-from .service import Service, route
+from .node import NodeRuntime
+from .request import ForwardRequest, HttpError, HttpRequest
+from .service import NodeService, route
 from .store import NULL, OperationBatch, OperationKind, StoreOperation
 
 _SNAPSHOT_BYTES = 4 << 20  # of commands, after which a snapshot is due however few they are
@@ -27,7 +27,7 @@ _Number = Annotated[int, msgspec.Meta(ge=1, le=(1 << 63) - 1)]
 
 
 @dataclass(frozen=True)
-class StoreSettings(Settings):
+class StoreSettings(NodeSettings):
     """The settings of a key-value node."""
 
     snapshot_every: int = 2000  # commands, each a batch of writes
@@ -45,7 +45,7 @@ class _CompareAndSetBody(_PutBody, kw_only=True):
     expect: Any
 
 
-class KeyValue(Service):
+class KeyValue(NodeService):
     """Routes, batching and the state machine. A subclass connects them to its core.
 
     It defines `leader` and `propose`, passes each committed command to `apply`, and keeps its log
@@ -54,7 +54,7 @@ class KeyValue(Service):
 
     settings_type = StoreSettings
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
         assert isinstance(node.settings, StoreSettings)
         self.settings = node.settings
@@ -65,7 +65,7 @@ class KeyValue(Service):
         self._writes = RequestBatcher[StoreOperation](node, self._propose_writes)
         self._reads = RequestBatcher[str](node, self._confirm_reads)
         self._ids = count(secrets.randbits(62) + 1)
-        self._proposed: tuple[int, list[Request]] = -1, []
+        self._proposed: tuple[int, list[HttpRequest]] = -1, []
         self._commands = self._bytes = self._snapshot_bytes = 0
 
     # For subclasses to define
@@ -133,30 +133,30 @@ class KeyValue(Service):
     # Routes
 
     @route("GET", "/kv/{}")
-    def get(self, request: Request, key: str) -> None:
+    def get(self, request: HttpRequest, key: str) -> None:
         """Read a key, linearizably."""
         self.require_leading()
         self._reads.add(request, key, len(key))
 
     @route("PUT", "/kv/{}")
-    def put(self, request: Request, key: str) -> None:
+    def put(self, request: HttpRequest, key: str) -> None:
         """Set a key to `value`; null deletes it."""
         self._write(request, OperationKind.PUT, key, request.read(_PutBody), None)
 
     @route("POST", "/kv/{}/cas")
-    def compare_and_set(self, request: Request, key: str) -> None:
+    def compare_and_set(self, request: HttpRequest, key: str) -> None:
         """Set a key to `value` if it has the value `expect`."""
         body = request.read(_CompareAndSetBody)
         self._write(request, OperationKind.COMPARE_AND_SET, key, body, body.expect)
 
     @route("POST", "/sessions")
-    def open_session(self, request: Request) -> None:
+    def open_session(self, request: HttpRequest) -> None:
         """Open a session: a write with `session` and `sequence` is executed once."""
         self.require_leading()
         self._writes.add(request, StoreOperation(OperationKind.OPEN_SESSION), _FRAMING)
 
     def _write(
-        self, request: Request, kind: OperationKind, key: str, body: _PutBody, expect: object
+        self, request: HttpRequest, kind: OperationKind, key: str, body: _PutBody, expect: object
     ) -> None:
         if (body.session is None) != (body.sequence is None):
             raise HttpError(400, "bad body: `session` and `sequence` go together")
@@ -169,13 +169,13 @@ class KeyValue(Service):
         self._writes.add(request, operation, size + _FRAMING)
 
     def _propose_writes(
-        self, requests: list[Request], items: list[StoreOperation], done: Done
+        self, requests: list[HttpRequest], items: list[StoreOperation], done: Done
     ) -> None:
         batch = self.batch(items)
         self._proposed = batch.id, requests
         self.propose(batch.encode(), done)
 
-    def _confirm_reads(self, requests: list[Request], keys: list[str], done: Done) -> None:
+    def _confirm_reads(self, requests: list[HttpRequest], keys: list[str], done: Done) -> None:
         def confirmed(answer: Reply | Refusal) -> None:
             if isinstance(answer, Reply):
                 for request, key in zip(requests, keys, strict=True):
@@ -197,7 +197,7 @@ class TextKeyValue(KeyValue):
 
     settings_type = _TextStoreSettings
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
         self.flaws_of_core = {*node.config.flaws} - OF_SESSIONS
         # Sessions may double the store, the log since the snapshot adds to it, and base64 to both.

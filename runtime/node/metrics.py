@@ -16,7 +16,7 @@ _COUNTERS = {
 _SECONDS = (0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5)
 
 
-class Metrics:
+class NodeMetrics:
     """Counters that the runtime keeps, and a gauge for each number in the node's status."""
 
     def __init__(self) -> None:

@@ -17,13 +17,13 @@ from urllib.parse import unquote
 import msgspec
 
 from ..contract import LocalError, ProtocolError
-from .config import Address, ConfigError, NodeConfig, Settings
+from .config import ConfigError, HostPort, NodeConfig, NodeSettings
 from .disk import DataFolder
 from .driver import C, CoreDriver, HostedCore
 from .events import NodeEventLog
-from .metrics import Metrics
+from .metrics import NodeMetrics
 from .peers import Item, PeerStreams
-from .request import ForwardRequest, HttpError, Request
+from .request import ForwardRequest, HttpError, HttpRequest
 
 _FORWARDED, _ANSWERED = "/request", "/answer"  # in place of a core, whose name has no slash
 _REQUEST = msgspec.msgpack.Decoder(tuple[int, str, str, bytes])
@@ -33,11 +33,11 @@ _QUIET = 10.0  # seconds before a warning is repeated
 Handler = Callable[..., Any]
 
 
-class Node:
+class NodeRuntime:
     """The runtime as a service sees it. Raises ConfigError, StorageError and OSError."""
 
     def __init__(
-        self, config: NodeConfig, settings: Settings, options: Mapping[str, object]
+        self, config: NodeConfig, settings: NodeSettings, options: Mapping[str, object]
     ) -> None:
         self.config = config
         self.name = config.name
@@ -45,7 +45,7 @@ class Node:
         self.options = options
         """The values of `--set` that are no settings."""
         self.cores: dict[str, HostedCore[Any]] = {}
-        self.metrics = Metrics()
+        self.metrics = NodeMetrics()
         self.on_connection: Callable[[str, bool], None] = lambda peer, up: None
         self.draining = False
         protocol = config.protocol.rpartition(":")[2]
@@ -58,9 +58,9 @@ class Node:
         """The nodes that the cluster began with, in order; none if this one joined later."""
         events = NodeEventLog(config.data, self.name, disk.log.writes, settings.max_event_bytes)
         self.driver = CoreDriver(config, disk, events, self.metrics, self._send)
-        self.open_requests: dict[Request, asyncio.Task[Any] | None] = {}
+        self.open_requests: dict[HttpRequest, asyncio.Task[Any] | None] = {}
         self._routes: list[tuple[str, re.Pattern[str], Handler]] = []
-        self._forwarded: dict[int, tuple[str, Request]] = {}
+        self._forwarded: dict[int, tuple[str, HttpRequest]] = {}
         self._ids = count(secrets.randbits(62))  # An answer may be for a request before a restart.
         self._warned: dict[str, float] = {}
 
@@ -109,7 +109,7 @@ class Node:
         pattern = re.escape(path).replace(r"\{\}", "([^/]+)").replace(r"\{\*\}", "(.+)")
         self._routes.append((method, re.compile(pattern), handler))
 
-    def dial(self, peer: str, address: Address | None) -> None:
+    def dial(self, peer: str, address: HostPort | None) -> None:
         """Connect to a peer, at its `--peer` address if it has one; with None, disconnect.
 
         Raises ConfigError for an address that needs TLS.
@@ -118,7 +118,7 @@ class Node:
             self.config.check_peer(peer, address := self.config.peers.get(peer, address))
         self.peers.dial(peer, address)
 
-    def refuse(self, request: Request, error: HttpError) -> None:
+    def refuse(self, request: HttpRequest, error: HttpError) -> None:
         """Answer with an error, or forward the request if the error names a node."""
         to = error.node if isinstance(error, ForwardRequest) else None
         if request.done or to is None or request.forwarded or not self.peers.is_up(to):
@@ -132,11 +132,11 @@ class Node:
         """Post JSON to a route of any node, where it counts as `forwarded`. Raises HttpError."""
         answered: asyncio.Future[tuple[int, bytes]] = self.driver.loop.create_future()
 
-        def respond(_: Request, status: int, data: bytes) -> None:
+        def respond(_: HttpRequest, status: int, data: bytes) -> None:
             if not answered.done():
                 answered.set_result((status, data))
 
-        request = Request("POST", path, msgspec.json.encode(body), respond)
+        request = HttpRequest("POST", path, msgspec.json.encode(body), respond)
         if peer == self.name:
             request.forwarded = True
             self.dispatch(request)
@@ -160,7 +160,7 @@ class Node:
 
     # Requests
 
-    def dispatch(self, request: Request) -> None:
+    def dispatch(self, request: HttpRequest) -> None:
         """Run the route of a request."""
         try:
             handler, arguments = self._find(request)
@@ -192,7 +192,7 @@ class Node:
                     task.cancel()
         self._forwarded = {key: one for key, one in self._forwarded.items() if not one[1].done}
 
-    def _find(self, request: Request) -> tuple[Handler, list[str]]:
+    def _find(self, request: HttpRequest) -> tuple[Handler, list[str]]:
         path = request.path.partition("?")[0]
         asked = (request.method, "GET") if request.method == "HEAD" else (request.method,)
         for method, pattern, handler in self._routes:
@@ -205,13 +205,13 @@ class Node:
             raise HttpError(405, f"use {' or '.join(methods)} here")
         raise HttpError(404, "no such route; GET / lists them")
 
-    async def _finish(self, request: Request, work: Coroutine[Any, Any, object]) -> None:
+    async def _finish(self, request: HttpRequest, work: Coroutine[Any, Any, object]) -> None:
         try:
             request.answer(await work)
         except Exception as error:  # noqa: BLE001 - as in `dispatch`
             self._failed(request, error)
 
-    def _failed(self, request: Request, error: Exception) -> None:
+    def _failed(self, request: HttpRequest, error: Exception) -> None:
         if not isinstance(error, HttpError):
             place = traceback.extract_tb(error.__traceback__)[-1]
             self.warn(f"a route failed at {place.filename}:{place.lineno}: {error!r}")
@@ -259,10 +259,10 @@ class Node:
             self.warn(f"refused a message of {sender}: {error}")
 
     def _take_request(self, sender: str, number: int, method: str, path: str, body: bytes) -> None:
-        def respond(_: Request, status: int, body: bytes) -> None:
+        def respond(_: HttpRequest, status: int, body: bytes) -> None:
             self.peers.send(sender, ("", _ANSWERED, msgspec.msgpack.encode((number, status, body))))
 
-        request = Request(method, path, body, respond)
+        request = HttpRequest(method, path, body, respond)
         request.forwarded = True
         self.dispatch(request)
 

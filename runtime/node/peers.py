@@ -20,10 +20,10 @@ from typing import Any, Protocol
 import grpc
 import msgspec
 
-from .config import Address, ConfigError, NodeConfig, Settings
+from .config import ConfigError, HostPort, NodeConfig, NodeSettings
 from .disk import DataFolder
 from .http import bound
-from .metrics import Metrics
+from .metrics import NodeMetrics
 
 _SERVICE, _METHOD = "quorate.v1.Peer", "Exchange"
 _ANSWERS_HERE = b"here"  # follows the folder in the greeting of a node that cannot dial back
@@ -61,7 +61,7 @@ class _PeerLink:
 
     def __init__(self, name: str) -> None:
         self.name = name
-        self.address: Address | None = None
+        self.address: HostPort | None = None
         self.queue: deque[Item] = deque()
         self.queued = 0
         self.waiting = asyncio.Event()
@@ -79,8 +79,8 @@ class PeerStreams:
     def __init__(
         self,
         config: NodeConfig,
-        settings: Settings,
-        metrics: Metrics,
+        settings: NodeSettings,
+        metrics: NodeMetrics,
         node: MessageReceiver,
         group: str,
         disk: DataFolder,
@@ -122,7 +122,7 @@ class PeerStreams:
             ("grpc.use_local_subchannel_pool", 1),
         ]
 
-    def bind(self) -> Address:
+    def bind(self) -> HostPort:
         """Take the address, and return it with the actual port. Raises ConfigError."""
         address = self._config.listen
         bound(address).close()  # gRPC would not say why it fails
@@ -139,14 +139,14 @@ class PeerStreams:
         except RuntimeError:
             raise ConfigError(f"cannot listen on {address}") from None
         self._server = server
-        return Address(address.host, port)
+        return HostPort(address.host, port)
 
     async def start(self) -> None:
         """Accept streams."""
         assert self._server is not None
         await self._server.start()
 
-    def dial(self, name: str, address: Address | None) -> None:
+    def dial(self, name: str, address: HostPort | None) -> None:
         """Keep a stream open to the peer at this address; with None, stop."""
         link = self._links.get(name) or _PeerLink(name)
         if link.address != address:
@@ -192,7 +192,7 @@ class PeerStreams:
 
     # Dialling
 
-    async def _keep_dialling(self, link: _PeerLink, address: Address) -> None:
+    async def _keep_dialling(self, link: _PeerLink, address: HostPort) -> None:
         pause = 0.01
         while True:
             # A new channel for each attempt, or gRPC's own backoff would add to ours.
@@ -202,7 +202,7 @@ class PeerStreams:
             await asyncio.sleep(pause)
             pause = min(pause * 1.5, self._config.timeout / 2)
 
-    def _channel(self, name: str, address: Address) -> grpc.aio.Channel:
+    def _channel(self, name: str, address: HostPort) -> grpc.aio.Channel:
         if not self._pem:
             return grpc.aio.insecure_channel(f"dns:///{address}", self._options)
         authority, certificate, key = self._pem

@@ -17,9 +17,9 @@ from ..contract import DamagedRecordError, Start
 from ..storage import StorageError
 from .config import ConfigError, NodeConfig, split_settings
 from .http import HttpServer
-from .node import Node
-from .request import Request
-from .service import Service, find
+from .node import NodeRuntime
+from .request import HttpRequest
+from .service import NodeService, find
 
 
 def serve(config: NodeConfig, *, tied: bool = False) -> None:
@@ -39,9 +39,9 @@ def serve(config: NodeConfig, *, tied: bool = False) -> None:
         raise ConfigError(f"{error.filename or config.data}: {error.strerror or error}") from None
 
 
-async def _run(kind: type[Service], config: NodeConfig, tied: bool) -> None:
+async def _run(kind: type[NodeService], config: NodeConfig, tied: bool) -> None:
     asked = _asked_to_stop(tied)
-    node = Node(config, *split_settings(kind.settings_type, config.settings))
+    node = NodeRuntime(config, *split_settings(kind.settings_type, config.settings))
     with closing(node.driver) as driver:
         process = _NodeProcess(node, kind(node))
         try:
@@ -74,7 +74,7 @@ def _asked_to_stop(tied: bool) -> asyncio.Future[Any]:
 class _NodeProcess:
     """Wires a service to its node and the HTTP server."""
 
-    def __init__(self, node: Node, service: Service) -> None:
+    def __init__(self, node: NodeRuntime, service: NodeService) -> None:
         self.node, self.service = node, service
         self.http = HttpServer(node.settings, node.metrics, node.dispatch)
         node.on_connection = service.connected
@@ -141,15 +141,15 @@ class _NodeProcess:
             "log_bytes": node.driver.disk.log.size,
         }
 
-    def _index(self, _: Request) -> object:
+    def _index(self, _: HttpRequest) -> object:
         """List the routes."""
         return {f"{method} {path}": handler.__doc__ for method, path, handler in self._routes}
 
-    def _health(self, request: Request) -> None:
+    def _health(self, request: HttpRequest) -> None:
         """Show the node's state, with status 503 if it is not ready."""
         status = self._status()
         request.answer(status, 200 if status["ready"] else 503)
 
-    def _metrics(self, request: Request) -> None:
+    def _metrics(self, request: HttpRequest) -> None:
         """Show the metrics for Prometheus."""
         request.finish(200, self.node.metrics.text())

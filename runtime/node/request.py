@@ -27,13 +27,17 @@ class ForwardRequest(HttpError):
         self.node = node
 
 
-class Request:
+class HttpRequest:
     """A request that gets one answer. Later answers are ignored."""
 
     __slots__ = ("began", "body", "done", "forwarded", "method", "path", "respond", "waiting_in")
 
     def __init__(
-        self, method: str, path: str, body: bytes, respond: Callable[[Request, int, bytes], None]
+        self,
+        method: str,
+        path: str,
+        body: bytes,
+        respond: Callable[[HttpRequest, int, bytes], None],
     ) -> None:
         self.method = method
         self.path = path
@@ -42,7 +46,7 @@ class Request:
         self.began = monotonic()
         self.done = False
         self.forwarded = False
-        self.waiting_in: dict[Request, Any] = {}
+        self.waiting_in: dict[HttpRequest, Any] = {}
         """A table that the request leaves when it is answered."""
 
     def read(self, kind: type[T]) -> T:

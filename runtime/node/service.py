@@ -13,9 +13,9 @@ from typing import Any, ClassVar, TypeVar
 from ...support.installation import ROOT
 from ..contract import BaseCore
 from ..contract.schema import conform, hints
-from .config import ConfigError, Settings
-from .node import Handler, Node
-from .request import HttpError, Request
+from .config import ConfigError, NodeSettings
+from .node import Handler, NodeRuntime
+from .request import HttpError, HttpRequest
 
 H = TypeVar("H", bound=Handler)
 
@@ -23,7 +23,7 @@ _PROTOCOLS = ROOT / "implementations"
 
 
 def route(method: str, path: str) -> Callable[[H], H]:
-    """Mark a service's method as a route. It gets the `Request`, and the parts of the path.
+    """Mark a service's method as a route. It gets the `HttpRequest`, and the parts of the path.
 
     `{}` in the path matches one segment, and `{*}` several. The method may be a coroutine. It
     returns the answer, or raises HttpError; a plain method may return None and answer later.
@@ -36,14 +36,14 @@ def route(method: str, path: str) -> Callable[[H], H]:
     return mark
 
 
-class Service:
+class NodeService:
     """A protocol on one node. The constructor hosts the cores, which start afterwards."""
 
-    settings_type: ClassVar[type[Settings]] = Settings
+    settings_type: ClassVar[type[NodeSettings]] = NodeSettings
     roles: ClassVar[tuple[str, ...]] = ()
     """The values that `--role` takes."""
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: NodeRuntime) -> None:
         self.node = node
 
     @classmethod
@@ -85,17 +85,17 @@ class Service:
                     yield marked[0], marked[1], getattr(self, name)
 
 
-class CoreService(Service):
+class CoreService(NodeService):
     """Serves any core as it is: a request is a route, and its fields are the body."""
 
     core_type: ClassVar[type[BaseCore[Any]]]
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
         self.hosted = node.host(self.core_type)
 
     @route("POST", "/call/{}")
-    async def call(self, request: Request, name: str) -> object:
+    async def call(self, request: HttpRequest, name: str) -> object:
         """Make one of the core's requests."""
         known = self.core_type.interface.request_types
         if name not in known:
@@ -114,7 +114,7 @@ def built_in() -> list[str]:
     return sorted(one.parent.name.replace("_", "-") for one in _PROTOCOLS.glob("*/serving.py"))
 
 
-def find(protocol: str) -> type[Service]:
+def find(protocol: str) -> type[NodeService]:
     """The `service` of a built-in protocol, or the service or core FILE.py:NAME or module:NAME.
 
     Raises ConfigError.
@@ -130,9 +130,9 @@ def find(protocol: str) -> type[Service]:
         raise ConfigError(f"no protocol {protocol[:80]!r}: give FILE.py:NAME, or one of {known}")
     if isinstance(found, type) and issubclass(found, BaseCore):
         return type(name, (CoreService,), {"core_type": found})
-    if isinstance(found, type) and issubclass(found, Service):
+    if isinstance(found, type) and issubclass(found, NodeService):
         return found
-    raise ConfigError(f"{source} has no subclass {name!r} of Service or BaseCore")
+    raise ConfigError(f"{source} has no subclass {name!r} of NodeService or BaseCore")
 
 
 def _load(source: str) -> object:

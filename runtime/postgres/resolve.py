@@ -13,7 +13,7 @@ from ...support.results import Status, VerdictEnum
 from ..contract import ProtocolError
 from ..node.config import ConfigError
 from ..node.disk import entries_by_core
-from ..node.service import Service, built_in, find
+from ..node.service import NodeService, built_in, find
 from ..storage import FileLog, StorageError
 from .database import DatabaseError, PostgresDatabase
 from .records import OWN, CommitStage, LogIdentity, TransactionName
@@ -22,7 +22,7 @@ from .transactions import TransactionService
 _SECONDS = 30.0
 
 
-class Resolution(VerdictEnum):
+class InDoubtOutcome(VerdictEnum):
     """The fate of a prepared transaction. After the last two it stays prepared."""
 
     COMMIT = "commit", Status.HOLDS
@@ -37,7 +37,7 @@ class InDoubtTransaction:
 
     database: int
     gid: str
-    outcome: Resolution
+    outcome: InDoubtOutcome
     reason: str
 
 
@@ -76,8 +76,8 @@ async def resolve(
                 judged = ((gid, *judge(name, logs)) for gid, name in names.items() if name)
                 found += [InDoubtTransaction(number, *one) for one in judged]
             for one in () if dry_run else found:
-                if one.outcome in (Resolution.COMMIT, Resolution.ABORT):
-                    number, commit = one.database, one.outcome is Resolution.COMMIT
+                if one.outcome in (InDoubtOutcome.COMMIT, InDoubtOutcome.ABORT):
+                    number, commit = one.database, one.outcome is InDoubtOutcome.COMMIT
                     await databases[number - 1].finish(one.gid, commit=commit)
         except DatabaseError as error:
             raise ConfigError(f"database {number}: {error}") from None
@@ -87,7 +87,7 @@ async def resolve(
     return found
 
 
-def judge(name: TransactionName, logs: Mapping[str, TransactionLog]) -> tuple[Resolution, str]:
+def judge(name: TransactionName, logs: Mapping[str, TransactionLog]) -> tuple[InDoubtOutcome, str]:
     """The outcome of a transaction that is still prepared somewhere, and the reason.
 
     No node forgets a commit while it is prepared anywhere, so a missing record was never written.
@@ -96,22 +96,22 @@ def judge(name: TransactionName, logs: Mapping[str, TransactionLog]) -> tuple[Re
     nodes = {log.stage(part, name): log.identity.node for log in own for part in log.stages}
     if CommitStage.COMMITTED in nodes and CommitStage.ABORTED in nodes:
         committed, aborted = nodes[CommitStage.COMMITTED], nodes[CommitStage.ABORTED]
-        return Resolution.CONTRADICTION, f"{committed} has committed, and {aborted} has aborted"
+        return InDoubtOutcome.CONTRADICTION, f"{committed} has committed, and {aborted} has aborted"
     if CommitStage.COMMITTED in nodes:
-        return Resolution.COMMIT, f"{nodes[CommitStage.COMMITTED]} has logged the commit"
+        return InDoubtOutcome.COMMIT, f"{nodes[CommitStage.COMMITTED]} has logged the commit"
     if CommitStage.ABORTED in nodes:
-        return Resolution.ABORT, f"{nodes[CommitStage.ABORTED]} has logged the abort"
+        return InDoubtOutcome.ABORT, f"{nodes[CommitStage.ABORTED]} has logged the abort"
     for log in own:
         me = log.identity
         if me.log in name.participants and log.stage("", name) is None:
-            return Resolution.ABORT, f"{me.node} has not voted"
+            return InDoubtOutcome.ABORT, f"{me.node} has not voted"
         is_prepared = log.stage(me.coordinator, name) is CommitStage.PREPARED
         if me.log == name.coordinator and not is_prepared:
-            return Resolution.ABORT, f"the coordinator {me.node} has not begun to commit"
+            return InDoubtOutcome.ABORT, f"the coordinator {me.node} has not begun to commit"
     if missing := sorted(name.logs - logs.keys()):
         said = [one + " (the coordinator's)" * (one == name.coordinator) for one in missing]
-        return Resolution.IN_DOUBT, f"the outcome may be in the log {' or '.join(said)}"
-    return Resolution.IN_DOUBT, "no node has decided yet: start them, and they will"
+        return InDoubtOutcome.IN_DOUBT, f"the outcome may be in the log {' or '.join(said)}"
+    return InDoubtOutcome.IN_DOUBT, "no node has decided yet: start them, and they will"
 
 
 def _read(folder: Path, locks: ExitStack) -> TransactionLog:
@@ -122,7 +122,7 @@ def _read(folder: Path, locks: ExitStack) -> TransactionLog:
         if OWN not in parts:
             raise ConfigError(f"{folder} is not the data folder of a commit protocol")
         identity = msgspec.json.decode(parts.pop(OWN)[-1][1], type=LogIdentity)
-        kind = find(identity.protocol) if identity.protocol in built_in() else Service
+        kind = find(identity.protocol) if identity.protocol in built_in() else NodeService
         if identity.version != 1 or not issubclass(kind, TransactionService):
             raise ConfigError(f"cannot read the log of {identity.protocol} in {folder}")
         codec, stages = kind.codec(identity.variant), dict[str, dict[str, CommitStage]]()

@@ -18,13 +18,13 @@ from typing import Annotated, Any
 
 import msgspec
 
-from ..contract import Codec, LocalError, Persist
-from ..node.config import ConfigError, Settings
+from ..contract import LocalError, Persist, RecordCodec
+from ..node.config import ConfigError, NodeSettings
 from ..node.disk import LogPartition
 from ..node.driver import HostedCore, Line
-from ..node.node import Node
-from ..node.request import HttpError, Request
-from ..node.service import Service, route
+from ..node.node import NodeRuntime
+from ..node.request import HttpError, HttpRequest
+from ..node.service import NodeService, route
 from .database import Connection, DatabaseError, PostgresDatabase, SqlStatement
 from .records import MOST_PARTICIPANTS, OWN, CommitStage, LogIdentity, TransactionName
 
@@ -32,7 +32,7 @@ _Statements = Annotated[list[SqlStatement], msgspec.Meta(min_length=1)]
 
 
 @dataclass(frozen=True)
-class CommitSettings(Settings):
+class CommitSettings(NodeSettings):
     """The settings of a node that commits transactions."""
 
     database: str = ""  # a connection string, in which {node} is the node's name
@@ -64,7 +64,7 @@ class _LocalTransaction:
     finished: asyncio.Event = field(default_factory=asyncio.Event)
 
 
-class TransactionService(Service):
+class TransactionService(NodeService):
     """The routes and the database. A subclass hosts its cores, and then calls `attach`.
 
     The core without a part speaks for the database. Outcomes are read from the cores' records.
@@ -73,7 +73,7 @@ class TransactionService(Service):
     settings_type = CommitSettings
     identity: LogIdentity
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
         assert isinstance(node.settings, CommitSettings)
         self.settings = settings = node.settings
@@ -94,7 +94,7 @@ class TransactionService(Service):
     # For subclasses to define
 
     @staticmethod
-    def codec(variant: str) -> Codec[Any]:
+    def codec(variant: str) -> RecordCodec[Any]:
         """The codec of the cores' records."""
         raise NotImplementedError
 
@@ -169,7 +169,7 @@ class TransactionService(Service):
     # The node's life
 
     async def start(self) -> None:
-        """See `Service`. The database need not be up."""
+        """See `NodeService`. The database need not be up."""
         self.node.driver.spawn(self._sweep())
         self.node.driver.spawn(self._compare())
 
@@ -189,7 +189,7 @@ class TransactionService(Service):
     # The coordinator
 
     @route("POST", "/transactions")
-    async def transact(self, request: Request) -> object:
+    async def transact(self, request: HttpRequest) -> object:
         """Run `statements`, a list for each node, and commit them in all databases or in none."""
         # In one order everywhere, two transactions cannot wait for each other in two databases.
         orders = dict(sorted(request.read(_TransactionBody).statements.items()))
@@ -245,7 +245,7 @@ class TransactionService(Service):
     # The participant
 
     @route("POST", "/peer/jobs/{}")
-    async def work(self, request: Request, work: str) -> object:
+    async def work(self, request: HttpRequest, work: str) -> object:
         """For nodes only: run statements, and leave their transaction open."""
         order = _from_peer(request).read(_PrepareOrder)
         if order.variant != self.identity.variant:
@@ -267,7 +267,7 @@ class TransactionService(Service):
         return {"log": self.identity.log, "results": msgspec.Raw(data)}
 
     @route("POST", "/peer/jobs/{}/end")
-    async def end(self, request: Request, work: str) -> object:
+    async def end(self, request: HttpRequest, work: str) -> object:
         """For nodes only: roll a transaction back if it is open, and wait until it is finished."""
         _from_peer(request)
         if known := self._works.get(work):
@@ -276,7 +276,7 @@ class TransactionService(Service):
         return {}
 
     @route("POST", "/peer/pending")
-    async def pending(self, request: Request) -> object:
+    async def pending(self, request: HttpRequest) -> object:
         """For nodes only: the transactions that are open, undecided or prepared here."""
         _from_peer(request)
         # In this order, a transaction on its way from one to the next is not missed.
@@ -403,7 +403,7 @@ class TransactionService(Service):
             self.node.warn(f"database: {error}")
 
 
-def _from_peer(request: Request) -> Request:
+def _from_peer(request: HttpRequest) -> HttpRequest:
     if not request.forwarded:
         raise HttpError(403, "this route is for nodes; clients use /transactions")
     return request

@@ -36,7 +36,7 @@ _Operation = tuple[str, bytes | None]
 
 
 class FileLog:
-    """A `Log` for one process at a time. Raises StorageError, also for a damaged file.
+    """A `StorageLog` for one process at a time. Raises StorageError, also for a damaged file.
 
     Operations wait in memory until they are forced, all together or not at all. The file is
     rewritten when most of it is discarded. After a failed write the log must be opened again.
@@ -61,7 +61,7 @@ class FileLog:
             raise
 
     def append(self, key: str, entry: bytes, *, forced: bool) -> None:
-        """Add an entry; see `Log.append`."""
+        """Add an entry; see `StorageLog.append`."""
         key.encode()  # a key that cannot be stored must not fail the others' force
         self._add(key, entry if type(entry) is bytes else bytes(memoryview(entry)))
         if forced:

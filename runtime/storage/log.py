@@ -11,5 +11,5 @@ class StorageError(Exception):
     """The log cannot be opened, read or written."""
 
 
-class Log(RecordLog, Protocol):
+class StorageLog(RecordLog, Protocol):
     """The interface of the logs in this package; see `contract.RecordLog`."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 
 class MemoryLog:
-    """A `Log` whose `crash` loses unforced operations.
+    """A `StorageLog` whose `crash` loses unforced operations.
 
     Invariants: 1. `durable()` is the state at the last force. 2. A crash keeps that and the next
     `kept` operations, as if the operating system had flushed them.
@@ -22,7 +22,7 @@ class MemoryLog:
         return copied
 
     def append(self, key: str, entry: bytes, *, forced: bool) -> None:
-        """Add an entry; see `Log.append`."""
+        """Add an entry; see `StorageLog.append`."""
         self._pending.append((key, entry))
         if forced:
             self.force()

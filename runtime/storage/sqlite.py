@@ -16,7 +16,7 @@ _REOPEN = "the log is broken until it is closed and opened again"
 
 
 class SqliteLog:
-    """A `Log` in a SQLite file, for one process at a time.
+    """A `StorageLog` in a SQLite file, for one process at a time.
 
     An entry that is not forced waits in an open transaction, so a crash loses it. Forcing commits:
     with `synchronous=FULL` the write-ahead log is synced to the device before `commit` returns.
@@ -46,7 +46,7 @@ class SqliteLog:
             raise
 
     def append(self, key: str, entry: bytes, *, forced: bool) -> None:
-        """Add an entry; see `Log.append`."""
+        """Add an entry; see `StorageLog.append`."""
         values = (key, bytes(memoryview(entry)))  # text would be stored, and not be read again
         with self._working():
             self._begin()

@@ -13,7 +13,7 @@ from quorate.invariants import consensus, paxos
 from quorate.language import Set, action, deliver, instantiate, require
 from quorate.language.declare.declarations import mark_of
 from quorate.language.ir.nodes import PropertyKind
-from quorate.models.paxos.consensus import Value
+from quorate.models.paxos.consensus import ProposedValue
 from quorate.models.paxos.spec import Accept, Accepted, Paxos, Prepare, Promise
 from quorate.models.paxos.voting import Acceptor, Ballot
 from quorate.tests.depth import sample
@@ -60,7 +60,7 @@ class Impatient(Paxos):
     """Leaders ask for votes without promises, once a ballot."""
 
     @action
-    def phase_2a(self, bal: Ballot, val: Value, quorum: Set[Acceptor]) -> None:
+    def phase_2a(self, bal: Ballot, val: ProposedValue, quorum: Set[Acceptor]) -> None:
         """Ask."""
         require(self.smallest_quorum(quorum))
         require(not self.asked_for_votes(bal))
@@ -71,7 +71,7 @@ class Fickle(Paxos):
     """Leaders ask for votes as often as they like."""
 
     @action
-    def phase_2a(self, bal: Ballot, val: Value, quorum: Set[Acceptor]) -> None:
+    def phase_2a(self, bal: Ballot, val: ProposedValue, quorum: Set[Acceptor]) -> None:
         """Ask for anything, again and again."""
         require(self.smallest_quorum(quorum))
         require(all(self.promised(acc, bal) for acc in quorum))

@@ -12,13 +12,13 @@ from ....harness.adapter import StepRefused
 from ....language.values.core import Value
 from ....models.batch.restart import RestartingBatch
 from ....runtime.contract import SetTimer
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from ....traces.trace import Setting
 from ..adapter import BatchSession
-from ..core import MASTER, Master
-from ..executor import Executor
+from ..core import MASTER, BatchMaster
+from ..executor import BatchExecutor
 from ..messages import Fence, Joined, Lost, Run
-from ..scheduler import CODEC, Scheduler, WaitTimes
+from ..scheduler import CODEC, BatchScheduler, WaitTimes
 
 HANGS = 16
 """One in so many simulated attempts never ends."""
@@ -31,19 +31,21 @@ class RestartSession(BatchSession):
 
     def create(self, name: str) -> Any:
         """An executor, or the scheduler of a new job."""
-        return sessions.CoreSession.create(self, name) if name == MASTER else Executor(self.flaws)
+        return (
+            sessions.CoreSession.create(self, name) if name == MASTER else BatchExecutor(self.flaws)
+        )
 
-    def recover(self, name: str, log: Log) -> tuple[Scheduler, tuple[object, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[BatchScheduler, tuple[object, ...]]:
         """The scheduler from its log."""
         if name != MASTER:
             raise StepRefused("a worker that dies stays dead")
         patience = WaitTimes(straggler=1, silence=6, deadline=20)
-        core = Scheduler(self.lineage(), CODEC.load(log), patience, self.flaws)
+        core = BatchScheduler(self.lineage(), CODEC.load(log), patience, self.flaws)
         return core, tuple(core.start())
 
-    def master(self) -> Master:
+    def master(self) -> BatchMaster:
         """The tables within the scheduler."""
-        scheduler: Scheduler = self.sites[MASTER].core
+        scheduler: BatchScheduler = self.sites[MASTER].core
         return scheduler.master
 
     def state(self) -> Mapping[str, Any]:

@@ -10,7 +10,7 @@ from typing import Any
 from ....harness import sessions
 from ....models.counters import gossip as spec
 from ....runtime.contract import Persist, Start
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from .. import gossip as core
 
 
@@ -31,10 +31,10 @@ class GossipSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     )
     wiped: tuple[str, ...] = ()
 
-    def recover(self, name: str, log: Log) -> tuple[core.Replica, tuple[object, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[core.CounterReplica, tuple[object, ...]]:
         """A replica from its log."""
         nonce = str(self.wiped.count(name))
-        replica = core.Replica(name, self.names, nonce, core.CODEC.load(log), self.flaws)
+        replica = core.CounterReplica(name, self.names, nonce, core.CODEC.load(log), self.flaws)
         return replica, tuple(replica.handle(Start()))
 
     def wipe(self, name: str) -> None:

@@ -7,7 +7,7 @@ from typing import Any
 
 from ....harness import sessions
 from ....models.counters import shared as spec
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from .. import shared as core
 
 
@@ -21,11 +21,11 @@ class SharedCounterSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         actions={"increment": core.Add(1)},
     )
 
-    def recover(self, name: str, log: Log) -> tuple[Any, core.Effects]:
+    def recover(self, name: str, log: StorageLog) -> tuple[Any, core.Effects]:
         """A core from its log."""
         if name == "server":
-            return core.Server(core.CODEC.load(log), self.flaws), ()
-        client = core.Client(name, "server", core.CODEC.load(log))
+            return core.CounterServer(core.CODEC.load(log), self.flaws), ()
+        client = core.CounterClient(name, "server", core.CODEC.load(log))
         return client, client.resume()
 
     def state(self) -> Mapping[str, Any]:

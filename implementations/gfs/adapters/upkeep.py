@@ -12,8 +12,8 @@ from ....harness.sessions.networks import Envelope, StepArguments
 from ....models.gfs.messages import Control
 from ....models.gfs.upkeep import Upkeep
 from ....runtime.contract import Persist
-from ....runtime.storage import Log
-from .. import Opened, Options
+from ....runtime.storage import StorageLog
+from .. import GfsOptions, Opened
 from ..adapter import HANDLE, DriftFreeSession, GfsSession
 from ..adapter import adapter as plain
 from ..chunkserver import PrimaryLease
@@ -58,7 +58,7 @@ class UpkeepSession(GfsSession):
     )
 
     @cached_property
-    def options(self) -> Options:
+    def options(self) -> GfsOptions:
         """The spec's options; it wants a replica on every server."""
         given = {name: self.parameters[name] for name in ("extend_leases", "collect_stale")}
         return replace(super().options, replicas=len(self.names), **given)
@@ -74,7 +74,7 @@ class UpkeepSession(GfsSession):
         versions = range(self.parameters["max_version"] + 1)
         return {version: dict.fromkeys(self.names, 0) for version in versions}
 
-    def recover(self, name: str, log: Log) -> tuple[Any, tuple[Any, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[Any, tuple[Any, ...]]:
         """A chunkserver is told its incarnation."""
         core, effects = super().recover(name, log)
         if name in self.names:

@@ -8,7 +8,7 @@ from typing import Any
 from ....harness import sessions
 from ....models.leader_election import bully as spec
 from ....runtime.contract import Start
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from ....traces.trace import Setting
 from .. import bully as core
 
@@ -29,9 +29,9 @@ class BullySession(sessions.CoreSession[sessions.UnorderedNetwork]):
         super().__init__(parameters, flaws)
         self.common["mistakes"] = 0
 
-    def recover(self, name: str, log: Log) -> tuple[core.Elector, tuple[()]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[core.BullyElector, tuple[()]]:
         """An elector from its log, not yet started."""
-        return core.Elector(name, self.names, core.CODEC.load(log), self.flaws), ()
+        return core.BullyElector(name, self.names, core.CODEC.load(log), self.flaws), ()
 
     def restart(self, name: str) -> None:
         """Recover and start."""

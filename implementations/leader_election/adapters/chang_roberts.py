@@ -9,7 +9,7 @@ from ....harness import sessions
 from ....harness.adapter import StepRefused
 from ....models.leader_election import chang_roberts as spec
 from ....runtime.contract import Start
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from ....traces.partial_states import Named
 from .. import ring as core
 
@@ -26,11 +26,11 @@ class ChangRobertsSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         for name, site in self.sites.items():
             site.core = self.create(name)
 
-    def recover(self, name: str, log: Log) -> tuple[core.Process, tuple[()]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[core.RingElector, tuple[()]]:
         """A process stores nothing."""
         place, stands = self.names.index(name), name not in self.relays
         successor = self.names[place - 1]
-        return core.Process(name, place, successor, initiator=stands, flaws=self.flaws), ()
+        return core.RingElector(name, place, successor, initiator=stands, flaws=self.flaws), ()
 
     def feed(self, name: str, event: Any) -> None:
         """The driver starts a process once, and reads the network only afterwards."""

@@ -34,7 +34,7 @@ class RingSession(sessions.CoreSession[sessions.GrowingNetwork]):
         for node, number in numbers.items():
             name = node.name
             successor = self.names[(self.names.index(name) + 1) % len(self.names)]
-            self.sites[name].core = core.Process(name, number, successor, flaws=self.flaws)
+            self.sites[name].core = core.RingElector(name, number, successor, flaws=self.flaws)
 
     def stand(self, name: str) -> None:
         """Start an election."""

@@ -11,11 +11,11 @@ from ....harness.adapter import StepRefused
 from ....models.locks import chubby as spec
 from ....models.locks import chubby_messages, service
 from ....runtime.contract import Clock
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from ....traces.trace import Setting
 from ... import locks, raft
 from .. import database, files, messages
-from ..client import Timer
+from ..client import LockTimer
 from ..master import LockDelayTimer
 
 MASTER, FILES, LOCK = "master", "files", "lock"
@@ -39,27 +39,27 @@ def phase(site: sessions.NodeUnderTest) -> spec.Phase:
 class ChubbySession(sessions.CoreSession[sessions.UnorderedNetwork]):
     """The clients and the file server of either kind of cell."""
 
-    def options(self) -> locks.Options:
+    def options(self) -> locks.LockOptions:
         """The spec's times."""
         times = {name: self.parameters[name] for name in ("lease", "drift", "lock_delay")}
-        return locks.Options(**times, flaws=frozenset(self.flaws))
+        return locks.LockOptions(**times, flaws=frozenset(self.flaws))
 
-    def recover(self, name: str, log: Log) -> tuple[Any, tuple[Any, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[Any, tuple[Any, ...]]:
         """A core from its log."""
         options, now, cell = self.options(), self.clocks.shows(name), self.vocabulary.others[:-1]
         if name == MASTER:
-            master = locks.Master(options, database.CODEC.load(log), now=now)
+            master = locks.LockMaster(options, database.CODEC.load(log), now=now)
             return master, tuple(master.take_over())
         if name in REPLICAS:
-            records = raft.Journal(log).load()
-            replica, effects = locks.Replica.recover(
+            records = raft.RaftJournal(log).load()
+            replica, effects = locks.LockReplica.recover(
                 name, cell, records, options, now=now, snapshot_every=10
             )
             return replica, tuple(effects)
         if name == FILES:
             checks = self.parameters["sequencers"]
             return locks.FileServer(files.CODEC.load(log), sequencers=checks, flaws=self.flaws), ()
-        return locks.Client(cell, options, now=now), ()
+        return locks.LockClient(cell, options, now=now), ()
 
     def persist(self, site: sessions.NodeUnderTest, effects: tuple[Any, ...]) -> tuple[Any, ...]:
         """The file server has records of its own."""
@@ -71,7 +71,7 @@ class ChubbySession(sessions.CoreSession[sessions.UnorderedNetwork]):
         """The ticks until a deadline on a site's clock."""
         return max((deadline or 0) - self.clocks.shows(name), 0) if self.sites[name].up else 0
 
-    def shown(self, stored: database.Database) -> dict[str, Any]:
+    def shown(self, stored: database.LockDatabase) -> dict[str, Any]:
         """The variables that do not depend on time."""
         lock = stored.lock(LOCK)
         return {
@@ -108,8 +108,10 @@ class MasterSession(ChubbySession):
             **REQUESTS,
             "tick": lambda self, given: self.pass_time({one.name for one in given["slow"]}),
             "keep_alive": lambda self, given: self.keep_alive(given["client"].name),
-            "end_grace": lambda self, given: self.run_out(given["client"].name, Timer.GRACE),
-            "acquire_again": lambda self, given: self.run_out(given["client"].name, Timer.RETRY),
+            "end_grace": lambda self, given: self.run_out(given["client"].name, LockTimer.GRACE),
+            "acquire_again": lambda self, given: self.run_out(
+                given["client"].name, LockTimer.RETRY
+            ),
             "expire": lambda self, given: self.run_out(MASTER, self.session(given["client"].name)),
             "end_delay": lambda self, _: self.run_out(MASTER, LockDelayTimer(LOCK)),
         },
@@ -122,18 +124,18 @@ class MasterSession(ChubbySession):
             self.pass_on(name, MASTER, messages.Open)
             self.pass_on(MASTER, name, messages.Opened)
 
-    def session(self, name: str) -> database.Session:
+    def session(self, name: str) -> database.LockSession:
         """The session of a client."""
-        return database.Session(self.sites[name].core.session, name)
+        return database.LockSession(self.sites[name].core.session, name)
 
     def keep_alive(self, name: str) -> None:
         """A client calls again, and the network loses the earlier call."""
-        if Timer.KEEP_ALIVE in self.sites[name].timers:
+        if LockTimer.KEEP_ALIVE in self.sites[name].timers:
             call = messages.KeepAlive | messages.Renewed
             self.network.lose_where(
                 lambda one: name in (one.sender, one.to) and isinstance(one.message, call)
             )
-        self.run_out(name, Timer.KEEP_ALIVE)
+        self.run_out(name, LockTimer.KEEP_ALIVE)
 
     def send(self, sender: str, to: str, message: Any) -> None:
         """Without sequencers the network has a deadline for writes."""
@@ -170,17 +172,17 @@ class CellSession(ChubbySession):
     """Three replicas on Raft, and clients that connect again when their sessions have expired."""
 
     acting = ""
-    committed: tuple[int, database.Change] = 0, database.Change()
+    committed: tuple[int, database.LockChange] = 0, database.LockChange()
     """The highest index that any replica has applied, and the database there."""
 
     vocabulary = sessions.Vocabulary(
         spec=spec.Chubby,
         others=(*REPLICAS, FILES),
         begin=locks.Connect(0),
-        journal=raft.Journal,
+        journal=raft.RaftJournal,
         clock=Clock,
         timers=sessions.TimerEffects(
-            lasts={raft.Timer.HEARTBEAT: 30, Timer.KEEP_ALIVE: 80, Timer.GRACE: 400}
+            lasts={raft.RaftTimer.HEARTBEAT: 30, LockTimer.KEEP_ALIVE: 80, LockTimer.GRACE: 400}
         ),
         # A crash that is listed here strikes any of the `others`.
         actions={**REQUESTS, "fail": None, "take_over": None},
@@ -194,7 +196,7 @@ class CellSession(ChubbySession):
         for name in REPLICAS:
             self.restart(name)
 
-    def options(self) -> locks.Options:
+    def options(self) -> locks.LockOptions:
         """Times for the simulator, whose fastest clock may be three times as fast as another."""
         given = super().options()
         return replace(given, lease=600, drift=405, lock_delay=100 * given.lock_delay)
@@ -213,7 +215,7 @@ class CellSession(ChubbySession):
         trusted = self.each(
             lambda s: int(s.name == self.acting and s.core.status is locks.Status.SAFE)
         )
-        return self.shown(database.Database(self.committed[1:])) | {"trusted": trusted}
+        return self.shown(database.LockDatabase(self.committed[1:])) | {"trusted": trusted}
 
     def unsettled(self) -> str:
         """The cell needs a master."""

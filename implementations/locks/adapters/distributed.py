@@ -7,7 +7,7 @@ from typing import Any
 
 from ....harness import sessions
 from ....models.locks import distributed as spec
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from ....traces.partial_states import Named
 from .. import distributed as core
 
@@ -33,9 +33,9 @@ class HostSession(sessions.CoreSession[sessions.GrowingNetwork]):
         for name in self.names:
             self.restart(name)
 
-    def recover(self, name: str, log: Log) -> tuple[Any, tuple[Any, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[Any, tuple[Any, ...]]:
         """A host from its log."""
-        host = core.Host(name, self.first or self.names[0], core.CODEC.load(log), self.flaws)
+        host = core.LockHost(name, self.first or self.names[0], core.CODEC.load(log), self.flaws)
         return host, tuple(host.resume())
 
     def state(self) -> Mapping[str, Any]:

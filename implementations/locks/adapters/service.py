@@ -10,7 +10,7 @@ from ....harness import sessions
 from ....harness.adapter import StepRefused
 from ....models.locks import service as spec
 from ....models.locks.service_progress import LockServiceProgress
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from ... import locks
 from .. import files
 from .. import service as core
@@ -42,18 +42,18 @@ class LockServiceSession(sessions.CoreSession[sessions.GrowingNetwork]):
         },
     )
 
-    def policy(self) -> core.Policy:
+    def policy(self) -> core.GrantPolicy:
         """The spec has no requests."""
-        return core.Policy.ANYBODY
+        return core.GrantPolicy.ANYBODY
 
-    def recover(self, name: str, log: Log) -> tuple[Any, tuple[Any, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[Any, tuple[Any, ...]]:
         """A core from its log."""
         if name == SERVICE:
-            service = core.Service(core.CODEC.load(log), self.policy(), self.flaws)
+            service = core.LeaseServer(core.CODEC.load(log), self.policy(), self.flaws)
             return service, tuple(service.resume())
         if name == FILES:
             return files.FileServer(files.CODEC.load(log), flaws=self.flaws), ()
-        return core.Holder(SERVICE, LOCK), ()
+        return core.LeaseHolder(SERVICE, LOCK), ()
 
     def persist(self, site: sessions.NodeUnderTest, effects: tuple[Any, ...]) -> tuple[Any, ...]:
         """Each kind of site has its own records."""
@@ -109,9 +109,10 @@ class LockProgressSession(LockServiceSession):
         },
     )
 
-    def policy(self) -> core.Policy:
+    def policy(self) -> core.GrantPolicy:
         """Only clients that wait get the lock."""
-        return core.Policy.FIRST_WAITER if self.parameters["queue"] else core.Policy.ANY_WAITER
+        queue = self.parameters["queue"]
+        return core.GrantPolicy.FIRST_WAITER if queue else core.GrantPolicy.ANY_WAITER
 
     def ask(self, client: str) -> None:
         """A client asks, and the service hears it."""

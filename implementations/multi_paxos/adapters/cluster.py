@@ -13,7 +13,7 @@ from typing import Any
 from ....harness import sessions
 from ....harness.sessions.clients import CounterHistory
 from ....models.paxos import multi as spec
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from ....traces.trace import Setting
 from ... import multi_paxos as core
 
@@ -49,7 +49,7 @@ class MultiPaxosCluster(sessions.CoreSession[sessions.GrowingNetwork]):
         spec=spec.MultiPaxos,
         network=sessions.GrowingNetwork,
         sites=("acceptors", "replicas"),
-        timers=sessions.TimerEffects(lasts={core.Timer.HEARTBEAT: 40}),
+        timers=sessions.TimerEffects(lasts={core.PaxosTimer.HEARTBEAT: 40}),
         actions={"propose": lambda self, given: self.submit(**given)},
     )
 
@@ -65,11 +65,11 @@ class MultiPaxosCluster(sessions.CoreSession[sessions.GrowingNetwork]):
         for name in self.names:
             self.restart(name)
 
-    def recover(self, name: str, log: Log, *, disk_lost: bool = False) -> Any:
+    def recover(self, name: str, log: StorageLog, *, disk_lost: bool = False) -> Any:
         """A replica from its log. It votes if it is one of the acceptors."""
-        options = core.Options(flaws=frozenset(map(core.Flaw, self.flaws)))
+        options = core.MultiPaxosOptions(flaws=frozenset(map(core.MultiPaxosFlaw, self.flaws)))
         acceptors = self.translation.names("acceptors")
-        return core.Replica.recover(
+        return core.PaxosReplica.recover(
             name, self.names, core.load(log), options, acceptors=acceptors, disk_lost=disk_lost
         )
 
@@ -136,7 +136,7 @@ class MultiPaxosCluster(sessions.CoreSession[sessions.GrowingNetwork]):
 
 def leads(site: sessions.NodeUnderTest) -> bool:
     """True of a member that takes itself for the leader."""
-    return site.core.role is core.Role.LEADING
+    return site.core.role is core.ReplicaRole.LEADING
 
 
 def operation(value: core.Command | core.Noop) -> str | None:

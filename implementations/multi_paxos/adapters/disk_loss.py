@@ -40,7 +40,7 @@ class DiskLossSession(MultiPaxosSession):
         site.log = MemoryLog()
         site.core, effects = self.recover(name, site.log, disk_lost=True)
         self.carry_out(site, effects)
-        leading = [one for one in LEADERS if self.sites[one].core.role is core.Role.LEADING]
+        leading = [one for one in LEADERS if self.sites[one].core.role is core.ReplicaRole.LEADING]
         if leading:
             self.hear(name, max(leading, key=self.last_asked))
 
@@ -60,7 +60,7 @@ class DiskLossSession(MultiPaxosSession):
 
     def hear(self, name: str, leader: str) -> None:
         """A leader shows that it is there."""
-        self.feed(leader, core.TimedOut(core.Timer.HEARTBEAT))
+        self.feed(leader, core.TimedOut(core.PaxosTimer.HEARTBEAT))
         self.pass_on(leader, name, core.Heartbeat)
 
     def last_asked(self, leader: str) -> int:

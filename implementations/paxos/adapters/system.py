@@ -8,7 +8,7 @@ from typing import Any
 from ....harness import sessions
 from ....harness.adapter import StepRefused
 from ....models.paxos import system as spec
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from ... import paxos as core
 
 T = "t"
@@ -36,13 +36,13 @@ class PaxosSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         },
     )
 
-    def recover(self, name: str, log: Log) -> tuple[Any, tuple[core.Effect, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[Any, tuple[core.Effect, ...]]:
         """The core of a site from its log: without refusals, and proposers that keep a number."""
-        options = core.Options(
+        options = core.PaxosOptions(
             refusals=False,
             promises_again=self.parameters["promises_again"],
             resends=None,
-            flaws=frozenset(map(core.Flaw, self.flaws)),
+            flaws=frozenset(map(core.PaxosFlaw, self.flaws)),
         )
         acceptors = self.translation.names("acceptors")
         learners = self.translation.names("learners")
@@ -55,7 +55,7 @@ class PaxosSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     def propose(self, proposer: Any, ballot: int, value: Any) -> None:
         """A client asks; refused where the spec's number would be two ballots of the code."""
         others = {name for name, used in self.used() if used.round == ballot} - {proposer.name}
-        if others and core.Flaw.BALLOT_REUSE.value not in self.flaws:
+        if others and core.PaxosFlaw.BALLOT_REUSE.value not in self.flaws:
             raise StepRefused(f"another proposer has used {ballot} in a ballot of its own")
         self.feed(proposer.name, core.Propose(T, value.name, ballot))
 
@@ -124,8 +124,8 @@ class PaxosCluster(PaxosSession):
             return ""
         name, _ = max(used, key=lambda one: one[1].round)
         phase = self.proposer(self.sites[name]).phase
-        asks_again = phase is core.Phase.PREPARING and self.parameters["promises_again"]
-        if self.parameters["crash_stop"] or not (asks_again or phase is core.Phase.PROPOSING):
+        asks_again = phase is core.PaxosPhase.PREPARING and self.parameters["promises_again"]
+        if self.parameters["crash_stop"] or not (asks_again or phase is core.PaxosPhase.PROPOSING):
             return ""
         learners = self.translation.names("learners")
         waiting = [one for one in learners if not self.sites[one].past(core.Learned)]

@@ -21,14 +21,14 @@ class ReconfiguringCluster(RaftSession):
         super().__init__(parameters, flaws)
         self.common["configurations"] = dict.fromkeys(self.parameters["values"], ())
         self.members = self.names
-        if self.options().membership is not core.Membership.NONE:
+        if self.options().membership is not core.MembershipMode.NONE:
             self.members = self.names[self.parameters["newcomers"] :]
             for name in self.names:
                 self.restart(name)
 
     def step(self, given: sessions.StepArguments) -> None:
         """Bind the step's values first, because an appended entry cannot be taken back."""
-        if self.options().membership is core.Membership.NONE or not {"value", "new"} & {*given}:
+        if self.options().membership is core.MembershipMode.NONE or not {"value", "new"} & {*given}:
             super().step(given)
             return
         known, shown = self.meanings, self.common["configurations"]

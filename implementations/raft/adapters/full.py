@@ -8,7 +8,7 @@ from typing import Any
 
 from ....harness import sessions
 from ....models.raft import full as spec
-from ....models.raft.reads import Reads
+from ....models.raft.reads import ReadMode
 from ... import raft as core
 from ..adapter import RaftSession
 from .cluster import ReconfiguringCluster
@@ -46,7 +46,7 @@ class FullRaftSession(
     def state(self) -> Mapping[str, Any]:
         """The spec's variables. With leases, `promised` replaces `hears_leader`."""
         shown = super().state()
-        if self.parameters["reads"] is not Reads.LEASE:
+        if self.parameters["reads"] is not ReadMode.LEASE:
             return shown
         return {**shown, "hears_leader": self.each(lambda site: False)}
 

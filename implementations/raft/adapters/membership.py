@@ -18,7 +18,7 @@ from ... import raft as core
 from ..adapter import RaftSession
 from .cluster import ReconfiguringCluster
 
-KINDS = dict(zip(spec.Membership, core.Membership, strict=True))
+KINDS = dict(zip(spec.MembershipMode, core.MembershipMode, strict=True))
 
 
 def content(payload: core.Command | core.Configuration) -> tuple[frozenset[str], ...]:
@@ -49,9 +49,9 @@ class MembershipSession(RaftSession):
     @property
     def changes(self) -> bool:
         """True if membership changes are enabled."""
-        return self.parameters["membership"] is not spec.Membership.NONE
+        return self.parameters["membership"] is not spec.MembershipMode.NONE
 
-    def options(self) -> core.Options:
+    def options(self) -> core.RaftOptions:
         """The variant that all servers run; no empty entries, as the spec has none."""
         at_apply = self.parameters["max_applied"] > 0
         return replace(

@@ -36,7 +36,7 @@ class PreVoteSession(RaftSession):
         wire={core.RequestVote: request, core.RequestVoteReply: answer},
     )
 
-    def options(self) -> core.Options:
+    def options(self) -> core.RaftOptions:
         """The variant that all servers run."""
         return replace(super().options(), pre_vote=self.parameters["pre_vote"])
 
@@ -60,7 +60,7 @@ class PreVoteSession(RaftSession):
         roles, votes = dict(seen["role"]), dict(seen["votes"])
         pre_votes = dict.fromkeys(votes, ())
         for node, role in seen["role"].items():
-            if role is core.Role.PRE_CANDIDATE:
+            if role is core.RaftRole.PRE_CANDIDATE:
                 roles[node] = raft.Role.FOLLOWER
                 pre_votes[node], votes[node] = votes[node], ()
         enabled = self.parameters["pre_vote"]

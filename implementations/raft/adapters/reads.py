@@ -37,20 +37,20 @@ class ReadsSession(RaftSession):
     answer: spec.Answer | None = None
     """The answer to the latest read."""
 
-    def options(self) -> core.Options:
+    def options(self) -> core.RaftOptions:
         """The variant that all servers run; a client's entry serves as the first of a term."""
-        kind = core.Reads(self.parameters["reads"].value)
+        kind = core.ReadMode(self.parameters["reads"].value)
         options = replace(super().options(), reads=kind, no_op=False)
-        if kind is not core.Reads.LEASE:
+        if kind is not core.ReadMode.LEASE:
             return options
         timeout, drift = self.parameters["election_timeout"], self.parameters["clock_drift"]
         return replace(options, election_timeout=timeout, clock_drift=drift)
 
     def read(self, server: Any) -> None:
         """Send a read. The client retries under the same request number."""
-        if self.parameters["reads"] is spec.Reads.READ_INDEX:
+        if self.parameters["reads"] is spec.ReadMode.READ_INDEX:
             self.asked += 1
-        number = 1 if core.Flaw.READINDEX_ACK_REUSED.value in self.flaws else self.asked
+        number = 1 if core.RaftFlaw.READINDEX_ACK_REUSED.value in self.flaws else self.asked
         confirmed_by: Any = IGNORE  # The core does not expose it.
         self.sites[server.name].memory["read"] = spec.Waiting(number, confirmed_by, self.known)
         self.feed(server.name, core.ReadRequest(1))
@@ -72,20 +72,20 @@ class ReadsSession(RaftSession):
         """Wrap AppendEntries and its reply with the read's number, or the lease's end."""
         image = super().image(sender, to, message)
         match message, self.parameters["reads"]:
-            case core.AppendEntries(), spec.Reads.LEASE:
+            case core.AppendEntries(), spec.ReadMode.LEASE:
                 until = self.clocks.shows(sender) + self.parameters["election_timeout"]
                 return spec.Call(image, until)
-            case core.AppendEntries(), spec.Reads.READ_INDEX:
+            case core.AppendEntries(), spec.ReadMode.READ_INDEX:
                 read = self.sites[sender].memory.get("read")
                 return spec.Call(image, read.number if read else 0)
-            case core.AppendEntriesReply(), spec.Reads.LEASE | spec.Reads.READ_INDEX:
+            case core.AppendEntriesReply(), spec.ReadMode.LEASE | spec.ReadMode.READ_INDEX:
                 number = self.given["message"].number if message.round else 0
                 return spec.Confirmation(image, number)
         return image
 
     def promise(self, site: sessions.NodeUnderTest) -> Any:
         """The end of a server's promise not to vote. The core only shows if it is in the future."""
-        leased = self.parameters["reads"] is spec.Reads.LEASE
+        leased = self.parameters["reads"] is spec.ReadMode.LEASE
         if not (leased and site.up and site.core.hears_leader):
             return 0
         now = self.clocks.shows(site.name)
@@ -99,7 +99,7 @@ class ReadsSession(RaftSession):
             "waiting": self.each(lambda site: site.memory.get("read")),
             "promised": self.each(self.promise),
             "asked": self.asked,
-            "known": 0 if self.parameters["reads"] is spec.Reads.NONE else self.known,
+            "known": 0 if self.parameters["reads"] is spec.ReadMode.NONE else self.known,
             "answer": self.answer,
         }
 

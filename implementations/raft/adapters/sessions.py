@@ -26,7 +26,7 @@ class ClientSession(RaftSession):
         },
     )
 
-    def options(self) -> core.Options:
+    def options(self) -> core.RaftOptions:
         """The variant that all servers run."""
         return replace(super().options(), deduplicate=self.parameters["max_executions"] > 0)
 

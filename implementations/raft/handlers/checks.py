@@ -18,10 +18,10 @@ from ..messages import (
     RequestVoteReply,
     TimeoutNow,
 )
-from ..server import Role, Server
+from ..server import RaftRole, RaftState
 
 
-class MessageChecks(Server):
+class MessageChecks(RaftState):
     """Checks that raise RemoteError."""
 
     def check_message(self, sender: str, message: Message) -> None:
@@ -59,7 +59,7 @@ class MessageChecks(Server):
             raise RemoteError(f"{sender!r} and {self.leader!r} lead in term {term}")
 
     def _check_reply(self, sender: str, reply: AppendEntriesReply | InstallSnapshotReply) -> None:
-        if reply.term != self.current_term or self.role is not Role.LEADER:
+        if reply.term != self.current_term or self.role is not RaftRole.LEADER:
             return
         known = reply.match_index if isinstance(reply, AppendEntriesReply) else reply.last_index
         if known > self.log.last_index:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from ..effects import AlreadyApplied, Apply
 from ..messages import Command
-from ..server import Server
+from ..server import RaftState
 
 
-class CommitRules(Server):
+class CommitRules(RaftState):
     """The rules for commitIndex and lastApplied."""
 
     def advance_commit_index(self) -> None:

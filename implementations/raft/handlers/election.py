@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from ..events import Timer
+from ..events import RaftTimer
 from ..messages import NoOp, RequestVote, RequestVoteReply, TimeoutNow
-from ..server import FollowerProgress, Role
+from ..server import FollowerProgress, RaftRole
 from .replication import ReplicationRules
 
 
@@ -18,7 +18,7 @@ class ElectionRules(ReplicationRules):
         self.leader = None
         self.quiet_until = None
         if not self._may_campaign():
-            self.set_timer(Timer.ELECTION)
+            self.set_timer(RaftTimer.ELECTION)
         elif self.options.pre_vote:
             self.start_pre_vote()
         else:
@@ -27,7 +27,7 @@ class ElectionRules(ReplicationRules):
     def on_timeout_now(self, order: TimeoutNow) -> None:
         """Start an election at once, because the leader is transferring leadership (3.10)."""
         self.see_term(order.term)
-        if self.is_current(order) and self.role is not Role.LEADER and self._may_campaign():
+        if self.is_current(order) and self.role is not RaftRole.LEADER and self._may_campaign():
             self.start_election(transfer=True)
 
     def _may_campaign(self) -> bool:
@@ -49,7 +49,7 @@ class ElectionRules(ReplicationRules):
     def start_election(self, *, transfer: bool = False) -> None:
         """Increment currentTerm, vote for self, reset the timer, send RequestVote to all (5.2)."""
         self.become_follower(None)
-        self.role = Role.CANDIDATE
+        self.role = RaftRole.CANDIDATE
         self.current_term += 1
         self.vote_for(self.name)
         self._request_votes(self.current_term, transfer=transfer)
@@ -58,7 +58,7 @@ class ElectionRules(ReplicationRules):
 
     def _request_votes(self, term: int, *, pre_vote: bool = False, transfer: bool = False) -> None:
         self.votes = (self.name,)
-        self.set_timer(Timer.ELECTION)
+        self.set_timer(RaftTimer.ELECTION)
         request = RequestVote(term, self.log.last_index, self.last_log_term, pre_vote, transfer)
         for peer in self.peers:
             self.send(peer, request)
@@ -69,7 +69,7 @@ class ElectionRules(ReplicationRules):
             self.on_pre_vote_granted(sender, reply.term)
             return
         self.see_term(reply.term)
-        if self.role is Role.CANDIDATE and reply.vote_granted and self.is_current(reply):
+        if self.role is RaftRole.CANDIDATE and reply.vote_granted and self.is_current(reply):
             self.count_vote(sender)
             if self.has_quorum(self.votes):
                 self.become_leader()
@@ -95,7 +95,7 @@ class ElectionRules(ReplicationRules):
         granted = self.is_current(request) and is_free and self.is_up_to_date(request)
         if granted:
             self.record_vote(sender)
-            self.set_timer(Timer.ELECTION)
+            self.set_timer(RaftTimer.ELECTION)
         self.send(sender, RequestVoteReply(self.current_term, granted))
 
     def record_vote(self, candidate: str) -> None:
@@ -113,13 +113,13 @@ class ElectionRules(ReplicationRules):
         return self.options.sticky
 
     def _has_live_leader(self) -> bool:
-        return self.role is Role.LEADER or self.hears_leader
+        return self.role is RaftRole.LEADER or self.hears_leader
 
     # Pre-Vote (9.6)
 
     def start_pre_vote(self) -> None:
         """Ask if a majority would vote for this server, without changing persistent state."""
-        self.role = Role.PRE_CANDIDATE
+        self.role = RaftRole.PRE_CANDIDATE
         self._request_votes(self.current_term + 1, pre_vote=True)
         if self.has_quorum(self.votes):
             self.start_election()
@@ -141,7 +141,7 @@ class ElectionRules(ReplicationRules):
 
     def on_pre_vote_granted(self, sender: str, term: int) -> None:
         """Count a pre-vote for the next term, and start the election with a majority of them."""
-        if self.role is Role.PRE_CANDIDATE and term == self.current_term + 1:
+        if self.role is RaftRole.PRE_CANDIDATE and term == self.current_term + 1:
             self.count_vote(sender)
             if self.has_quorum(self.votes):
                 self.start_election()
@@ -150,7 +150,7 @@ class ElectionRules(ReplicationRules):
 
     def become_leader(self) -> None:
         """Reinitialize the leader's volatile state and send the first heartbeats (5.2)."""
-        self.role = Role.LEADER
+        self.role = RaftRole.LEADER
         self.leader = self.name
         self.votes = ()
         self.progress = {peer: FollowerProgress(self.log.last_index + 1) for peer in self.peers}
@@ -158,10 +158,10 @@ class ElectionRules(ReplicationRules):
         self.round = 0
         self.round_began = {}
         self.lease_forfeited = False
-        self.cancel_timer(Timer.ELECTION)
-        self.set_timer(Timer.HEARTBEAT)
+        self.cancel_timer(RaftTimer.ELECTION)
+        self.set_timer(RaftTimer.HEARTBEAT)
         if self.options.check_quorum:
-            self.set_timer(Timer.QUORUM)
+            self.set_timer(RaftTimer.QUORUM)
         if self.options.appends_no_op:
             self.append(NoOp())
         if self.options.eager:
@@ -172,6 +172,6 @@ class ElectionRules(ReplicationRules):
         heard = {*self.active, self.name}
         self.active = set()
         if self.has_quorum(heard):
-            self.set_timer(Timer.QUORUM)
+            self.set_timer(RaftTimer.QUORUM)
         else:
             self.become_follower(None)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ..events import Timer
+from ..events import RaftTimer
 from ..messages import AppendEntries, AppendEntriesReply, Conflict, InstallSnapshot
 from .commitment import CommitRules
 
@@ -29,7 +29,7 @@ class FollowerRules(CommitRules):
             return False
         self.become_follower(sender)
         self.quiet_until = self.now + self.options.election_timeout  # NOTE(promise)
-        self.set_timer(Timer.ELECTION)
+        self.set_timer(RaftTimer.ELECTION)
         return True
 
     def passes_consistency_check(self, message: AppendEntries) -> bool:

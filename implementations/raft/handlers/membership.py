@@ -5,11 +5,11 @@ from __future__ import annotations
 from ....runtime.contract import LocalError
 from ..configuration import Configuration
 from ..events import AddServer, Reconfigure, RemoveServer
-from ..options import Membership
-from ..server import Role, Server
+from ..options import MembershipMode
+from ..server import RaftRole, RaftState
 
 
-class MembershipChanges(Server):
+class MembershipChanges(RaftState):
     """The rules for single-server changes (4.1) and joint consensus (4.3)."""
 
     def requested_configuration(
@@ -19,19 +19,19 @@ class MembershipChanges(Server):
         current = self.configuration
         match event:
             case AddServer(name):
-                self._require_membership(Membership.SINGLE)
+                self._require_membership(MembershipMode.SINGLE)
                 if name in current.members:
                     raise LocalError(f"{name!r} is a member already")
                 new = current.adding(name)
             case RemoveServer(name):
-                self._require_membership(Membership.SINGLE)
+                self._require_membership(MembershipMode.SINGLE)
                 if name not in current.members:
                     raise LocalError(f"{name!r} is not a member")
                 if len(current.voters) == 1:
                     raise LocalError(f"{name!r} is the only member")
                 new = current.removing(name)
             case Reconfigure(voters):
-                self._require_membership(Membership.JOINT)
+                self._require_membership(MembershipMode.JOINT)
                 if not voters:
                     raise LocalError("a configuration has at least one voter")
                 new = current.entering(voters)
@@ -45,7 +45,7 @@ class MembershipChanges(Server):
 
     def catch_up(self, name: str) -> None:
         """Begin a round of replication to a future member. Raises LocalError."""
-        if self.options.membership is Membership.NONE:
+        if self.options.membership is MembershipMode.NONE:
             raise LocalError("membership is none")
         if name == self.name or name in self.configuration.members:
             raise LocalError(f"{name!r} is a member already")
@@ -54,7 +54,7 @@ class MembershipChanges(Server):
         self.require_fresh_names(self.configuration.adding(name))
         self.learner, self.learner_goal = name, self.log.last_index
 
-    def _require_membership(self, kind: Membership) -> None:
+    def _require_membership(self, kind: MembershipMode) -> None:
         if self.options.membership is not kind:
             raise LocalError(f"membership is {self.options.membership.value}, not {kind.value}")
 
@@ -74,19 +74,19 @@ class MembershipChanges(Server):
         change the last committed configuration by one server and get disjoint majorities. A joint
         change needs the old majority anyway (4.3).
         """
-        if self.options.membership is Membership.SINGLE and not self.has_own_term_commit:
+        if self.options.membership is MembershipMode.SINGLE and not self.has_own_term_commit:
             raise LocalError("nothing of this term is committed yet")
 
     def final_configuration(self) -> Configuration | None:
         """C_new, if this leader has to append it because C_old,new is committed (4.3)."""
-        if self.role is not Role.LEADER:
+        if self.role is not RaftRole.LEADER:
             return None
         latest = self.configuration_at(self.log.last_index)
         return latest.left() if latest.is_joint and not self._has_pending_change() else None
 
     def has_to_retire(self) -> bool:
         """A removed leader steps down once its removal is committed (4.2.2)."""
-        if self.role is not Role.LEADER or self.name in self.configuration.members:
+        if self.role is not RaftRole.LEADER or self.name in self.configuration.members:
             return False
         return self.is_configuration_committed()
 

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from ..effects import ReadReady
-from ..options import Reads
-from ..server import PendingRead, Server
+from ..options import ReadMode
+from ..server import PendingRead, RaftState
 
 
-class ReadOnlyQueries(Server):
+class ReadOnlyQueries(RaftState):
     """The rules for ReadIndex and leases. Both rely on numbered rounds of heartbeats."""
 
     def read(self, number: int) -> None:
@@ -37,16 +37,16 @@ class ReadOnlyQueries(Server):
 
     def begin_round(self) -> None:
         """Give the messages sent from now on a new round number."""
-        if self.options.reads is Reads.NONE:
+        if self.options.reads is ReadMode.NONE:
             return
         self.round += 1
-        if self.options.reads is Reads.LEASE:
+        if self.options.reads is ReadMode.LEASE:
             self.round_began[self.round] = self.now
 
     def round_to_send(self) -> int:
         """The round number for an outgoing message, which the reply echoes."""
         # A message that is sent later earns a longer lease, so it gets a round of its own.
-        if self.options.reads is Reads.LEASE and self.round_began.get(self.round) != self.now:
+        if self.options.reads is ReadMode.LEASE and self.round_began.get(self.round) != self.now:
             self.begin_round()
         return self.round
 
@@ -79,7 +79,7 @@ class ReadOnlyQueries(Server):
 
     def _has_lease(self) -> bool:
         """True while a majority of the current members is bound by NOTE(promise)."""
-        if self.options.reads is not Reads.LEASE or self.lease_forfeited:
+        if self.options.reads is not ReadMode.LEASE or self.lease_forfeited:
             return False
         promised = [peer for peer, one in self.progress.items() if self.now < one.promised_until]
         return self.has_quorum([self.name, *promised])

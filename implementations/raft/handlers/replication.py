@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ....runtime.contract import LocalError
-from ..events import Timer
+from ..events import RaftTimer
 from ..messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -76,7 +76,7 @@ class ReplicationRules(CommitRules, SnapshotSending, LeadershipTransfer):
 
     def on_heartbeat_timeout(self) -> None:
         """Repeat AppendEntries during idle periods to prevent election timeouts (5.2)."""
-        self.set_timer(Timer.HEARTBEAT)
+        self.set_timer(RaftTimer.HEARTBEAT)
         for progress in self.progress.values():
             if not progress.answered:
                 # The messages in flight may be lost, so their entries are sent again.

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from ....runtime.contract import LocalError
-from ..events import Timer
+from ..events import RaftTimer
 from ..messages import TimeoutNow
-from ..server import Server
+from ..server import RaftState
 
 
-class LeadershipTransfer(Server):
+class LeadershipTransfer(RaftState):
     """The rules for the leader that hands over."""
 
     def transfer_leadership(self, to: str) -> None:
@@ -17,7 +17,7 @@ class LeadershipTransfer(Server):
             raise LocalError(f"{to!r} cannot take over: the others are {list(self.peers)}")
         self.refuse_while_transferring()
         self.transferee = to
-        self.set_timer(Timer.TRANSFER)
+        self.set_timer(RaftTimer.TRANSFER)
         self.send_timeout_now(to)
 
     def refuse_while_transferring(self) -> None:

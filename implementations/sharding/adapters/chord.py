@@ -7,10 +7,10 @@ from typing import Any
 
 from ....harness import Control, StepRefused
 from ....runtime.contract import LocalError, Received, Send, TimedOut
-from ..chord_peer import Found, Join, Peer, Timer
+from ..chord_peer import ChordPeer, ChordTimer, Found, Join
 
 
-def pointers_of(peers: Mapping[int, Peer], ids: int) -> dict[str, Any]:
+def pointers_of(peers: Mapping[int, ChordPeer], ids: int) -> dict[str, Any]:
     """The variables of `chord`."""
     members = {n: peer.member for n, peer in peers.items() if peer.joined}
     nodes = [(n, members.get(n)) for n in range(ids)]
@@ -28,7 +28,7 @@ class ChordSession:
     def __init__(self, ids: int, length: int, flaws: tuple[str, ...]) -> None:
         """Start without a ring."""
         self.ids, self.length, self.flaws = ids, length, flaws
-        self.live: dict[int, Peer] = {}
+        self.live: dict[int, ChordPeer] = {}
 
     def apply(self, label: Any, before: object, after: object) -> None:
         """Take a step."""
@@ -45,20 +45,20 @@ class ChordSession:
         node = given["node"]
         if action == "join":
             self._start(node, Join(given["via"]))
-            self._feed(node, TimedOut(Timer.QUERY))
+            self._feed(node, TimedOut(ChordTimer.QUERY))
         elif action == "stabilize":
             answers = self.live[node].asked in self.live
-            self._feed(node, TimedOut(Timer.QUERY if answers else Timer.NO_ANSWER))
+            self._feed(node, TimedOut(ChordTimer.QUERY if answers else ChordTimer.NO_ANSWER))
         elif action == "rectify":
             head = self.live[node].member.pointers.successors[0]
             if self.live[head].member.pointers.predecessor not in self.live:
-                self._feed(head, TimedOut(Timer.NO_NOTIFICATION))
-            self._feed(node, TimedOut(Timer.NOTIFY))
+                self._feed(head, TimedOut(ChordTimer.NO_NOTIFICATION))
+            self._feed(node, TimedOut(ChordTimer.NOTIFY))
         else:
             del self.live[node]
 
     def _start(self, node: int, event: Found | Join) -> None:
-        peer = Peer(node, self.ids, self.length, "", self.flaws)
+        peer = ChordPeer(node, self.ids, self.length, "", self.flaws)
         peer.handle(event)
         self.live[node] = peer
 

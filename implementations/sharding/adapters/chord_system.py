@@ -14,11 +14,11 @@ from ....models.sharding import chord_system as spec
 from ....runtime.contract import Received, Send, SetTimer
 from ....traces.trace import Setting
 from ..chord import ChordMember
-from ..chord_peer import Answer, Found, Join, Peer, Query, Timer
+from ..chord_peer import Answer, ChordPeer, ChordTimer, Found, Join, Query
 from .chord import pointers_of
 
 
-def _expiry(timer: Timer) -> Action:
+def _expiry(timer: ChordTimer) -> Action:
     return lambda self, given: self.run_out(self.concerned(given), timer)
 
 
@@ -31,11 +31,11 @@ class ChordSystemSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         actions={
             "found": lambda self, given: self.found(frozenset(given["base"])),
             "join": sessions.at_first(Join),
-            "stabilize": _expiry(Timer.QUERY),
-            "rectify": _expiry(Timer.NOTIFY),
-            "give_up": _expiry(Timer.NO_ANSWER),
-            "doubt": _expiry(Timer.NO_NOTIFICATION),
-            "doubt_wrongly": _expiry(Timer.NO_NOTIFICATION),
+            "stabilize": _expiry(ChordTimer.QUERY),
+            "rectify": _expiry(ChordTimer.NOTIFY),
+            "give_up": _expiry(ChordTimer.NO_ANSWER),
+            "doubt": _expiry(ChordTimer.NO_NOTIFICATION),
+            "doubt_wrongly": _expiry(ChordTimer.NO_NOTIFICATION),
         },
     )
 
@@ -45,10 +45,10 @@ class ChordSystemSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         names = map(str, range(self.parameters["ids"]))
         self.sites = {name: sessions.NodeUnderTest(name, self.create(name)) for name in names}
 
-    def create(self, name: str) -> Peer:
+    def create(self, name: str) -> ChordPeer:
         """A peer whose nonce is the number of steps so far."""
         ids, length = self.parameters["ids"], self.parameters["length"]
-        return Peer(int(name), ids, length, str(self.taken.total()), self.flaws)
+        return ChordPeer(int(name), ids, length, str(self.taken.total()), self.flaws)
 
     def concerned(self, given: StepArguments) -> str:
         """The site of the parameter `node`."""
@@ -135,7 +135,7 @@ class SimulatedChord(ChordSystemSession):
 
     def run_out(self, name: str, key: Hashable = None) -> None:
         """Postpone giving up on a member."""
-        if key is Timer.NO_ANSWER and self.sites[name].core.asked in self.members():
+        if key is ChordTimer.NO_ANSWER and self.sites[name].core.asked in self.members():
             self.carry_out(self.sites[name], (SetTimer(key),))
         else:
             super().run_out(name, key)

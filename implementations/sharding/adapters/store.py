@@ -14,9 +14,9 @@ from ....harness.sessions.clients import ClientHistory
 from ....models.sharding import store_messages as spec
 from ....models.sharding.store import ShardedStore
 from ....runtime.contract import Received, Start
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from ....traces.trace import Setting
-from ..directory import Directory
+from ..directory import ShardDirectory
 from ..ring import CIRCLE, Ring
 from ..store import StoreNode
 from ..store_messages import STORE_CODEC, Done, Poll, Publish, Read, Snapshot, Update, View, Write
@@ -90,10 +90,10 @@ class StoreSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         for name in self.names:
             self.learn(name)
 
-    def recover(self, name: str, log: Log) -> tuple[Any, tuple[object, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[Any, tuple[object, ...]]:
         """Rebuild a core from its log."""
         if name == _DIRECTORY:
-            return Directory(STORE_CODEC.load(log), arcs=self.parameters["arcs"]), ()
+            return ShardDirectory(STORE_CODEC.load(log), arcs=self.parameters["arcs"]), ()
         node = StoreNode(name, STORE_CODEC.load(log), flaws=self.flaws)
         return node, tuple(node.handle(Start()))
 

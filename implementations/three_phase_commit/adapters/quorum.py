@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 from ....harness import sessions
 from ....harness.adapter import StepRefused
 from ....models.atomic_commit import three_phase_quorum as spec
-from ....runtime.storage import Log, MemoryLog
+from ....runtime.storage import MemoryLog, StorageLog
 from ....traces.partial_states import IGNORE
 from .. import AskVote, Decide, Notify, Vote, VoteCast
 from .. import quorum as core
@@ -50,7 +50,7 @@ class QuorumSites(sessions.CoreSession[N]):
         """A site."""
         return core.QuorumSite(name, flaws=self.flaws)
 
-    def recover(self, name: str, log: Log) -> tuple[Any, tuple[wire.QuorumEffect, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[Any, tuple[wire.QuorumEffect, ...]]:
         """The site from its log."""
         return core.QuorumSite.recover(name, wire.load(log), flaws=self.flaws)
 

@@ -8,14 +8,14 @@ from ....harness import sessions
 from ....harness.adapter import StepRefused
 from ....language.ir.nodes import Kind
 from ....models.atomic_commit import three_phase_system as spec
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from ... import three_phase_commit as core
 from ..coordinator import decision_of
 
 T = "t"
 C = "coordinator"
 VOTES = {True: spec.Vote.YES, False: spec.Vote.NO}
-UNDECIDED = (core.State.UNCERTAIN, core.State.PREPARED)
+UNDECIDED = (core.SiteState.UNCERTAIN, core.SiteState.PREPARED)
 
 
 class ThreePhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
@@ -41,7 +41,7 @@ class ThreePhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         answers={core.AskVote: lambda _, given: core.VoteCast(T, given["vote"] is spec.Vote.YES)},
     )
 
-    def recover(self, name: str, log: Log) -> tuple[object, tuple[core.Effect, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[object, tuple[core.Effect, ...]]:
         """A coordinator or a participant, from its log."""
         records, total = core.load(log), self.parameters["total_recovery"]
         if name == C:
@@ -135,12 +135,12 @@ def failed(site: sessions.NodeUnderTest) -> bool:
     return bool(site.crashes > site.first.get("crashes", 0))
 
 
-def durable(site: sessions.NodeUnderTest) -> core.State:
+def durable(site: sessions.NodeUnderTest) -> core.SiteState:
     """The state in the log, which a core that is up must agree with."""
     records = core.load(site.log)
-    logged = records[-1].state if records else core.State.INITIAL
+    logged = records[-1].state if records else core.SiteState.INITIAL
     known = site.running and site.running.state(T)
-    held = known.state if known else core.State.INITIAL
+    held = known.state if known else core.SiteState.INITIAL
     if site.up and held is not logged:
         raise StepRefused(f"{site.name} holds {held.value}, its log {logged.value}")
     return logged

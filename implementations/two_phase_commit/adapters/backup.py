@@ -10,7 +10,7 @@ from ....harness import sessions
 from ....harness.adapter import StepRefused
 from ....models.atomic_commit import two_phase_backup as spec
 from ....models.atomic_commit.two_phase_system import Decision
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from ... import two_phase_commit as core
 from .system import OUTCOMES, VOCABULARY, C, T, TwoPhaseCommitSession
 
@@ -37,7 +37,7 @@ class BackupSession(TwoPhaseCommitSession):
         """The backup too."""
         return core.BackupCoordinator(self.options) if name == B else super().create(name)
 
-    def recover(self, name: str, log: Log) -> tuple[Any, tuple[core.Effect, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[Any, tuple[core.Effect, ...]]:
         """A simulation crashes the backup too. It has no log, and starts afresh."""
         return (self.create(B), ()) if name == B else super().recover(name, log)
 

@@ -10,7 +10,7 @@ from ....harness import sessions
 from ....harness.adapter import StepRefused
 from ....language.ir.nodes import Kind
 from ....models.atomic_commit import two_phase_forgetting as spec
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from ... import two_phase_commit as core
 from .system import CAST, VOCABULARY, C, T, TwoPhaseCommitSession, called, known
 
@@ -41,7 +41,7 @@ class ForgettingSession(TwoPhaseCommitSession):
 
     def forget(self, name: str) -> None:
         """Tell a participant to forget, while late messages may still arrive."""
-        told = self.ended() and self.options.presumption is not core.Presumption.COMMIT
+        told = self.ended() and self.options.presumption is not core.PresumedOutcome.COMMIT
         if not told and not all(self.sites[one].past(core.Decided) for one in self.names):
             raise StepRefused("not every participant is known to have decided")
         self.feed(name, core.Forget(T))
@@ -82,7 +82,7 @@ class ForgettingSession(TwoPhaseCommitSession):
         blind = isinstance(message, core.Acknowledgement) and erased(self.sites[sender])
         super().send(sender, C if blind else to, message)
 
-    def recover(self, name: str, log: Log) -> tuple[Any, tuple[core.Effect, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[Any, tuple[core.Effect, ...]]:
         """The application has no unfinished work on an erased transaction."""
         if name != C and erased(self.sites[name]):
             return core.Participant.recover(name, core.load(log), self.options)

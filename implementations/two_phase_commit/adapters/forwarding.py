@@ -10,11 +10,11 @@ from ....harness import sessions
 from ....harness.adapter import StepRefused
 from ....models.atomic_commit import two_phase_forwarding as spec
 from ....models.atomic_commit.two_phase_system import Decision, DecisionNotice
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from ... import two_phase_commit as core
 from .system import VOCABULARY, C, T, TwoPhaseCommitSession
 
-AWAIT_DECISION = core.SetTimer(T, core.Wait.DECISION)
+AWAIT_DECISION = core.SetTimer(T, core.TimerKind.DECISION)
 
 
 def decision_image(sender: Any, to: Any, notice: core.DecisionNotice) -> Any:
@@ -37,9 +37,9 @@ class ForwardingSession(TwoPhaseCommitSession):
             "proceed_coordinator": core.Proceed(T),
         },
     )
-    termination = core.Termination.FORWARDING
+    termination = core.TerminationMode.FORWARDING
 
-    def recover(self, name: str, log: Log) -> tuple[Any, tuple[core.Effect, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[Any, tuple[core.Effect, ...]]:
         """Refused: the spec has no restarts."""
         raise StepRefused(f"{name} stays down")
 

@@ -8,7 +8,7 @@ from typing import Any
 from ....harness import sessions
 from ....language.ir.nodes import Kind
 from ....models.atomic_commit import two_phase_system as spec
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from ... import two_phase_commit as core
 
 T = "t"  # the only transaction
@@ -37,20 +37,20 @@ class TwoPhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     """One coordinator, its participants, and the network between them."""
 
     vocabulary = VOCABULARY
-    termination = core.Termination.COOPERATIVE
+    termination = core.TerminationMode.COOPERATIVE
 
     @property
-    def options(self) -> core.Options:
+    def options(self) -> core.TwoPhaseOptions:
         """The variant that the parameters and flaws of a trace name."""
-        presumption = self.parameters.get("presumption", core.Presumption.NOTHING).value
-        flaws = frozenset(core.Flaw(flaw) for flaw in self.flaws)
-        return core.Options(core.Presumption(presumption), self.termination, flaws)
+        presumption = self.parameters.get("presumption", core.PresumedOutcome.NOTHING).value
+        flaws = frozenset(core.TwoPhaseFlaw(flaw) for flaw in self.flaws)
+        return core.TwoPhaseOptions(core.PresumedOutcome(presumption), self.termination, flaws)
 
     def create(self, name: str) -> Any:
         """A coordinator or a participant."""
         return core.Coordinator(self.options) if name == C else core.Participant(name, self.options)
 
-    def recover(self, name: str, log: Log) -> tuple[Any, tuple[core.Effect, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[Any, tuple[core.Effect, ...]]:
         """Recover a core. A participant's application remembers its unfinished transaction."""
         if name == C:
             return core.Coordinator.recover(core.load(log), self.options)

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from ....harness import sessions
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from ....traces.trace import Setting
 from ... import zab as core
 from ..disk import last_zxid
@@ -22,10 +22,11 @@ class PrimaryRecord(NamedTuple):
     delivered: tuple[core.Transaction, ...]
 
 
-def options_of(session: sessions.CoreSession[Any]) -> core.Options:
+def options_of(session: sessions.CoreSession[Any]) -> core.ZabOptions:
     """The options that an instance of a spec asks for."""
     diff = session.parameters.get("diff", False)
-    return core.Options(session.names, diff=diff, flaws=frozenset(map(core.Flaw, session.flaws)))
+    flaws = frozenset(map(core.ZabFlaw, session.flaws))
+    return core.ZabOptions(session.names, diff=diff, flaws=flaws)
 
 
 class BroadcastSession(sessions.CoreSession[sessions.FifoNetwork]):
@@ -37,12 +38,12 @@ class BroadcastSession(sessions.CoreSession[sessions.FifoNetwork]):
         super().__init__(parameters, flaws)
         self.common.update(broadcasts=(), primaries=(), rejected=False)
 
-    def replica(self, name: str) -> core.Replica:
+    def replica(self, name: str) -> core.ZabReplica:
         """The replica of a site."""
-        found: core.Server | core.Replica = self.sites[name].core
-        return found.replica if isinstance(found, core.Server) else found
+        found: core.ZabServer | core.ZabReplica = self.sites[name].core
+        return found.replica if isinstance(found, core.ZabServer) else found
 
-    def remains(self, name: str, log: Log) -> tuple[Any, ...]:
+    def remains(self, name: str, log: StorageLog) -> tuple[Any, ...]:
         """The arguments from which a core recovers."""
         applied = last_zxid(self.delivered.setdefault(name, ()))
         return name, options_of(self), core.load(log), applied
@@ -75,7 +76,7 @@ class BroadcastSession(sessions.CoreSession[sessions.FifoNetwork]):
     def share(self, site: sessions.NodeUnderTest) -> Mapping[str, Any]:
         """A server that is down shows its disk, and the memory of a new replica."""
         replica = self.replica(site.name)
-        live = replica if site.up else core.Replica(site.name, replica.options)
+        live = replica if site.up else core.ZabReplica(site.name, replica.options)
         view = ("heard", "waiting", "promised", "best", "followers", "acked")
         return {
             "accepted_epoch": replica.disk.accepted_epoch,

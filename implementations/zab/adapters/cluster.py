@@ -7,7 +7,7 @@ from typing import Any
 
 from ....harness import sessions
 from ....models.zab.spec import Zab
-from ....runtime.storage import Log
+from ....runtime.storage import StorageLog
 from ....traces.trace import Setting
 from ... import zab as core
 from .application import BroadcastSession
@@ -21,7 +21,7 @@ class ZabCluster(BroadcastSession):
         network=sessions.FifoNetwork,
         persist=core.persist,
         timers=sessions.TimerEffects(
-            lasts={core.Timer.DISK: 8, core.Timer.ELECTION: 40, core.Timer.TICK: 40}
+            lasts={core.ZabTimer.DISK: 8, core.ZabTimer.ELECTION: 40, core.ZabTimer.TICK: 40}
         ),
         actions={"broadcast": BroadcastSession.broadcast},
     )
@@ -33,9 +33,9 @@ class ZabCluster(BroadcastSession):
         for name in self.names:
             self.restart(name)
 
-    def recover(self, name: str, log: Log) -> Any:
+    def recover(self, name: str, log: StorageLog) -> Any:
         """A server from its log."""
-        return core.Server.recover(*self.remains(name, log))
+        return core.ZabServer.recover(*self.remains(name, log))
 
     def image(self, sender: str, to: str, message: Any) -> None:
         """Hide frames and votes, which the spec does not have."""

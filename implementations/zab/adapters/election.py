@@ -22,9 +22,9 @@ class ElectionSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         demands={"decide": core.Elected},
     )
 
-    def create(self, name: str) -> core.Election:
+    def create(self, name: str) -> core.ZabElection:
         """An election that has not begun."""
-        return core.Election(name, options_of(self))
+        return core.ZabElection(name, options_of(self))
 
     def look(self, server: Any, epoch: int, zxid: int) -> None:
         """Begin a round. No replica runs here, so a server's history stays the same."""

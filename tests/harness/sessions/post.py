@@ -29,7 +29,7 @@ from quorate.language import action as internal
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
 from quorate.models.environment import CrashRestart, Partitions, Timers, UnorderedNetwork
-from quorate.runtime.storage import Log
+from quorate.runtime.storage import StorageLog
 
 # The spec: a letter goes from the office to a node, which keeps it, and may be reminded to answer.
 
@@ -207,7 +207,7 @@ class House:
         return ()
 
 
-def persist(effects: tuple[Any, ...], log: Log) -> tuple[Any, ...]:
+def persist(effects: tuple[Any, ...], log: StorageLog) -> tuple[Any, ...]:
     writes = [effect for effect in effects if isinstance(effect, Write)]
     for write in writes:
         log.append("kept", write.colour.value.encode(), forced=False)
@@ -242,7 +242,7 @@ class PostSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     def create(self, name: str) -> Office | House:
         return Office() if name == "office" else House(self.forces)
 
-    def recover(self, name: str, log: Log) -> tuple[House, tuple[Any, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[House, tuple[Any, ...]]:
         kept = [Paper(entry.decode()) for _, entry in log.entries()]
         core = House(self.forces, kept[-1] if kept else None)
         return core, (Start("answer"),) if kept else ()

@@ -10,7 +10,7 @@ from quorate.harness import sessions
 from quorate.harness.sessions import InProcess
 from quorate.language import Map, Node, Set, between, each, empty, partition
 from quorate.language.ir.nodes import Kind
-from quorate.runtime.storage import Log
+from quorate.runtime.storage import StorageLog
 from quorate.tests.harness.sessions.post import (
     Answer,
     Answered,
@@ -137,7 +137,7 @@ def test_what_is_first_seen_stays() -> None:
 
 
 def test_records_that_survive_are_those_that_were_forced() -> None:
-    def load(log: Log) -> list[str]:
+    def load(log: StorageLog) -> list[str]:
         return [entry.decode() for _, entry in log.entries()]
 
     session, first, _ = started()

@@ -13,7 +13,7 @@ from quorate.harness.sessions import CoreSession, Vocabulary
 from quorate.language import Node, UsageError
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
-from quorate.runtime.storage import Log
+from quorate.runtime.storage import StorageLog
 from quorate.tests.harness.sessions.post import (
     Answer,
     Answered,
@@ -139,7 +139,7 @@ class Reopens(PostSession):
 
     create = CoreSession.create
 
-    def recover(self, name: str, log: Log) -> tuple[House, tuple[Any, ...]]:
+    def recover(self, name: str, log: StorageLog) -> tuple[House, tuple[Any, ...]]:
         core, effects = super().recover(name, log)
         core.read = not log.entries()
         return core, effects

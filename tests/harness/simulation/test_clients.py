@@ -26,7 +26,7 @@ from quorate.implementations import raft
 from quorate.implementations.raft.adapter import RaftSession
 
 
-class Twice(raft.Raft):
+class Twice(raft.RaftCore):
     def handle(self, event):
         effects = super().handle(event)
         again = [replace(one, index=0) for one in effects if isinstance(one, raft.Apply)]

@@ -248,7 +248,7 @@ class Fragile(RaftSession):
 
     def observe(self, site: sessions.NodeUnderTest) -> None:
         super().observe(site)
-        if site.core.role is raft.Role.LEADER and len(site.core.log) > 2:
+        if site.core.role is raft.RaftRole.LEADER and len(site.core.log) > 2:
             raise IndexError("three entries")
 
 

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from quorate.implementations.batch import processes
-from quorate.implementations.batch.jobs import JOBS, Job
+from quorate.implementations.batch.jobs import JOBS, MapReduceJob
 
 COMMAND = "wordcount in --output out --workers 1 --compare"
 
@@ -66,7 +66,7 @@ def test_a_frozen_worker_is_replaced(capsys):
 
 
 def test_a_job_that_always_raises_is_given_up(monkeypatch, capsys):
-    monkeypatch.setitem(JOBS, "wordcount", Job(abs, max))
+    monkeypatch.setitem(JOBS, "wordcount", MapReduceJob(abs, max))
     assert status() == 1
     assert "8 workers died" in capsys.readouterr().err
 

@@ -7,7 +7,14 @@ import pytest
 from quorate.checkers.code.simulation import InvariantMonitor
 from quorate.harness.adapter import StepRefused
 from quorate.harness.simulation import SETTLES, simulate
-from quorate.implementations.batch import Executor, Lineage, Scheduler, Stage, Task, WaitTimes
+from quorate.implementations.batch import (
+    BatchExecutor,
+    BatchScheduler,
+    JobStage,
+    StageGraph,
+    Task,
+    WaitTimes,
+)
 from quorate.implementations.batch.adapters.restart import SelfSchedulingSession, adapter
 from quorate.implementations.batch.core import MASTER
 from quorate.implementations.batch.messages import (
@@ -47,12 +54,14 @@ from quorate.tests.depth import by_depth
 TASK = Task(0, 0)
 FIRST, BACKUP = Attempt(TASK, "a", 0, 0), Attempt(TASK, "b", 0, 1)
 RUN = Order(1, Run(FIRST, frozenset(), True))
-ONE_TASK = Lineage((Stage(1),))
+ONE_TASK = StageGraph((JobStage(1),))
 
 
 def running(**patience):
     """A scheduler that has recovered: `a` has the only task, and `b` is free."""
-    return Scheduler(ONE_TASK, [Joined("a"), Assign(TASK, "a"), Joined("b")], WaitTimes(**patience))
+    return BatchScheduler(
+        ONE_TASK, [Joined("a"), Assign(TASK, "a"), Joined("b")], WaitTimes(**patience)
+    )
 
 
 def tick(core):
@@ -64,7 +73,7 @@ def report(core, number, outcome):
 
 
 def test_records_precede_orders_and_a_worker_gets_one_task():
-    core = Scheduler(Lineage((Stage(2),)))
+    core = BatchScheduler(StageGraph((JobStage(2),)))
     assert core.handle(Joined("a")) == [
         Persist(Joined("a")),
         Persist(Assign(TASK, "a")),
@@ -128,7 +137,7 @@ def test_a_lost_worker_can_still_report_a_dead_source():
 
 
 def test_a_flawed_executor_writes_in_two_steps():
-    core = Executor(("non_atomic_final_write",))
+    core = BatchExecutor(("non_atomic_final_write",))
     core.handle(Received(MASTER, RUN))
     core.handle(Finished(FIRST))
     _, reminder = core.handle(Received(MASTER, Order(2, Commit(FIRST))))
@@ -150,7 +159,7 @@ def test_the_adapter_keeps_workers_dead_and_blames_the_one_that_a_step_names():
 
 
 def test_an_executor_carries_out_each_order_once():
-    core, commit = Executor(), Received(MASTER, Order(2, Commit(FIRST)))
+    core, commit = BatchExecutor(), Received(MASTER, Order(2, Commit(FIRST)))
     assert [core.handle(Received(MASTER, RUN)) for _ in range(2)] == [[RUN.body], []]
     assert core.handle(Received(MASTER, Ping())) == [Send(MASTER, Alive())]
     assert core.handle(Finished(FIRST)) == core.handle(Received(MASTER, RUN))
@@ -162,13 +171,13 @@ def test_an_executor_carries_out_each_order_once():
     ("create", "event", "error"),
     [
         (running, Joined("a"), LocalError),
-        (lambda: Scheduler(ONE_TASK, [Lost("a")]), Joined("a"), LocalError),
+        (lambda: BatchScheduler(ONE_TASK, [Lost("a")]), Joined("a"), LocalError),
         (running, None, LocalError),
         (running, Received("b", Report(1, Finished(FIRST))), RemoteError),
         (running, Received("a", Report(1, Committed(FIRST))), RemoteError),
-        (Executor, Finished(FIRST), LocalError),
-        (Executor, Received(MASTER, Alive()), RemoteError),
-        (Executor, Received(MASTER, Order(1, Commit(FIRST))), RemoteError),
+        (BatchExecutor, Finished(FIRST), LocalError),
+        (BatchExecutor, Received(MASTER, Alive()), RemoteError),
+        (BatchExecutor, Received(MASTER, Order(1, Commit(FIRST))), RemoteError),
     ],
 )
 def test_impossible_events_change_nothing(create, event, error):
@@ -181,7 +190,7 @@ def test_impossible_events_change_nothing(create, event, error):
 
 def test_impossible_starts():
     with pytest.raises(DamagedRecordError):
-        Scheduler(ONE_TASK, [Assign(Task(0, 1), "a")])
+        BatchScheduler(ONE_TASK, [Assign(Task(0, 1), "a")])
     with pytest.raises(LocalError):
         WaitTimes(silence=0)
 
@@ -219,5 +228,5 @@ def test_simulation_finds(flaw, violated):
 
 
 def test_simulation_misses_the_timer(monkeypatch):
-    monkeypatch.setattr(Scheduler, "start", lambda self: [])
+    monkeypatch.setattr(BatchScheduler, "start", lambda self: [])
     assert SETTLES in (run.violated for run in simulated(20, stages=3, narrow_stage=2))

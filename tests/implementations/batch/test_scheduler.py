@@ -7,7 +7,7 @@ import pytest
 from typer.testing import CliRunner
 
 from quorate.cli.commands.table import app
-from quorate.implementations.batch import Lineage, Master, Stage, Task, processes
+from quorate.implementations.batch import BatchMaster, JobStage, StageGraph, Task, processes
 from quorate.implementations.batch.jobs import JOBS
 from quorate.implementations.batch.messages import (
     Assign,
@@ -63,14 +63,14 @@ def random_lineage(rng):
         size = rng.randint(1, 4)
         parents = rng.sample(range(number), min(number, 2))
         narrow = tuple(one for one in parents if stages[one].partitions == size)
-        stages.append(Stage(size, tuple(set(parents) - set(narrow)), narrow, rng.random() < 0.7))
-    return Lineage(tuple(stages))
+        stages.append(JobStage(size, tuple(set(parents) - set(narrow)), narrow, rng.random() < 0.7))
+    return StageGraph(tuple(stages))
 
 
 def run_at_random(seed, flaws=()):
     rng = random.Random(seed)
     lineage = random_lineage(rng)
-    master, live = Master(lineage, flaws), list("abcdef")
+    master, live = BatchMaster(lineage, flaws), list("abcdef")
     orders, events, shared, read, final = [], [], set(), {}, {}
     for _ in range(5000):
         if assign := master.suggest(rng.choice(live)):
@@ -113,20 +113,23 @@ def test_random_jobs_notice(flaw):
 
 def test_only_needed_partitions_are_computed_again():
     left = {Task(1, 0)}
-    assert Lineage((Stage(2), Stage(2, narrow=(0,)))).missing(left) == [Task(0, 1), Task(1, 1)]
-    assert len(Lineage((Stage(2), Stage(2, wide=(0,)))).missing(left)) == 3
+    assert StageGraph((JobStage(2), JobStage(2, narrow=(0,)))).missing(left) == [
+        Task(0, 1),
+        Task(1, 1),
+    ]
+    assert len(StageGraph((JobStage(2), JobStage(2, wide=(0,)))).missing(left)) == 3
 
 
 @pytest.mark.parametrize(
-    "stages", [(), (Stage(0),), (Stage(1, (0,)),), (Stage(1), Stage(2, narrow=(0,)))]
+    "stages", [(), (JobStage(0),), (JobStage(1, (0,)),), (JobStage(1), JobStage(2, narrow=(0,)))]
 )
 def test_impossible_lineages(stages):
     with pytest.raises(LocalError):
-        Lineage(stages)
+        StageGraph(stages)
 
 
 def test_impossible_events_change_nothing():
-    master, attempt = Master(Lineage((Stage(1),))), Attempt(Task(0, 0), "a", 0, 0)
+    master, attempt = BatchMaster(StageGraph((JobStage(1),))), Attempt(Task(0, 0), "a", 0, 0)
     master.handle(Assign(attempt.task, "a"))
     before = copy.deepcopy(vars(master))
     for event in (

@@ -45,8 +45,8 @@ class Shared(Deployment):
 
     def recover(self, name, log):
         if name == self.names[0]:
-            return shared.Server(self.load(log), self.mistakes), ()
-        client = shared.Client(name, self.names[0], self.load(log))
+            return shared.CounterServer(self.load(log), self.mistakes), ()
+        client = shared.CounterClient(name, self.names[0], self.load(log))
         return client, client.resume()
 
     def start(self):
@@ -59,7 +59,7 @@ class Shared(Deployment):
 
     def react(self, site, effect):
         match effect:
-            case Persist(shared.Begun(amount=amount)):
+            case Persist(shared.BegunRecord(amount=amount)):
                 self.total += amount
 
     def open_work(self):
@@ -75,7 +75,7 @@ class Gossiping(Deployment):
 
     def recover(self, name, log):
         nonce = str(self.random.random())
-        core = gossip.Replica(name, self.names, nonce, self.load(log), self.mistakes)
+        core = gossip.CounterReplica(name, self.names, nonce, self.load(log), self.mistakes)
         return core, core.handle(gossip.Start())
 
     def start(self):

@@ -35,7 +35,7 @@ from quorate.runtime.storage import SqliteLog, StorageError
 HANDLE = gfs.handle_of("file", 0)
 TEXT = b"abcdefghijklmnopqrst"
 LARGE = Random(0).randbytes(150_000)
-OPTIONS = gfs.Options(chunk_size=200_000, lease=5, drift=1, dead_after=3)
+OPTIONS = gfs.GfsOptions(chunk_size=200_000, lease=5, drift=1, dead_after=3)
 
 
 class SmallBlocks(gfs.ChunkFiles):
@@ -160,13 +160,16 @@ class Cluster:
         self.options, self.received = OPTIONS, []
         self.folder, self.now, self.results, self.timers = folder, 0, [], {}
         self.logs = {name: SqliteLog(folder / name) for name in ("master", "backup")}
-        self.cores, self.files = {"client": gfs.Client(OPTIONS), "backup": gfs.Backup()}, {}
+        self.cores, self.files = (
+            {"client": gfs.GfsClient(OPTIONS), "backup": gfs.GfsLogBackup()},
+            {},
+        )
         self.start("master", *"abcd")
 
     def start(self, *names):
         for name in names:
             if name == "master":
-                self.cores[name] = gfs.Master(
+                self.cores[name] = gfs.GfsMaster(
                     self.options, gfs.CODEC.load(self.logs[name]), self.now
                 )
             else:

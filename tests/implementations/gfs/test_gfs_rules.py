@@ -20,7 +20,7 @@ from quorate.runtime.contract import (
 )
 
 H, NEXT = gfs.handle_of("f", 0), gfs.handle_of("f", 1)
-OPTIONS = gfs.Options(
+OPTIONS = gfs.GfsOptions(
     replicas=2, chunk_size=4, lease=5, drift=1, dead_after=9, extend_leases=True, collect_stale=True
 )
 
@@ -55,7 +55,7 @@ def primary():
 @pytest.fixture
 def master():
     """Has granted that lease to a, until time 5. The replica of c is stale."""
-    core = gfs.Master(OPTIONS, [m.Entry("f", 0, 1, 1)], -5)
+    core = gfs.GfsMaster(OPTIONS, [m.Entry("f", 0, 1, 1)], -5)
     core.handle(Clock(0))
     for server in "abc":
         beat(core, server, 1)
@@ -142,7 +142,7 @@ def test_the_master_lets_a_lease_end(master, event):
 
 def test_garbage_waits_for_enough_replicas_and_for_the_backup():
     entry = m.Entry("f", 0, 2, 2)
-    master = gfs.Master(OPTIONS, [entry], 0)
+    master = gfs.GfsMaster(OPTIONS, [entry], 0)
     assert beat(master, "a", 2) == beat(master, "c", 1) == beat(master, "b", 2) == []
     assert beat(master, "c", 1) == [("backup", entry)]
     tell(master, m.Logged(entry))
@@ -151,7 +151,7 @@ def test_garbage_waits_for_enough_replicas_and_for_the_backup():
 
 
 def test_a_round_keeps_its_incarnations_and_ends_with_one():
-    master = gfs.Master(OPTIONS, [], 0)
+    master = gfs.GfsMaster(OPTIONS, [], 0)
     assert tell(master, m.Locate("r", "f", 0, True)) == []
     beat(master, "a", incarnation=7)
     assert pulse(master, 0) == []
@@ -179,13 +179,13 @@ def test_new_chunks_go_to_the_emptiest_servers_that_are_alive(master):
 def test_a_client_is_told_of_a_primary_only_while_its_lease_lasts(master):
     ask = m.Locate("r", "f", 0, True)
     assert tell(master, ask, "c") == [("c", m.Located("r", 0, H, 2, ("a",)))]
-    assert tell(gfs.Master(OPTIONS, master.log.entries.values(), 0), ask) == []
+    assert tell(gfs.GfsMaster(OPTIONS, master.log.entries.values(), 0), ask) == []
     master.handle(Clock(5))
     assert tell(master, ask) == [("backup", m.Entry("f", 0, 3, 2))]
 
 
 def test_a_client_ignores_repeated_and_late_answers():
-    client, call = gfs.Client(OPTIONS), gfs.Append("r", "f", b"full")
+    client, call = gfs.GfsClient(OPTIONS), gfs.Append("r", "f", b"full")
     locate, located = m.Locate("r", "f", 0, True), m.Located("r", 0, H, 1, ("a",))
     assert client.handle(call) == [Send("master", locate), SetTimer("r")]
     with pytest.raises(LocalError, match="still open"):
@@ -201,7 +201,7 @@ def test_a_client_ignores_repeated_and_late_answers():
 
 
 def test_events_about_nothing_are_refused(master, primary):
-    client = gfs.Client(OPTIONS)
+    client = gfs.GfsClient(OPTIONS)
     for core, *events in (
         (master, TimedOut(H), TimedOut(NEXT), gfs.LetExpire(NEXT), gfs.Assign(NEXT, "a", {"a"})),
         (primary, TimedOut(NEXT), gfs.Damaged(NEXT), Clock(-1)),

@@ -14,7 +14,7 @@ from quorate.tests.depth import by_depth
 from quorate.tests.harness.simulation.deployment import Deployment, first_failure, vocabulary
 
 FAULTS = Faults(loss=0.05, duplicate=0.1, slow=0.05, stale=0.02, crash=1.5, partition=0.5)
-OPTIONS = gfs.Options(chunk_size=24, lease=600, drift=70, dead_after=400)
+OPTIONS = gfs.GfsOptions(chunk_size=24, lease=600, drift=70, dead_after=400)
 
 
 class Files(Deployment):
@@ -30,11 +30,11 @@ class Files(Deployment):
         options = replace(OPTIONS, master=master, backup=backup, flaws=self.flawed)
         options = replace(options, extend_leases=self.upkeep, collect_stale=self.upkeep)
         if name == backup:
-            return gfs.Backup(self.load(log)), ()
+            return gfs.GfsLogBackup(self.load(log)), ()
         if name in self.names[2:4]:
-            return gfs.Client(options), ()
+            return gfs.GfsClient(options), ()
         if name == master:
-            core = gfs.Master(options, self.load(log), self.clocks.shows(name))
+            core = gfs.GfsMaster(options, self.load(log), self.clocks.shows(name))
         else:
             core = gfs.Chunkserver(options, disk_after(self.load(log))[0], self.clocks.shows(name))
             core.handle(gfs.Opened(self.random.getrandbits(63)))

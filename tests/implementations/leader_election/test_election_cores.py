@@ -40,7 +40,7 @@ class Ring(Deployment):
 
     def recover(self, name, log):
         at = self.names.index(name)
-        core = ring.Process(name, (7, 2, 7, 5, 9)[at], self.names[at - 1], initiator=at < 4)
+        core = ring.RingElector(name, (7, 2, 7, 5, 9)[at], self.names[at - 1], initiator=at < 4)
         return core, core.handle(ring.Start())
 
     def start(self):
@@ -58,7 +58,9 @@ class Bullies(Deployment):
     events = 600
 
     def recover(self, name, log):
-        return heartbeats.HeartbeatElector(bully.Elector(name, self.names, self.load(log)), 1), ()
+        return heartbeats.HeartbeatElector(
+            bully.BullyElector(name, self.names, self.load(log)), 1
+        ), ()
 
     def restart(self, name):
         super().restart(name)

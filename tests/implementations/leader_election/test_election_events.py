@@ -17,7 +17,7 @@ from quorate.runtime.contract import (
 
 
 def elector(name, *events):
-    core = bully.Elector(name, "abc")
+    core = bully.BullyElector(name, "abc")
     for event in (Start(), *events):
         core.handle(event)
     return core
@@ -44,7 +44,7 @@ def test_an_impossible_event_changes_nothing(event):
 @pytest.mark.parametrize(("nodes", "patience"), [("bc", 1), ("abb", 1), ("ab", 0)])
 def test_impossible_settings_are_refused(nodes, patience):
     with pytest.raises(LocalError):
-        heartbeats.HeartbeatElector(bully.Elector("a", nodes), patience)
+        heartbeats.HeartbeatElector(bully.BullyElector("a", nodes), patience)
 
 
 @pytest.mark.parametrize(
@@ -64,12 +64,12 @@ def test_old_or_unwanted_news_is_ignored(name, events):
 
 
 def test_there_is_no_coordinator_before_the_start():
-    assert bully.Elector("a", "a").coordinator is None
+    assert bully.BullyElector("a", "a").coordinator is None
     assert elector("c", bully.Suspected("a"), bully.Suspected("b")).coordinator == "c"
 
 
 def test_a_silent_peer_is_suspected_until_its_next_heartbeat():
-    core = heartbeats.HeartbeatElector(bully.Elector("a", "ab"), patience=2)
+    core = heartbeats.HeartbeatElector(bully.BullyElector("a", "ab"), patience=2)
     beat, favourites = TimedOut(heartbeats.BEAT), ""
     for event in (Start(), beat, beat, Received("b", heartbeats.Heartbeat()), beat, beat, beat):
         core.handle(event)
@@ -78,7 +78,7 @@ def test_a_silent_peer_is_suspected_until_its_next_heartbeat():
 
 
 def test_a_peer_that_is_watched_anew_gets_all_its_patience():
-    core = heartbeats.HeartbeatElector(bully.Elector("b", "abc"), patience=2)
+    core = heartbeats.HeartbeatElector(bully.BullyElector("b", "abc"), patience=2)
     beat, coordinators = TimedOut(heartbeats.BEAT), []
     for event in (Start(), beat, beat, beat, beat, beat):
         core.handle(event)
@@ -88,7 +88,7 @@ def test_a_peer_that_is_watched_anew_gets_all_its_patience():
 
 
 def test_a_process_repeats_itself_until_it_yields():
-    core = ring.Process("a", 1, "b")
+    core = ring.RingElector("a", 1, "b")
     sent = Send("b", ring.Token(1, "a")), SetTimer(ring.RESEND)
     assert core.handle(Start()) == core.handle(TimedOut(ring.RESEND)) == sent
     core.handle(Received("b", ring.Token(1, "b")))

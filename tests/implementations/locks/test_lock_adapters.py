@@ -6,7 +6,7 @@ from quorate.harness.adapter import StepRefused
 from quorate.implementations import locks, raft
 from quorate.implementations.locks.adapters.chubby import CellSession
 from quorate.implementations.locks.adapters.service import LockProgressSession
-from quorate.implementations.locks.client import Timer
+from quorate.implementations.locks.client import LockTimer
 from quorate.runtime.contract import Clock, Received
 
 
@@ -29,15 +29,15 @@ class Prompt(CellSession):
 
 def test_the_cell_shows_sessions_and_trust_and_replaces_an_expired_client():
     cell = Prompt({"clients": 2}, ())
-    cell.after("replica1", raft.Timer.ELECTION)
+    cell.after("replica1", raft.RaftTimer.ELECTION)
     for name in cell.names:
-        cell.after(name, Timer.KEEP_ALIVE)
+        cell.after(name, LockTimer.KEEP_ALIVE)
     assert cell.state()["sessions"] == {"client1", "client2"}
     cell.feed("client1", Clock(1))
     assert cell.trusting() == {"client1"}
     cell.feed("client1", Clock(1000))
     assert not cell.trusting()
-    cell.after("client1", Timer.GRACE)
+    cell.after("client1", LockTimer.GRACE)
     new = cell.sites["client1"].core
     assert (new.status, new.session) == (locks.Status.SAFE, 3)
 

@@ -6,8 +6,8 @@ import pytest
 
 from quorate.implementations import locks
 from quorate.implementations.locks import distributed, messages, service
-from quorate.implementations.locks.client import Timer
-from quorate.implementations.locks.database import Session
+from quorate.implementations.locks.client import LockTimer
+from quorate.implementations.locks.database import LockSession
 from quorate.implementations.locks.master import LockDelayTimer
 from quorate.runtime.contract import (
     CancelTimer,
@@ -20,8 +20,8 @@ from quorate.runtime.contract import (
     TimedOut,
 )
 
-OPTIONS = locks.Options(lease=10, drift=1, lock_delay=5)
-CALL = TimedOut(Timer.KEEP_ALIVE)
+OPTIONS = locks.LockOptions(lease=10, drift=1, lock_delay=5)
+CALL = TimedOut(LockTimer.KEEP_ALIVE)
 
 
 def after(core, *events):
@@ -43,7 +43,7 @@ def refuses(core, event, error=LocalError):
 @pytest.fixture
 def client():
     """A client with session 7, opened by r2."""
-    core = locks.Client(("r1", "r2"), OPTIONS)
+    core = locks.LockClient(("r1", "r2"), OPTIONS)
     after(core, locks.Connect(1), Received("r2", messages.Opened(1, 1, 7)))
     return core
 
@@ -51,17 +51,17 @@ def client():
 @pytest.mark.parametrize("given", [{"drift": -1}, {"lease": 5, "drift": 5}, {"lock_delay": -1}])
 def test_invalid_options_are_refused(given):
     with pytest.raises(ValueError, match="allowed is"):
-        locks.Options(**given)
+        locks.LockOptions(**given)
 
 
 def test_a_cell_takes_snapshots_after_at_least_one_entry():
-    locks.Replica.recover("r1", ["r1"], (), OPTIONS, snapshot_every=1)
+    locks.LockReplica.recover("r1", ["r1"], (), OPTIONS, snapshot_every=1)
     with pytest.raises(ValueError, match="snapshot_every=0"):
-        locks.Replica.recover("r1", ["r1"], (), OPTIONS, snapshot_every=0)
+        locks.LockReplica.recover("r1", ["r1"], (), OPTIONS, snapshot_every=0)
 
 
 def test_a_client_connects_first_and_once(client):
-    new = locks.Client(["r1"], OPTIONS)
+    new = locks.LockClient(["r1"], OPTIONS)
     refuses(new, CALL)
     refuses(new, locks.Lock("x"))
     refuses(client, locks.Connect(2))
@@ -69,7 +69,7 @@ def test_a_client_connects_first_and_once(client):
 
 
 def test_a_reply_without_a_call_gives_no_lease():
-    new = locks.Client(["r1"], OPTIONS)
+    new = locks.LockClient(["r1"], OPTIONS)
     new.handle(Received("r1", messages.Renewed(0, 0, ())))
     assert new.status is not locks.Status.SAFE
 
@@ -82,9 +82,9 @@ def test_a_client_calls_the_last_master_and_then_all(client):
 def test_a_client_announces_each_change_of_status_once(client):
     assert after(client, Clock(8), Clock(8)) == []
     refuses(client, Clock(7))
-    assert client.handle(Clock(9)) == [SetTimer(Timer.GRACE), locks.Status.JEOPARDY]
+    assert client.handle(Clock(9)) == [SetTimer(LockTimer.GRACE), locks.Status.JEOPARDY]
     renewed = Received("r2", messages.Renewed(7, 2, ()))
-    assert after(client, CALL, renewed) == [CancelTimer(Timer.GRACE), locks.Status.SAFE]
+    assert after(client, CALL, renewed) == [CancelTimer(LockTimer.GRACE), locks.Status.SAFE]
     assert client.handle(renewed) == []
 
 
@@ -97,7 +97,7 @@ def test_a_client_returns_a_grant_that_it_has_used_before(client):
 
 
 def test_only_the_current_grant_frees_a_lock():
-    master = locks.Master(OPTIONS)
+    master = locks.LockMaster(OPTIONS)
     acquire, release = messages.Acquire(1, "x"), messages.Release(1, "x", 1)
     calls = messages.Open(0, 1), acquire, release, acquire, release
     assert after(master, *(Received("a", one) for one in calls)) == []
@@ -105,9 +105,9 @@ def test_only_the_current_grant_frees_a_lock():
 
 
 def test_a_new_waiter_does_not_prolong_a_lock_delay():
-    master = locks.Master(OPTIONS)
+    master = locks.LockMaster(OPTIONS)
     after(master, Received("a", messages.Open(0, 1)), Received("a", messages.Acquire(1, "x")))
-    after(master, Clock(10), TimedOut(Session(1, "a")), Clock(14))
+    after(master, Clock(10), TimedOut(LockSession(1, "a")), Clock(14))
     after(master, Received("b", messages.Open(0, 1)), Received("b", messages.Acquire(2, "x")))
     assert master.handle(TimedOut(LockDelayTimer("x"))) == [SetTimer(LockDelayTimer("x"))]
     ended = after(master, Clock(15), TimedOut(LockDelayTimer("x")))
@@ -123,7 +123,7 @@ def test_a_repeated_write_is_accepted_until_its_successor_is(client):
 
 
 def test_the_service_queues_a_client_once_and_repeats_a_lost_lease():
-    core, ask = service.Service(), Received("a", service.Ask())
+    core, ask = service.LeaseServer(), Received("a", service.Ask())
     assert core.resume() == []
     assert core.next_lease() is None
     assert after(core, ask, Received("b", service.Ask()), ask) == []
@@ -133,7 +133,7 @@ def test_the_service_queues_a_client_once_and_repeats_a_lost_lease():
 
 
 def test_a_restarted_service_waits_out_the_last_lease():
-    core = service.Service([service.State(1, ("a", "b"))])
+    core = service.LeaseServer([service.LeaseRecord(1, ("a", "b"))])
     assert core.resume() == [SetTimer(service.RECOVERY)]
     refuses(core, service.Lease(2, "a"))
     core.handle(TimedOut(service.RECOVERY))
@@ -144,7 +144,7 @@ def test_a_restarted_service_waits_out_the_last_lease():
 
 
 def test_only_the_acknowledgement_of_a_transfer_ends_its_repetition():
-    host = distributed.Host("a", "a")
+    host = distributed.LockHost("a", "a")
     host.handle(distributed.Grant("b", 2))
     assert host.handle(Received("b", distributed.Locked(1))) == []
     assert sent(host.handle(TimedOut(distributed.RETRY))) == [("b", distributed.Transfer(2))]

@@ -6,30 +6,38 @@ import pytest
 
 from quorate.implementations import locks, raft
 from quorate.implementations.locks import distributed, files, messages
-from quorate.implementations.locks.client import Timer
-from quorate.implementations.locks.database import Session
-from quorate.runtime.contract import Clock, ProtocolError, Received, Send, Setup, Start, TimedOut
+from quorate.implementations.locks.client import LockTimer
+from quorate.implementations.locks.database import LockSession
+from quorate.runtime.contract import (
+    Clock,
+    NodeSetup,
+    ProtocolError,
+    Received,
+    Send,
+    Start,
+    TimedOut,
+)
 from quorate.runtime.storage import MemoryLog
 
-CELL, OPTIONS = ("r1", "r2", "r3"), locks.Options(lease=1000, drift=100)
+CELL, OPTIONS = ("r1", "r2", "r3"), locks.LockOptions(lease=1000, drift=100)
 
 
 class Cell:
     """Three replicas; the client `a` has two locks, and `b` waits for one of them."""
 
     def __init__(self):
-        self.journals = {name: raft.Journal(MemoryLog()) for name in (*CELL, "a", "b")}
-        self.cores = {name: locks.Client(CELL, OPTIONS) for name in "ab"}
+        self.journals = {name: raft.RaftJournal(MemoryLog()) for name in (*CELL, "a", "b")}
+        self.cores = {name: locks.LockClient(CELL, OPTIONS) for name in "ab"}
         self.cut = set()
         self.restart(*CELL)
-        self.feed("r1", TimedOut(raft.Timer.ELECTION))
+        self.feed("r1", TimedOut(raft.RaftTimer.ELECTION))
         self.feed("a", locks.Connect(1), locks.Lock("x"), locks.Lock("y"))
         self.feed("b", locks.Connect(1), locks.Lock("x"))
 
     def restart(self, *names):
         for name in names:
             records = self.journals[name].load()
-            self.cores[name], _ = locks.Replica.recover(
+            self.cores[name], _ = locks.LockReplica.recover(
                 name, CELL, records, OPTIONS, snapshot_every=2
             )
 
@@ -50,7 +58,7 @@ class Cell:
 
 
 def test_locks_and_queues_outlast_the_master():
-    cell, call = Cell(), TimedOut(Timer.KEEP_ALIVE)
+    cell, call = Cell(), TimedOut(LockTimer.KEEP_ALIVE)
     a, b = cell.cores["a"], cell.cores["b"]
     cell.cut = {frozenset(("r1", other)) for other in CELL}
     cell.restart("r2", "r3")
@@ -58,19 +66,19 @@ def test_locks_and_queues_outlast_the_master():
     cell.feed("a", call)
     assert cell.cores["r1"].master
     assert a.status is locks.Status.JEOPARDY
-    cell.feed("r2", TimedOut(raft.Timer.ELECTION), TimedOut(Session(1, "a")))
+    cell.feed("r2", TimedOut(raft.RaftTimer.ELECTION), TimedOut(LockSession(1, "a")))
     cell.feed("a", call)
     assert a.may_use("x")
     assert a.may_use("y")
     assert not b.held
     cell.at(6000)
     cell.feed("b", call, call)
-    cell.feed("r2", TimedOut(Session(1, "a")))
+    cell.feed("r2", TimedOut(LockSession(1, "a")))
     assert not a.may_use("x")
     assert b.may_use("x")
     assert b.tokens == {"x": 2}
     cell.cut = set()
-    cell.feed("r2", TimedOut(raft.Timer.HEARTBEAT), TimedOut(raft.Timer.HEARTBEAT))
+    cell.feed("r2", TimedOut(raft.RaftTimer.HEARTBEAT), TimedOut(raft.RaftTimer.HEARTBEAT))
     assert cell.cores["r1"].master is None
     assert cell.cores["r1"].database.locks == cell.cores["r2"].database.locks
 
@@ -97,7 +105,7 @@ def test_a_grant_waits_for_its_commit_even_if_the_leader_is_confirmed():
     )
     sent = leader.handle(Received("r2", reply.message))
     assert not [one for one in sent if isinstance(one, Send) and one.to == "b"]
-    cell.feed("r1", TimedOut(raft.Timer.HEARTBEAT), TimedOut(raft.Timer.HEARTBEAT))
+    cell.feed("r1", TimedOut(raft.RaftTimer.HEARTBEAT), TimedOut(raft.RaftTimer.HEARTBEAT))
     assert cell.cores["b"].tokens == {"z": 1}
 
 
@@ -105,7 +113,7 @@ def test_the_reply_to_an_abandoned_call_gives_no_lease():
     client = Cell().cores["a"]
     for event in (
         Clock(5000),
-        TimedOut(Timer.KEEP_ALIVE),
+        TimedOut(LockTimer.KEEP_ALIVE),
         Received("r1", messages.Renewed(1, 1, ())),
     ):
         client.handle(event)
@@ -127,7 +135,7 @@ def test_a_restarted_file_server_keeps_writes_in_order(token, number, accepted):
 
 
 def test_a_file_servers_log_keeps_only_the_last_write_of_each_file():
-    log, server = MemoryLog(), locks.FileServer.open(Setup("f", ("f",)))
+    log, server = MemoryLog(), locks.FileServer.open(NodeSetup("f", ("f",)))
     server.handle(Start())
     for lock, number in [("y", 1), *(("x", number) for number in (2, 3, 3, 4))]:
         write = files.Write(lock, 1, number, "data")
@@ -138,9 +146,9 @@ def test_a_file_servers_log_keeps_only_the_last_write_of_each_file():
 
 def test_a_restarted_host_repeats_its_transfer_until_it_is_acknowledged():
     log = MemoryLog()
-    distributed.CODEC.persist(distributed.Host("a", "a").handle(distributed.Grant("b", 1)), log)
+    distributed.CODEC.persist(distributed.LockHost("a", "a").handle(distributed.Grant("b", 1)), log)
     log.crash()
-    host = distributed.Host("a", "a", distributed.CODEC.load(log))
+    host = distributed.LockHost("a", "a", distributed.CODEC.load(log))
     assert Send("b", distributed.Transfer(1)) in host.resume()
     host.handle(Received("b", distributed.Locked(1)))
     assert host.resume() == []
@@ -151,10 +159,10 @@ def test_each_of_two_overlapping_calls_is_answered():
     cell.at(950)
     cell.cut = {frozenset(("r1", other)) for other in CELL}
     for name in "ab":
-        cell.feed(name, TimedOut(Timer.KEEP_ALIVE))
+        cell.feed(name, TimedOut(LockTimer.KEEP_ALIVE))
         assert cell.cores[name].status is locks.Status.JEOPARDY
     cell.cut = set()
-    cell.feed("r1", TimedOut(raft.Timer.HEARTBEAT))
+    cell.feed("r1", TimedOut(raft.RaftTimer.HEARTBEAT))
     assert {cell.cores[name].status for name in "ab"} == {locks.Status.SAFE}
 
 

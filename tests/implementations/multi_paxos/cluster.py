@@ -10,11 +10,11 @@ from quorate.implementations.multi_paxos import (
     Event,
     Execute,
     Message,
-    Options,
+    MultiPaxosOptions,
+    PaxosReplica,
     Persist,
     Received,
     Record,
-    Replica,
     Send,
     Submit,
     TakeOver,
@@ -37,7 +37,7 @@ class Cluster:
     def __init__(
         self,
         members: str,
-        options: Options | None = None,
+        options: MultiPaxosOptions | None = None,
         *,
         acceptors: str | None = None,
     ) -> None:
@@ -48,16 +48,16 @@ class Cluster:
         self.executed: dict[str, list[tuple[int, Command]]] = {m: [] for m in self.members}
         self.effects: dict[str, list[Effect]] = {m: [] for m in self.members}
         self.records: dict[str, list[Record]] = {m: [] for m in self.members}
-        self.cores: dict[str, Replica] = {}
+        self.cores: dict[str, PaxosReplica] = {}
         for name in self.members:
             self.start(name)
 
-    def start(self, name: str, *, disk_lost: bool = False) -> Replica:
+    def start(self, name: str, *, disk_lost: bool = False) -> PaxosReplica:
         """Start or restart a replica; what it had executed, its application has forgotten."""
         self.executed[name] = []
         if disk_lost:
             self.records[name] = []
-        self.cores[name], effects = Replica.recover(
+        self.cores[name], effects = PaxosReplica.recover(
             name,
             self.members,
             self.records[name],

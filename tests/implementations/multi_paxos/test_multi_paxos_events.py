@@ -16,25 +16,25 @@ from quorate.implementations.multi_paxos import (
     Chosen,
     Command,
     Discard,
-    Flaw,
     Forward,
     Heartbeat,
     LocalError,
+    MultiPaxosFlaw,
+    MultiPaxosOptions,
     Noop,
-    Options,
+    PaxosReplica,
+    PaxosTimer,
     Persist,
     Prepare,
     Promise,
     Received,
     Refused,
     RemoteError,
-    Replica,
-    Role,
+    ReplicaRole,
     Snapshot,
     Submit,
     TakeOver,
     TimedOut,
-    Timer,
     Vote,
 )
 from quorate.tests.implementations.multi_paxos.cluster import Cluster, command, sent
@@ -43,7 +43,7 @@ A0, B1, C9 = Ballot(0, "a"), Ballot(1, "b"), Ballot(9, "c")
 BAD = Command("c", 0, "early")
 
 
-def follower() -> Replica:
+def follower() -> PaxosReplica:
     """b, with a vote in slot 2 and two slots chosen and executed, the first discarded."""
     cluster = Cluster("a b c")
     for event in (
@@ -56,15 +56,15 @@ def follower() -> Replica:
     return cluster.cores["b"]
 
 
-def candidate() -> Replica:
+def candidate() -> PaxosReplica:
     cluster = Cluster("a b c")
     cluster.feed("b", TakeOver(1))
     return cluster.cores["b"]
 
 
-def leader() -> Replica:
+def leader() -> PaxosReplica:
     """b, with a command proposed in slot 1 and one waiting."""
-    cluster = Cluster("a b c", Options(window=1))
+    cluster = Cluster("a b c", MultiPaxosOptions(window=1))
     cluster.feed("b", TakeOver(1))
     cluster.feed("b", Received("a", Promise(B1, ())))
     cluster.submit("b", command(1))
@@ -72,19 +72,19 @@ def leader() -> Replica:
     return cluster.cores["b"]
 
 
-def wiped() -> Replica:
+def wiped() -> PaxosReplica:
     return Cluster("a b c").start("b", disk_lost=True)
 
 
-def state(core: Replica) -> object:
+def state(core: PaxosReplica) -> object:
     return deepcopy((core.ledger, core.leadership, core.leader, core.waiting, core.timer))
 
 
-IMPOSSIBLE: list[tuple[Replica, Any, type[Exception], str]] = [
+IMPOSSIBLE: list[tuple[PaxosReplica, Any, type[Exception], str]] = [
     (follower(), Submit(BAD), LocalError, "start at 1"),
-    (follower(), TimedOut(Timer.HEARTBEAT), LocalError, "not set"),
-    (leader(), TimedOut(Timer.ELECTION), LocalError, "not set"),
-    (wiped(), TimedOut(Timer.ELECTION), LocalError, "not set"),
+    (follower(), TimedOut(PaxosTimer.HEARTBEAT), LocalError, "not set"),
+    (leader(), TimedOut(PaxosTimer.ELECTION), LocalError, "not set"),
+    (wiped(), TimedOut(PaxosTimer.ELECTION), LocalError, "not set"),
     (wiped(), TakeOver(), LocalError, "lost its disk"),
     (leader(), TakeOver(1), LocalError, "not above 1"),
     (follower(), Checkpoint(1, "s"), LocalError, "above 1"),
@@ -115,7 +115,7 @@ IMPOSSIBLE: list[tuple[Replica, Any, type[Exception], str]] = [
 
 @pytest.mark.parametrize(("core", "event", "error", "reason"), IMPOSSIBLE)
 def test_an_impossible_event_raises_and_changes_nothing(
-    core: Replica, event: Any, error: type[Exception], reason: str
+    core: PaxosReplica, event: Any, error: type[Exception], reason: str
 ) -> None:
     before = state(core)
     with pytest.raises(error, match=reason):
@@ -137,11 +137,13 @@ def test_a_replica_that_votes_not_may_refuse() -> None:
     cluster.feed("a", Received("b", Promise(Ballot(1, "a"), ())))
     roles = [cluster.cores["a"].role]
     cluster.feed("a", Received("p", Refused(Ballot(1, "a"), Ballot(2, "p"))))
-    assert [*roles, cluster.cores["a"].role] == [Role.LEADING, Role.FOLLOWING]
-    assert ("b", Prepare(Ballot(3, "a"), 1)) in sent(cluster.feed("a", TimedOut(Timer.ELECTION)))
+    assert [*roles, cluster.cores["a"].role] == [ReplicaRole.LEADING, ReplicaRole.FOLLOWING]
+    assert ("b", Prepare(Ballot(3, "a"), 1)) in sent(
+        cluster.feed("a", TimedOut(PaxosTimer.ELECTION))
+    )
 
 
-COPIES: list[tuple[Replica, Any]] = [
+COPIES: list[tuple[PaxosReplica, Any]] = [
     (follower(), Received("c", Prepare(C9, 1))),
     (follower(), Received("a", Accept(A0, 4, Noop()))),
     (follower(), Received("a", Accept(A0, 1, Noop()))),
@@ -174,7 +176,7 @@ COPIES: list[tuple[Replica, Any]] = [
 
 
 @pytest.mark.parametrize(("core", "event"), COPIES)
-def test_a_copy_changes_nothing_and_stores_nothing(core: Replica, event: Any) -> None:
+def test_a_copy_changes_nothing_and_stores_nothing(core: PaxosReplica, event: Any) -> None:
     core.handle(event)
     before = state(core)
     again = core.handle(event)
@@ -206,13 +208,13 @@ def test_what_a_checkpoint_or_the_prefix_covers_comes_too_late(message: Any) -> 
 )
 def test_members_and_acceptors_are_checked(members: Any, acceptors: Any, reason: str) -> None:
     with pytest.raises(LocalError, match=reason):
-        Replica("a", members, acceptors=acceptors)
+        PaxosReplica("a", members, acceptors=acceptors)
 
 
 @pytest.mark.parametrize("wrong", [{"window": 0}, {"batch": 0}])
 def test_windows_and_batches_hold_something(wrong: dict[str, int]) -> None:
     with pytest.raises(ValueError, match="at least 1"):
-        Options(**wrong)  # type: ignore[arg-type]
+        MultiPaxosOptions(**wrong)  # type: ignore[arg-type]
 
 
 def test_a_new_checkpoint_discards_the_one_before() -> None:
@@ -253,9 +255,11 @@ def test_whoever_promises_nothing_remembers_the_highest_ballot_all_the_same() ->
 
 
 def test_a_timer_that_has_run_out_runs_no_more() -> None:
-    cluster = Cluster("a b c", Options(flaws=frozenset({Flaw.LOSSY_PHASE1_NO_RETRY})))
+    cluster = Cluster(
+        "a b c", MultiPaxosOptions(flaws=frozenset({MultiPaxosFlaw.LOSSY_PHASE1_NO_RETRY}))
+    )
     cluster.feed("a", TakeOver())
-    cluster.feed("a", TimedOut(Timer.ELECTION))
+    cluster.feed("a", TimedOut(PaxosTimer.ELECTION))
     assert cluster.cores["a"].timer is None
 
 
@@ -270,7 +274,7 @@ def test_a_refusal_of_an_earlier_ballot_tells_of_higher_ones_and_stops_nothing()
     core.handle(TakeOver(4))
     for above in (C9, Ballot(2, "c")):
         core.handle(Received("a", Refused(B1, above)))
-    assert core.role is Role.PREPARING
+    assert core.role is ReplicaRole.PREPARING
     assert ("a", Prepare(Ballot(10, "b"), 1)) in sent(core.handle(TakeOver()))
 
 

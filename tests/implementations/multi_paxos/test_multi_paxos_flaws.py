@@ -14,19 +14,19 @@ from quorate.implementations.multi_paxos import (
     Accepted,
     Ballot,
     Chosen,
-    Flaw,
     Heartbeat,
     Message,
+    MultiPaxosFlaw,
+    MultiPaxosOptions,
     Noop,
-    Options,
+    PaxosTimer,
     Prepare,
     Promise,
     Received,
     RemoteError,
-    Role,
+    ReplicaRole,
     TakeOver,
     TimedOut,
-    Timer,
     Value,
     Vote,
 )
@@ -42,7 +42,7 @@ def asked(cluster: Cluster, name: str) -> dict[int, Value]:
     return {m.slot: m.value for m in requests if isinstance(m, Accept)}
 
 
-def new_leader(options: Options, *votes: int) -> Cluster:
+def new_leader(options: MultiPaxosOptions, *votes: int) -> Cluster:
     """A leader c, after a promise that reports votes in these slots."""
     cluster = Cluster("a b c", options)
     cluster.feed("c", TakeOver(1))
@@ -51,7 +51,7 @@ def new_leader(options: Options, *votes: int) -> Cluster:
     return cluster
 
 
-def gap_skip(options: Options) -> object:
+def gap_skip(options: MultiPaxosOptions) -> object:
     """P17: slot 2 is chosen, slot 1 is not."""
     cluster = Cluster("a b c", options)
     cluster.feed("b", Received("a", Chosen(2, W)))
@@ -60,27 +60,27 @@ def gap_skip(options: Options) -> object:
     return first, cluster.executed["b"]
 
 
-def repropose_highest_only(options: Options) -> object:
+def repropose_highest_only(options: MultiPaxosOptions) -> object:
     """P18: the promises report slots 1 and 2."""
     return asked(new_leader(options, 1, 2), "c")
 
 
-def gap_never_filled(options: Options) -> object:
+def gap_never_filled(options: MultiPaxosOptions) -> object:
     """P19: the promises report slots 1 and 3."""
     return asked(new_leader(options, 1, 3), "c")
 
 
-def no_retry(options: Options) -> object:
+def no_retry(options: MultiPaxosOptions) -> object:
     """P20: the prepare requests are lost, and then the accept requests are."""
     cluster = Cluster("a b c", options)
-    cluster.feed("c", TimedOut(Timer.ELECTION))
-    first = sent(cluster.feed("c", TimedOut(Timer.ELECTION)))
+    cluster.feed("c", TimedOut(PaxosTimer.ELECTION))
+    first = sent(cluster.feed("c", TimedOut(PaxosTimer.ELECTION)))
     leading = new_leader(options, 1)
-    second = sent(leading.feed("c", TimedOut(Timer.HEARTBEAT)))
+    second = sent(leading.feed("c", TimedOut(PaxosTimer.HEARTBEAT)))
     return first, [(to, m) for to, m in second if isinstance(m, Accept)]
 
 
-def rejoin(options: Options) -> object:
+def rejoin(options: MultiPaxosOptions) -> object:
     """P16: b has lost its disk, and one slot that began later is chosen. Does it vote?"""
     cluster = Cluster("a b c", options)
     cluster.start("b", disk_lost=True)
@@ -91,7 +91,7 @@ def rejoin(options: Options) -> object:
 
 def test_a_slot_begun_before_the_loss_lets_nobody_vote_again() -> None:
     """P16 as the paper has it: what counts is a slot that began after the replica did."""
-    options = Options(flaws=frozenset({Flaw.MARK_NONVOTING_REJOIN}))
+    options = MultiPaxosOptions(flaws=frozenset({MultiPaxosFlaw.MARK_NONVOTING_REJOIN}))
     cluster = Cluster("a b c", options)
     core = cluster.start("b", disk_lost=True)
     cluster.feed("b", Received("a", Heartbeat(B0, 0, last=1)))
@@ -103,46 +103,49 @@ def test_a_slot_begun_before_the_loss_lets_nobody_vote_again() -> None:
     assert core.ledger.max_bal == B0
 
 
-STORIES: dict[Flaw, Callable[[Options], object]] = {
-    Flaw.MARK_NONVOTING_REJOIN: rejoin,
-    Flaw.MULTI_GAP_SKIP: gap_skip,
-    Flaw.MULTI_REPROPOSE_HIGHEST_ONLY: repropose_highest_only,
-    Flaw.MULTI_GAP_NEVER_FILLED: gap_never_filled,
-    Flaw.LOSSY_PHASE1_NO_RETRY: no_retry,
+STORIES: dict[MultiPaxosFlaw, Callable[[MultiPaxosOptions], object]] = {
+    MultiPaxosFlaw.MARK_NONVOTING_REJOIN: rejoin,
+    MultiPaxosFlaw.MULTI_GAP_SKIP: gap_skip,
+    MultiPaxosFlaw.MULTI_REPROPOSE_HIGHEST_ONLY: repropose_highest_only,
+    MultiPaxosFlaw.MULTI_GAP_NEVER_FILLED: gap_never_filled,
+    MultiPaxosFlaw.LOSSY_PHASE1_NO_RETRY: no_retry,
 }
-WITHOUT: dict[Flaw, object] = {
-    Flaw.MARK_NONVOTING_REJOIN: [],
-    Flaw.MULTI_GAP_SKIP: ([], [(1, V), (2, W)]),
-    Flaw.MULTI_REPROPOSE_HIGHEST_ONLY: {1: command(1), 2: command(2)},
-    Flaw.MULTI_GAP_NEVER_FILLED: {1: command(1), 2: Noop(), 3: command(3)},
-    Flaw.LOSSY_PHASE1_NO_RETRY: (
+WITHOUT: dict[MultiPaxosFlaw, object] = {
+    MultiPaxosFlaw.MARK_NONVOTING_REJOIN: [],
+    MultiPaxosFlaw.MULTI_GAP_SKIP: ([], [(1, V), (2, W)]),
+    MultiPaxosFlaw.MULTI_REPROPOSE_HIGHEST_ONLY: {1: command(1), 2: command(2)},
+    MultiPaxosFlaw.MULTI_GAP_NEVER_FILLED: {1: command(1), 2: Noop(), 3: command(3)},
+    MultiPaxosFlaw.LOSSY_PHASE1_NO_RETRY: (
         [(name, Prepare(Ballot(0, "c"), 1)) for name in "ab"],
         [(name, Accept(B1, 1, command(1))) for name in "ab"],
     ),
 }
-WITH: dict[Flaw, object] = {
-    Flaw.MARK_NONVOTING_REJOIN: [("a", Accepted(B0, 2))],
-    Flaw.MULTI_GAP_SKIP: ([(2, W)], [(2, W)]),
-    Flaw.MULTI_REPROPOSE_HIGHEST_ONLY: {1: Noop(), 2: command(2)},
-    Flaw.MULTI_GAP_NEVER_FILLED: {1: command(1), 3: command(3)},
-    Flaw.LOSSY_PHASE1_NO_RETRY: ([], []),
+WITH: dict[MultiPaxosFlaw, object] = {
+    MultiPaxosFlaw.MARK_NONVOTING_REJOIN: [("a", Accepted(B0, 2))],
+    MultiPaxosFlaw.MULTI_GAP_SKIP: ([(2, W)], [(2, W)]),
+    MultiPaxosFlaw.MULTI_REPROPOSE_HIGHEST_ONLY: {1: Noop(), 2: command(2)},
+    MultiPaxosFlaw.MULTI_GAP_NEVER_FILLED: {1: command(1), 3: command(3)},
+    MultiPaxosFlaw.LOSSY_PHASE1_NO_RETRY: ([], []),
 }
 
 
-@pytest.mark.parametrize("flaw", Flaw, ids=lambda flaw: flaw.value)
-def test_the_flawed_core_parts_from_the_correct_one(flaw: Flaw) -> None:
+@pytest.mark.parametrize("flaw", MultiPaxosFlaw, ids=lambda flaw: flaw.value)
+def test_the_flawed_core_parts_from_the_correct_one(flaw: MultiPaxosFlaw) -> None:
     story = STORIES[flaw]
-    assert story(Options(window=1)) == WITHOUT[flaw]
-    assert story(Options(window=1, flaws=frozenset({flaw}))) == WITH[flaw]
+    assert story(MultiPaxosOptions(window=1)) == WITHOUT[flaw]
+    assert story(MultiPaxosOptions(window=1, flaws=frozenset({flaw}))) == WITH[flaw]
 
 
-@pytest.mark.parametrize("flaw", Flaw, ids=lambda flaw: flaw.value)
-def test_a_flaw_shows_in_no_other_flaw_s_story(flaw: Flaw) -> None:
+@pytest.mark.parametrize("flaw", MultiPaxosFlaw, ids=lambda flaw: flaw.value)
+def test_a_flaw_shows_in_no_other_flaw_s_story(flaw: MultiPaxosFlaw) -> None:
     """One switch, one guard."""
-    for other in set(Flaw) - {flaw}:
-        options = Options(window=1, flaws=frozenset({flaw}))
+    for other in set(MultiPaxosFlaw) - {flaw}:
+        options = MultiPaxosOptions(window=1, flaws=frozenset({flaw}))
         expected = WITHOUT[other]
-        if (flaw, other) == (Flaw.MULTI_REPROPOSE_HIGHEST_ONLY, Flaw.MULTI_GAP_NEVER_FILLED):
+        if (flaw, other) == (
+            MultiPaxosFlaw.MULTI_REPROPOSE_HIGHEST_ONLY,
+            MultiPaxosFlaw.MULTI_GAP_NEVER_FILLED,
+        ):
             expected = {1: Noop(), 2: Noop(), 3: command(3)}  # slot 1 is not the highest there
         assert STORIES[other](options) == expected, other
 
@@ -153,8 +156,10 @@ def test_a_flaw_shows_in_no_other_flaw_s_story(flaw: Flaw) -> None:
 class Duel:
     """Three acceptors, two leaders that vote not: p with lower ballots, q with higher ones."""
 
-    def __init__(self, flaws: frozenset[Flaw]) -> None:
-        self.cluster = Cluster("a1 a2 a3 p q", Options(window=1, flaws=flaws), acceptors="a1 a2 a3")
+    def __init__(self, flaws: frozenset[MultiPaxosFlaw]) -> None:
+        self.cluster = Cluster(
+            "a1 a2 a3 p q", MultiPaxosOptions(window=1, flaws=flaws), acceptors="a1 a2 a3"
+        )
         self.kept: list[Packet] = []
 
     def exchange(self, leader: str, acceptors: str, *, keep: str = "") -> None:
@@ -181,7 +186,7 @@ class Duel:
         return found
 
 
-def forgotten_promise(flaws: frozenset[Flaw]) -> Duel:
+def forgotten_promise(flaws: frozenset[MultiPaxosFlaw]) -> Duel:
     """P16 with three acceptors and one lost disk; what counts is slot 2.
 
     a1 promises to q and loses its disk; a slot later it votes for p; a2 promises to q, too.
@@ -193,7 +198,7 @@ def forgotten_promise(flaws: frozenset[Flaw]) -> Duel:
     cluster.feed("q", TakeOver(2))
     duel.exchange("q", "a1", keep="a2")
     cluster.start("a1", disk_lost=True)
-    cluster.feed("p", TimedOut(Timer.HEARTBEAT))
+    cluster.feed("p", TimedOut(PaxosTimer.HEARTBEAT))
     late, duel.kept = duel.kept, []  # the prepare request to a2
     duel.exchange("p", "a1 a2 a3")
     cluster.submit("p", command(1))
@@ -203,13 +208,13 @@ def forgotten_promise(flaws: frozenset[Flaw]) -> Duel:
     duel.kept = late
     duel.exchange("q", "a2")  # q has its majority: a1's old promise, and a2's
     cluster.submit("q", W)
-    cluster.feed("q", TimedOut(Timer.HEARTBEAT))
+    cluster.feed("q", TimedOut(PaxosTimer.HEARTBEAT))
     return duel
 
 
 def test_a_replica_that_rejoins_breaks_agreement() -> None:
     """Two majorities for two values in one slot, and a replica that hears of both."""
-    duel = forgotten_promise(frozenset({Flaw.MARK_NONVOTING_REJOIN}))
+    duel = forgotten_promise(frozenset({MultiPaxosFlaw.MARK_NONVOTING_REJOIN}))
     with pytest.raises(RemoteError, match="is chosen in slot 2, others say"):
         duel.exchange("q", "a1 a2")  # slot 1 again, and then slot 2
     assert duel.voted(2) == {V: {"a1", "a3"}, W: {"a1", "a2"}}
@@ -232,13 +237,13 @@ def test_a_replica_without_its_disk_neither_votes_nor_leads() -> None:
     assert cluster.executed["b"] == [(1, V)]
     again = cluster.start("b")
     assert not again.ledger.voting
-    assert again.role is Role.FOLLOWING
+    assert again.role is ReplicaRole.FOLLOWING
     assert again.timer is None
 
 
-def reproposal(flaws: frozenset[Flaw]) -> object:
+def reproposal(flaws: frozenset[MultiPaxosFlaw]) -> object:
     """P18: slots 1 and 2 are chosen by p, which is heard of no more; what q asks for in slot 1."""
-    cluster = Cluster("a1 a2 a3 p q", Options(flaws=flaws), acceptors="a1 a2 a3")
+    cluster = Cluster("a1 a2 a3 p q", MultiPaxosOptions(flaws=flaws), acceptors="a1 a2 a3")
 
     def without(absent: str) -> Callable[[str, str, Message], bool]:
         return lambda sender, to, _: absent not in (sender, to)
@@ -256,4 +261,4 @@ def reproposal(flaws: frozenset[Flaw]) -> object:
 
 def test_what_an_old_leader_got_chosen_is_lost_by_a_new_one() -> None:
     assert reproposal(frozenset()) == {1: V, 2: W}
-    assert reproposal(frozenset({Flaw.MULTI_REPROPOSE_HIGHEST_ONLY})) == {1: Noop(), 2: W}
+    assert reproposal(frozenset({MultiPaxosFlaw.MULTI_REPROPOSE_HIGHEST_ONLY})) == {1: Noop(), 2: W}

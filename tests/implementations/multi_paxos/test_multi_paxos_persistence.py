@@ -17,20 +17,20 @@ from quorate.implementations.multi_paxos import (
     Effect,
     Event,
     Execute,
-    Ledger,
     Noop,
+    PaxosLedger,
+    PaxosReplica,
+    PaxosTimer,
     Persist,
     Prepare,
     Promise,
     Received,
-    Replica,
     Restore,
     Send,
     SetTimer,
     Snapshot,
     Submit,
     TakeOver,
-    Timer,
     Vote,
     VoteRecord,
     decode,
@@ -38,7 +38,7 @@ from quorate.implementations.multi_paxos import (
     load,
     persist,
 )
-from quorate.runtime.storage import Log, MemoryLog, SqliteLog
+from quorate.runtime.storage import MemoryLog, SqliteLog, StorageLog
 from quorate.tests.runtime.storage.crashes import crashed, killed_after
 
 ABC = ("a", "b", "c")
@@ -92,16 +92,16 @@ STEPS: list[Event] = [
 ]
 
 
-def after(steps: list[Event], log: Log) -> tuple[Replica, tuple[Effect, ...]]:
+def after(steps: list[Event], log: StorageLog) -> tuple[PaxosReplica, tuple[Effect, ...]]:
     """A replica b that took these steps, all but the last on its disk; the last one's effects."""
-    core, effects = Replica.recover("b", ABC)
+    core, effects = PaxosReplica.recover("b", ABC)
     for step in steps:
         persist(effects, log)
         effects = core.handle(step)
     return core, effects
 
 
-def promised(ledger: Ledger) -> object:
+def promised(ledger: PaxosLedger) -> object:
     """All of a ledger that others rely on."""
     return ledger.max_bal, ledger.votes, ledger.checkpoint, ledger.voting
 
@@ -120,10 +120,10 @@ def test_a_crash_at_each_write(kind: str, stored: bool, step: int, tmp_path: Pat
         for effect in effects:  # with the log, and never forced
             if isinstance(effect, Persist):
                 log.append(effect.record.key, encode(effect.record), forced=False)
-    recovered, todo = Replica.recover("b", ABC, load(crashed(log, tmp_path)))
+    recovered, todo = PaxosReplica.recover("b", ABC, load(crashed(log, tmp_path)))
     assert promised(recovered.ledger) == promised((core if stored else before).ledger)
     assert recovered.leadership is None
-    assert todo[-1] == SetTimer(Timer.ELECTION)
+    assert todo[-1] == SetTimer(PaxosTimer.ELECTION)
 
 
 @pytest.mark.parametrize("step", range(len(STEPS)))
@@ -160,7 +160,7 @@ def test_every_prefix_of_what_was_written_is_a_good_log() -> None:
                 for key in effect.keys:
                     log.discard(key)
         log.crash(kept=kept)
-        recovered, _ = Replica.recover("b", ABC, load(log))
+        recovered, _ = PaxosReplica.recover("b", ABC, load(log))
         expected = core if kept else lost
         assert promised(recovered.ledger) == promised(expected.ledger)
         assert recovered.ledger.chosen == expected.ledger.chosen
@@ -170,22 +170,22 @@ def test_a_replica_executes_again_from_its_checkpoint_on() -> None:
     log = MemoryLog()
     _, effects = after(STEPS[:5], log)
     persist(effects, log)
-    core, _ = Replica.recover("b", ABC, load(log))
+    core, _ = PaxosReplica.recover("b", ABC, load(log))
     persist(core.handle(Received("a", Chosen(2, TWO))), log)
     log.force()
-    core, effects = Replica.recover("b", ABC, load(log))
-    assert effects == (Restore(1, "after 1"), Execute(2, TWO), SetTimer(Timer.ELECTION))
+    core, effects = PaxosReplica.recover("b", ABC, load(log))
+    assert effects == (Restore(1, "after 1"), Execute(2, TWO), SetTimer(PaxosTimer.ELECTION))
     assert core.ledger.sessions == {"ü": 2}
 
 
 def test_losing_what_was_noted_lazily_costs_a_question_only() -> None:
     log = MemoryLog()
-    core, effects = Replica.recover("b", ABC)
+    core, effects = PaxosReplica.recover("b", ABC)
     persist(core.handle(Received("a", Accept(A0, 1, ONE))), log)
     persist(core.handle(Received("a", Chosen(1, ONE))), log)
     log.crash()
-    core, effects = Replica.recover("b", ABC, load(log))
-    assert effects == (SetTimer(Timer.ELECTION),)
+    core, effects = PaxosReplica.recover("b", ABC, load(log))
+    assert effects == (SetTimer(PaxosTimer.ELECTION),)
     assert core.ledger.votes == {1: Vote(A0, ONE)}
 
 
@@ -201,7 +201,7 @@ def test_a_checkpoint_drops_what_it_stands_for_from_the_log() -> None:
 
 VOTES = """
 from quorate.implementations.multi_paxos import *
-core, _ = Replica.recover("b", ("a", "b", "c"))
+core, _ = PaxosReplica.recover("b", ("a", "b", "c"))
 ballot = Ballot(0, "a")
 persist(core.handle(Received("a", Prepare(ballot, 1))), log)
 for slot in (1, 2):
@@ -212,6 +212,6 @@ for slot in (1, 2):
 
 def test_a_replica_killed_with_sigkill_keeps_its_votes(tmp_path: Path) -> None:
     with killed_after(VOTES, tmp_path) as log:
-        core, _ = Replica.recover("b", ABC, load(log))
+        core, _ = PaxosReplica.recover("b", ABC, load(log))
     assert core.ledger.max_bal == A0
     assert core.ledger.votes == {n: Vote(A0, Command("c", n, "add")) for n in (1, 2)}

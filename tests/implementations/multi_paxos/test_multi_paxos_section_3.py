@@ -18,8 +18,9 @@ from quorate.implementations.multi_paxos import (
     Forward,
     Heartbeat,
     Message,
+    MultiPaxosOptions,
     Noop,
-    Options,
+    PaxosTimer,
     Persist,
     Prepare,
     Promise,
@@ -27,15 +28,14 @@ from quorate.implementations.multi_paxos import (
     Received,
     Refused,
     Repeated,
+    ReplicaRole,
     Restore,
-    Role,
     Send,
     SetTimer,
     Snapshot,
     Submit,
     TakeOver,
     TimedOut,
-    Timer,
     Unavailable,
     Vote,
 )
@@ -44,7 +44,7 @@ from quorate.tests.implementations.multi_paxos.cluster import Cluster, among, co
 ABC = "a b c"
 
 
-def led(options: Options | None = None) -> Cluster:
+def led(options: MultiPaxosOptions | None = None) -> Cluster:
     """Three replicas, led by a."""
     cluster = Cluster(ABC, options)
     cluster.elect("a")
@@ -80,7 +80,7 @@ def test_if_the_leader_wants_a_command_in_a_slot_it_may_fail() -> None:
     cluster.deliver(among("b", "c"))
     cluster.submit("a", command(1))
     cluster.deliver(lambda sender, to, message: "b" not in (sender, to))
-    assert cluster.cores["a"].role is Role.FOLLOWING
+    assert cluster.cores["a"].role is ReplicaRole.FOLLOWING
     assert cluster.executed["a"] == []
     cluster.submit("b", command(1, "d"))
     cluster.deliver()
@@ -144,7 +144,7 @@ def test_commands_behind_a_gap_wait_until_it_is_filled() -> None:
     )
     assert cluster.cores["c"].ledger.prefix == 1
     assert slots(cluster, "c") == [1]
-    cluster.feed("c", TimedOut(Timer.HEARTBEAT))  # asks for the missing votes again
+    cluster.feed("c", TimedOut(PaxosTimer.HEARTBEAT))  # asks for the missing votes again
     cluster.deliver(among("b", "c"))
     assert slots(cluster, "c") == [1, 4, 5, 6]
     assert cluster.cores["c"].ledger.executed == 6
@@ -168,7 +168,7 @@ def test_a_leader_proposes_before_it_knows_that_earlier_slots_are_chosen() -> No
     leader = cluster.cores["a"]
     assert leader.ledger.chosen == {2: command(1, "d")}
     assert slots(cluster, "a") == []
-    cluster.feed("a", TimedOut(Timer.HEARTBEAT))
+    cluster.feed("a", TimedOut(PaxosTimer.HEARTBEAT))
     cluster.deliver()
     assert slots(cluster, "a") == slots(cluster, "b") == [1, 2]
 
@@ -188,7 +188,7 @@ def test_a_new_leader_fills_the_gap_that_the_old_one_left() -> None:
 
 def test_a_leader_is_ahead_by_a_window_at_most() -> None:
     """Section 3: it can get alpha commands ahead; a gap has at most alpha - 1 slots."""
-    cluster = led(Options(window=2))
+    cluster = led(MultiPaxosOptions(window=2))
     for number, client in enumerate("vwxyz", 1):
         cluster.submit("a", command(1, client))
         assert len(cluster.cores["a"].waiting) == max(0, number - 2)
@@ -215,9 +215,9 @@ def test_without_a_leader_no_command_is_proposed() -> None:
     """Section 3: if election fails, nothing new is proposed."""
     cluster = Cluster(ABC)
     assert cluster.submit("a", command(1)) == (Unavailable(command(1)),)
-    cluster.feed("a", TimedOut(Timer.ELECTION))
+    cluster.feed("a", TimedOut(PaxosTimer.ELECTION))
     cluster.submit("a", command(1))
-    assert cluster.cores["a"].role is Role.PREPARING
+    assert cluster.cores["a"].role is ReplicaRole.PREPARING
     assert cluster.cores["a"].waiting == (command(1),)
     assert all(isinstance(packet[2], Prepare) for packet in cluster.flying)
 
@@ -254,10 +254,10 @@ def test_a_replica_that_hears_of_no_leader_becomes_one() -> None:
     cluster = led()
     cluster.submit("a", command(1))
     cluster.deliver()
-    cluster.feed("b", TimedOut(Timer.ELECTION))
+    cluster.feed("b", TimedOut(PaxosTimer.ELECTION))
     cluster.deliver()
-    assert cluster.cores["b"].role is Role.LEADING
-    assert cluster.cores["a"].role is Role.FOLLOWING
+    assert cluster.cores["b"].role is ReplicaRole.LEADING
+    assert cluster.cores["a"].role is ReplicaRole.FOLLOWING
     assert {core.leader for core in cluster.cores.values()} == {"b"}
     assert sent(cluster.submit("a", command(2))) == [("b", Forward(command(2)))]
 
@@ -267,7 +267,7 @@ def test_a_heartbeat_puts_off_the_next_election() -> None:
     ballot = cluster.cores["a"].ledger.max_bal
     assert ballot is not None
     effects = cluster.feed("b", Received("a", Heartbeat(ballot, 0)))
-    assert effects == (SetTimer(Timer.ELECTION),)
+    assert effects == (SetTimer(PaxosTimer.ELECTION),)
 
 
 def test_an_old_leader_hears_that_it_is_one() -> None:
@@ -276,36 +276,36 @@ def test_an_old_leader_hears_that_it_is_one() -> None:
     cluster.deliver(among("b", "c"))
     (beat,) = [
         m
-        for to, m in sent(cluster.feed("a", TimedOut(Timer.HEARTBEAT)))
+        for to, m in sent(cluster.feed("a", TimedOut(PaxosTimer.HEARTBEAT)))
         if to == "c" and isinstance(m, Heartbeat)
     ]
     refusal = Refused(beat.ballot, Ballot(1, "b"))
     assert sent(cluster.feed("c", Received("a", beat))) == [("a", refusal)]
     cluster.feed("a", Received("c", refusal))
-    assert cluster.cores["a"].role is Role.FOLLOWING
+    assert cluster.cores["a"].role is ReplicaRole.FOLLOWING
 
 
 def test_a_candidate_asks_again_those_who_have_not_answered() -> None:
     cluster = Cluster("a b c d e")
-    cluster.feed("a", TimedOut(Timer.ELECTION))
+    cluster.feed("a", TimedOut(PaxosTimer.ELECTION))
     ballot = Ballot(0, "a")
     cluster.feed("a", Received("b", Promise(ballot, ())))
-    effects = cluster.feed("a", TimedOut(Timer.ELECTION))
+    effects = cluster.feed("a", TimedOut(PaxosTimer.ELECTION))
     assert sent(effects) == [(name, Prepare(ballot, 1)) for name in "cde"]
-    assert effects[-1] == SetTimer(Timer.ELECTION)
+    assert effects[-1] == SetTimer(PaxosTimer.ELECTION)
 
 
 def test_a_refused_candidate_tries_above_what_it_was_refused_for() -> None:
     cluster = Cluster(ABC)
-    cluster.feed("a", TimedOut(Timer.ELECTION))
+    cluster.feed("a", TimedOut(PaxosTimer.ELECTION))
     refusal = Refused(Ballot(0, "a"), Ballot(7, "b"))
-    assert cluster.feed("a", Received("b", refusal)) == (SetTimer(Timer.ELECTION),)
-    effects = cluster.feed("a", TimedOut(Timer.ELECTION))
+    assert cluster.feed("a", Received("b", refusal)) == (SetTimer(PaxosTimer.ELECTION),)
+    effects = cluster.feed("a", TimedOut(PaxosTimer.ELECTION))
     assert effects[0] == Persist(PromiseRecord(Ballot(8, "a")), forced=True)
 
 
 def test_what_waits_at_a_leader_that_gives_way_is_unavailable() -> None:
-    cluster = led(Options(window=1))
+    cluster = led(MultiPaxosOptions(window=1))
     cluster.submit("a", command(1))
     cluster.submit("a", command(1, "d"))
     effects = cluster.feed("a", Received("b", Prepare(Ballot(5, "b"), 1)))
@@ -362,7 +362,7 @@ def test_a_forwarded_command_is_not_forwarded_again() -> None:
 # Lagging replicas
 
 
-def lagging(options: Options | None = None, commands: int = 5) -> Cluster:
+def lagging(options: MultiPaxosOptions | None = None, commands: int = 5) -> Cluster:
     """Three replicas led by a; c has missed some commands."""
     cluster = led(options)
     for number in range(1, commands + 1):
@@ -372,20 +372,20 @@ def lagging(options: Options | None = None, commands: int = 5) -> Cluster:
 
 
 def beat(cluster: Cluster) -> None:
-    cluster.feed("a", TimedOut(Timer.HEARTBEAT))
+    cluster.feed("a", TimedOut(PaxosTimer.HEARTBEAT))
     cluster.deliver()
 
 
 def test_a_replica_that_lags_asks_and_catches_up() -> None:
     cluster = lagging()
-    cluster.feed("a", TimedOut(Timer.HEARTBEAT))
+    cluster.feed("a", TimedOut(PaxosTimer.HEARTBEAT))
     cluster.deliver()
     assert ("a", Behind(0)) in sent(cluster.effects["c"])
     assert cluster.executed["c"] == cluster.executed["a"]
 
 
 def test_it_catches_up_some_slots_at_a_time() -> None:
-    cluster = lagging(Options(batch=2))
+    cluster = lagging(MultiPaxosOptions(batch=2))
     for expected in (2, 4, 5):
         beat(cluster)
         assert cluster.cores["c"].ledger.executed == expected
@@ -412,7 +412,7 @@ def test_a_leader_learns_from_a_checkpoint_what_nobody_reports() -> None:
     cluster.feed("c", TakeOver())
     cluster.deliver(among("b", "c"))
     leader = cluster.cores["c"]
-    assert leader.role is Role.LEADING
+    assert leader.role is ReplicaRole.LEADING
     assert leader.ledger.executed == 5
     accepts = [m for _, m in sent(cluster.effects["c"]) if isinstance(m, Accept)]
     assert all(message.slot > 4 and message.value == command(5) for message in accepts)
@@ -424,7 +424,7 @@ def test_the_question_of_a_leader_that_lags_is_repeated() -> None:
     cluster.feed("c", TakeOver())
     cluster.deliver(lambda s, t, m: among("b", "c")(s, t, m) and not isinstance(m, Behind))
     assert cluster.cores["c"].ledger.executed == 0
-    cluster.feed("c", TimedOut(Timer.HEARTBEAT))
+    cluster.feed("c", TimedOut(PaxosTimer.HEARTBEAT))
     cluster.deliver(among("b", "c"))
     assert cluster.cores["c"].ledger.executed == 5
 
@@ -466,7 +466,7 @@ def test_votes_in_an_earlier_ballot_do_not_count() -> None:
     cluster.feed("a", TakeOver())
     cluster.feed("a", Received("b", Promise(Ballot(1, "a"), ())))
     leader = cluster.cores["a"]
-    assert leader.role is Role.LEADING
+    assert leader.role is ReplicaRole.LEADING
     cluster.feed("a", Received("b", Accepted(first, 1)))
     assert leader.ledger.prefix == 0
     cluster.feed("a", Received("b", Accepted(Ballot(1, "a"), 1)))
@@ -478,7 +478,7 @@ def test_promises_of_an_earlier_ballot_do_not_count() -> None:
     cluster.feed("a", TakeOver())
     cluster.feed("a", TakeOver())
     cluster.feed("a", Received("b", Promise(Ballot(0, "a"), ())))
-    assert cluster.cores["a"].role is Role.PREPARING
+    assert cluster.cores["a"].role is ReplicaRole.PREPARING
 
 
 def test_a_leader_does_not_go_on_with_what_a_snapshot_covers() -> None:

@@ -8,7 +8,7 @@ import pytest
 
 from quorate.harness import sessions
 from quorate.implementations import multi_paxos as core
-from quorate.implementations.multi_paxos import Flaw, Options
+from quorate.implementations.multi_paxos import MultiPaxosFlaw, MultiPaxosOptions
 from quorate.runtime.storage import MemoryLog
 from quorate.tests.depth import by_depth
 from quorate.tests.harness.simulation.deployment import ROUGH, Deployment, first_failure, vocabulary
@@ -20,16 +20,18 @@ class MultiPaxos(Deployment):
     """Replicas, and two clients that repeat each of their four commands until it is answered."""
 
     vocabulary = vocabulary(
-        persist=core.persist, timers=sessions.TimerEffects(lasts={core.Timer.HEARTBEAT: 60})
+        persist=core.persist, timers=sessions.TimerEffects(lasts={core.PaxosTimer.HEARTBEAT: 60})
     )
-    options = Options()
+    options = MultiPaxosOptions()
     events = 250
     disks_to_lose = 0
     lost = frozenset()
 
     def recover(self, name, log):
         lost = name in self.lost and not log.entries()
-        return core.Replica.recover(name, self.names, self.load(log), self.options, disk_lost=lost)
+        return core.PaxosReplica.recover(
+            name, self.names, self.load(log), self.options, disk_lost=lost
+        )
 
     def start(self):
         self.to_do = {c: [core.Command(c, n, f"{c}{n}") for n in range(1, 5)] for c in "ab"}
@@ -102,8 +104,8 @@ def simulated(seed, replicas, **settings):
     ("replicas", "settings"),
     [
         *((replicas, {}) for replicas in (1, 2, 5)),
-        (3, {"options": Options(window=1)}),
-        (3, {"options": Options(window=2, batch=1)}),
+        (3, {"options": MultiPaxosOptions(window=1)}),
+        (3, {"options": MultiPaxosOptions(window=2, batch=1)}),
         (3, {"disks_to_lose": 1}),
         (5, {"disks_to_lose": 2}),
     ],
@@ -125,8 +127,10 @@ def test_same_seed_same_events():
     assert simulated(7, 3).result.log() == simulated(7, 3).result.log()
 
 
-@pytest.mark.parametrize("flaw", [one for one in Flaw if one is not Flaw.MARK_NONVOTING_REJOIN])
+@pytest.mark.parametrize(
+    "flaw", [one for one in MultiPaxosFlaw if one is not MultiPaxosFlaw.MARK_NONVOTING_REJOIN]
+)
 def test_the_simulation_finds_flaws(flaw):
     """The remaining flaw needs an order of events that random runs rarely take."""
-    options = Options(flaws=frozenset({flaw}))
+    options = MultiPaxosOptions(flaws=frozenset({flaw}))
     assert first_failure(lambda seed: simulated(seed, 3, options=options), range(200))

@@ -17,11 +17,11 @@ from quorate.implementations.paxos import (
     Accepted,
     Acceptor,
     Effect,
-    Flaw,
     Learned,
     Learner,
     Message,
-    Options,
+    PaxosFlaw,
+    PaxosOptions,
     Persist,
     Prepare,
     Promise,
@@ -34,63 +34,63 @@ from quorate.implementations.paxos import (
 )
 
 X = "x"
-SCRIPTS: dict[Flaw, str] = {
-    Flaw.FORGET_PROMISE: """
+SCRIPTS: dict[PaxosFlaw, str] = {
+    PaxosFlaw.FORGET_PROMISE: """
         1a 1p v; 1a 2q w; 1b a1 1p; 1b a1 2q; crash a1; 1b a2 1p; to 1p a1; to 1p a2
         2b a1 1p; 2b a2 1p; 1b a3 2q; to 2q a1; to 2q a3; 2b a1 2q; 2b a2 2q""",
-    Flaw.FORGET_ACCEPTED: """
+    PaxosFlaw.FORGET_ACCEPTED: """
         1a 1p v; 1a 2q w; 1b a1 1p; 1b a2 1p; to 1p a1; to 1p a2; 2b a1 1p; 2b a2 1p; crash a2
         1b a2 2q; 1b a3 2q; to 2q a2; to 2q a3; 2b a2 2q; 2b a3 2q""",
-    Flaw.IGNORE_REPORTED: """
+    PaxosFlaw.IGNORE_REPORTED: """
         1a 1p v; 1a 2q w; 1b a1 1p; 1b a2 1p; to 1p a1; to 1p a2; 2b a1 1p; 2b a2 1p
         1b a2 2q; 1b a3 2q; to 2q a2; to 2q a3; 2b a2 2q; 2b a3 2q""",
-    Flaw.ADOPT_LOWEST: """
+    PaxosFlaw.ADOPT_LOWEST: """
         1a 1p v; 1b a1 1p; 1b a3 1p; to 1p a1; to 1p a3; 2b a3 1p
         1a 2q w; 1b a1 2q; 1b a2 2q; to 2q a1; to 2q a2; 2b a1 2q; 2b a2 2q
         1a 3r u; 1b a1 3r; 1b a3 3r; to 3r a3; to 3r a1; 2b a2 3r; 2b a3 3r""",
-    Flaw.PROMISE_NOT_RECORDED: """
+    PaxosFlaw.PROMISE_NOT_RECORDED: """
         1a 1p v; 1a 2q w; 1b a1 1p; 1b a2 1p; 1b a2 2q; 1b a3 2q
         to 1p a1; to 1p a2; to 2q a2; to 2q a3; 2b a1 1p; 2b a2 1p; 2b a2 2q; 2b a3 2q""",
-    Flaw.ACCEPT_KEEPS_MAXBAL: """
+    PaxosFlaw.ACCEPT_KEEPS_MAXBAL: """
         1a 1p v; 1a 2q w; 1a 3r u; 1b a1 1p; 1b a1 2q; 1b a1 3r; 1b a2 1p; to 1p a1; to 1p a2
         1b a2 2q; to 2q a1; to 2q a2; 2b a2 2q; 2b a3 2q; 2b a3 1p
         1b a3 3r; to 3r a1; to 3r a3; 2b a1 3r; 2b a2 3r""",
-    Flaw.BALLOT_REUSE: """
+    PaxosFlaw.BALLOT_REUSE: """
         1a 1p v; 1a 1q w; 1b a1 1p; 1b a2 1p; to 1p a1; to 1p a2; 1b a2 1q; 1b a3 1q
         to 1q a2; to 1q a3; 2b a1 1p; 2b a2 1p; 2b a2 1q; 2b a3 1q""",
-    Flaw.FORGET_BALLOT: """
+    PaxosFlaw.FORGET_BALLOT: """
         1a 1p v; 1b a1 1p; 1b a2 1p; to 1p a1; to 1p a2; 2b a1 1p; crash p; 1a 1p w
         1b a2 1p; 1b a3 1p; 2b a2 1p; to 1p a2; to 1p a3; 2b a2 1p; 2b a3 1p""",
-    Flaw.PROMISES_COUNTED_TWICE: """
+    PaxosFlaw.PROMISES_COUNTED_TWICE: """
         1a 1p v; 1a 2q w; 1b a1 1p; 1b a2 1p; to 1p a1; to 1p a2; 2b a1 1p; 2b a2 1p
         1b a3 2q; to 2q a3; to 2q a3; 2b a2 2q; 2b a3 2q""",
-    Flaw.PROMISE_OF_OTHER_BALLOT: """
+    PaxosFlaw.PROMISE_OF_OTHER_BALLOT: """
         1a 1p v; 1b a1 1p; 1b a2 1p; to 1p a1; to 1p a2; 2b a1 1p; 2b a2 1p
         1a 2p w; to 1p a1; to 1p a2; 2b a1 2p; 2b a2 2p""",
-    Flaw.LEARNER_CROSSES_BALLOTS: """
+    PaxosFlaw.LEARNER_CROSSES_BALLOTS: """
         1a 1p v; 1b a1 1p; 1b a2 1p; to 1p a1; to 1p a2; 2b a2 1p
         1a 2q w; 1b a1 2q; 1b a3 2q; to 2q a1; to 2q a3; 2b a2 2q
         1a 3r v; 1b a1 3r; 1b a3 3r; to 3r a1; to 3r a3
         1a 4s u; 1b a1 4s; 1b a2 4s; to 4s a1; to 4s a2; 2b a1 4s; 2b a3 3r
         hear a2 1p; hear a3 3r; hear a2 2q; hear a1 4s""",
-    Flaw.REPORT_FIRST_ACCEPTED: """
+    PaxosFlaw.REPORT_FIRST_ACCEPTED: """
         1a 1p v; 1b a1 1p; 1b a2 1p; to 1p a1; to 1p a2; 2b a1 1p
         1a 2q w; 1b a2 2q; 1b a3 2q; to 2q a2; to 2q a3; 2b a1 2q; 2b a2 2q
         1a 3r u; 1b a1 3r; 1b a3 3r; to 3r a1; to 3r a3; 2b a1 3r; 2b a3 3r""",
-    Flaw.QUORUM_HALF: """
+    PaxosFlaw.QUORUM_HALF: """
         1a 1p v; 1b a1 1p; 1b a2 1p; to 1p a1; to 1p a2; 2b a1 1p; 2b a2 1p
         1a 2q w; 1b a3 2q; 1b a4 2q; to 2q a3; to 2q a4; 2b a3 2q; 2b a4 2q""",
 }
-SCRIPTS[Flaw.DISK_LOSS] = SCRIPTS[Flaw.FORGET_ACCEPTED]
-SCRIPTS[Flaw.ADOPT_ANY] = SCRIPTS[Flaw.ADOPT_LOWEST]
-SCRIPTS[Flaw.ACCEPT_WITHOUT_CHECK] = SCRIPTS[Flaw.PROMISE_NOT_RECORDED]
-PROGRESS_ONLY = {Flaw.ACCEPT_GT, Flaw.LOSSY_PHASE1_NO_RETRY}
+SCRIPTS[PaxosFlaw.DISK_LOSS] = SCRIPTS[PaxosFlaw.FORGET_ACCEPTED]
+SCRIPTS[PaxosFlaw.ADOPT_ANY] = SCRIPTS[PaxosFlaw.ADOPT_LOWEST]
+SCRIPTS[PaxosFlaw.ACCEPT_WITHOUT_CHECK] = SCRIPTS[PaxosFlaw.PROMISE_NOT_RECORDED]
+PROGRESS_ONLY = {PaxosFlaw.ACCEPT_GT, PaxosFlaw.LOSSY_PHASE1_NO_RETRY}
 
 
 class Stage:
     """Cores by name, every message ever sent, and every vote ever cast."""
 
-    def __init__(self, options: Options, acceptors: int) -> None:
+    def __init__(self, options: PaxosOptions, acceptors: int) -> None:
         self.options = options
         self.acceptors = [f"a{i + 1}" for i in range(acceptors)]
         self.records: dict[str, list[Record]] = {}
@@ -166,8 +166,8 @@ class Stage:
         return voted | self.learned
 
 
-def play(script: str, flaws: set[Flaw], acceptors: int) -> set[str]:
-    stage = Stage(Options(refusals=False, flaws=frozenset(flaws)), acceptors)
+def play(script: str, flaws: set[PaxosFlaw], acceptors: int) -> set[str]:
+    stage = Stage(PaxosOptions(refusals=False, flaws=frozenset(flaws)), acceptors)
     for step in script.replace("\n", ";").split(";"):
         if step.strip():
             stage.step(step.split())
@@ -175,11 +175,11 @@ def play(script: str, flaws: set[Flaw], acceptors: int) -> set[str]:
 
 
 @pytest.mark.parametrize("flaw", SCRIPTS, ids=lambda flaw: flaw.value)
-def test_a_flaw_breaks_agreement(flaw: Flaw) -> None:
-    acceptors = 4 if flaw is Flaw.QUORUM_HALF else 3
+def test_a_flaw_breaks_agreement(flaw: PaxosFlaw) -> None:
+    acceptors = 4 if flaw is PaxosFlaw.QUORUM_HALF else 3
     assert len(play(SCRIPTS[flaw], {flaw}, acceptors)) == 2
     assert len(play(SCRIPTS[flaw], set(), acceptors)) <= 1
 
 
 def test_all_flaws_that_break_agreement_have_a_script() -> None:
-    assert set(SCRIPTS) == set(Flaw) - PROGRESS_ONLY
+    assert set(SCRIPTS) == set(PaxosFlaw) - PROGRESS_ONLY

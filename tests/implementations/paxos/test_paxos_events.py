@@ -14,11 +14,11 @@ from quorate.implementations.paxos import (
     Ask,
     Ballot,
     Chosen,
-    Flaw,
     Inquiry,
     Learner,
     LocalError,
-    Options,
+    PaxosFlaw,
+    PaxosOptions,
     Persist,
     Prepare,
     Promise,
@@ -148,7 +148,7 @@ def test_the_next_ballot_is_above_all_refusals_that_came_before_it() -> None:
 
 
 def test_with_shared_ballots_a_learner_hears_of_two_values_in_one() -> None:
-    core = Learner("l", A, Options(flaws=frozenset({Flaw.BALLOT_REUSE})))
+    core = Learner("l", A, PaxosOptions(flaws=frozenset({PaxosFlaw.BALLOT_REUSE})))
     for sender, value in (("a1", "v"), ("a2", "w")):
         core.handle(Received(sender, Accepted(X, B1, value)))
     assert {vote.value for vote in core.instances[X].heard.values()} == {"v", "w"}
@@ -183,11 +183,11 @@ def test_acceptors_must_be_distinct_and_at_least_one(acceptors: tuple[str, ...])
 
 def test_a_number_of_resends_is_not_negative() -> None:
     with pytest.raises(ValueError, match="resends=-1"):
-        Options(resends=-1)
+        PaxosOptions(resends=-1)
 
 
 def test_without_a_limit_the_same_ballot_is_tried_for_ever() -> None:
-    core = Proposer("p", A, Options(resends=None))
+    core = Proposer("p", A, PaxosOptions(resends=None))
     core.handle(Propose(X, "v"))
     for _ in range(9):
         core.handle(TimedOut(X))

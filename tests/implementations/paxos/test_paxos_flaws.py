@@ -17,10 +17,10 @@ from quorate.implementations.paxos import (
     Ballot,
     Chosen,
     Effect,
-    Flaw,
     Learned,
     Learner,
-    Options,
+    PaxosFlaw,
+    PaxosOptions,
     Persist,
     Prepare,
     Promise,
@@ -37,11 +37,13 @@ X = "x"
 A = ("a1", "a2", "a3")
 V1, V2 = Vote(Ballot(1, "p"), "v"), Vote(Ballot(2, "p"), "w")
 B1, B2, B3 = (Ballot(number, "p") for number in (1, 2, 3))
-SHOWN: dict[Flaw, Callable[[Options], object]] = {}
+SHOWN: dict[PaxosFlaw, Callable[[PaxosOptions], object]] = {}
 
 
-def shows(*flaws: Flaw) -> Callable[[Callable[[Options], object]], Callable[[Options], object]]:
-    def register(story: Callable[[Options], object]) -> Callable[[Options], object]:
+def shows(
+    *flaws: PaxosFlaw,
+) -> Callable[[Callable[[PaxosOptions], object]], Callable[[PaxosOptions], object]]:
+    def register(story: Callable[[PaxosOptions], object]) -> Callable[[PaxosOptions], object]:
         SHOWN.update(dict.fromkeys(flaws, story))
         return story
 
@@ -52,7 +54,7 @@ def sent(effects: tuple[Effect, ...]) -> list[object]:
     return [effect.message for effect in effects if isinstance(effect, Send)]
 
 
-def acceptor(options: Options, *messages: Prepare | Accept) -> tuple[Acceptor, list[object]]:
+def acceptor(options: PaxosOptions, *messages: Prepare | Accept) -> tuple[Acceptor, list[object]]:
     """An acceptor that got these messages, and its answer to the last one."""
     core = Acceptor("a1", ("l",), options)
     last: tuple[Effect, ...] = ()
@@ -61,8 +63,8 @@ def acceptor(options: Options, *messages: Prepare | Accept) -> tuple[Acceptor, l
     return core, sent(last)
 
 
-@shows(Flaw.FORGET_PROMISE, Flaw.FORGET_ACCEPTED, Flaw.DISK_LOSS)
-def restarted(options: Options) -> AcceptorInstance:
+@shows(PaxosFlaw.FORGET_PROMISE, PaxosFlaw.FORGET_ACCEPTED, PaxosFlaw.DISK_LOSS)
+def restarted(options: PaxosOptions) -> AcceptorInstance:
     """An acceptor restarted after promising ballot 1, voting in it, and promising ballot 2."""
     core, records = Acceptor("a1", ("l",), options), list[Record]()
     for message in (Prepare(X, B1), Accept(X, B1, "v"), Prepare(X, B2)):
@@ -72,7 +74,7 @@ def restarted(options: Options) -> AcceptorInstance:
     return recovered.instances[X]
 
 
-def proposed(options: Options, *reports: Vote | None, acceptors: int = 5) -> object:
+def proposed(options: PaxosOptions, *reports: Vote | None, acceptors: int = 5) -> object:
     """The value that a proposer asks votes for, in ballot 3, after these promises."""
     names = [f"a{i}" for i in range(acceptors)]
     core = Proposer("p", names, options)
@@ -82,42 +84,42 @@ def proposed(options: Options, *reports: Vote | None, acceptors: int = 5) -> obj
     return core.instances[X].value
 
 
-@shows(Flaw.IGNORE_REPORTED)
-def p04(options: Options) -> object:
+@shows(PaxosFlaw.IGNORE_REPORTED)
+def p04(options: PaxosOptions) -> object:
     return proposed(options, V1, None, None)
 
 
-@shows(Flaw.ADOPT_LOWEST, Flaw.ADOPT_ANY)
-def p05(options: Options) -> object:
+@shows(PaxosFlaw.ADOPT_LOWEST, PaxosFlaw.ADOPT_ANY)
+def p05(options: PaxosOptions) -> object:
     return proposed(options, V1, V2, None)
 
 
-@shows(Flaw.ACCEPT_WITHOUT_CHECK)
-def p06(options: Options) -> object:
+@shows(PaxosFlaw.ACCEPT_WITHOUT_CHECK)
+def p06(options: PaxosOptions) -> object:
     core, told = acceptor(options, Prepare(X, B2), Accept(X, B1, "v"))
     return core.instances[X], told
 
 
-@shows(Flaw.PROMISE_NOT_RECORDED)
-def p07(options: Options) -> object:
+@shows(PaxosFlaw.PROMISE_NOT_RECORDED)
+def p07(options: PaxosOptions) -> object:
     core, _ = acceptor(options, Prepare(X, B2), Accept(X, B1, "v"))
     return core.instances[X].vote
 
 
-@shows(Flaw.ACCEPT_GT)
-def p08(options: Options) -> object:
+@shows(PaxosFlaw.ACCEPT_GT)
+def p08(options: PaxosOptions) -> object:
     core, _ = acceptor(options, Prepare(X, B1), Accept(X, B1, "v"))
     return core.instances[X].vote
 
 
-@shows(Flaw.ACCEPT_KEEPS_MAXBAL)
-def p09(options: Options) -> object:
+@shows(PaxosFlaw.ACCEPT_KEEPS_MAXBAL)
+def p09(options: PaxosOptions) -> object:
     core, _ = acceptor(options, Prepare(X, B1), Accept(X, B2, "w"), Accept(X, B1, "v"))
     return core.instances[X].vote
 
 
-@shows(Flaw.BALLOT_REUSE)
-def p10(options: Options) -> object:
+@shows(PaxosFlaw.BALLOT_REUSE)
+def p10(options: PaxosOptions) -> object:
     """Two proposers: are their numbers different?"""
     tried = set()
     for name in ("p", "q"):
@@ -127,8 +129,8 @@ def p10(options: Options) -> object:
     return len(tried)
 
 
-@shows(Flaw.FORGET_BALLOT)
-def p10_after_restart(options: Options) -> object:
+@shows(PaxosFlaw.FORGET_BALLOT)
+def p10_after_restart(options: PaxosOptions) -> object:
     core = Proposer("p", A, options)
     first, *_ = core.handle(Propose(X, "v"))
     assert isinstance(first, Persist)
@@ -137,8 +139,8 @@ def p10_after_restart(options: Options) -> object:
     return again.instances[X].tried == core.instances[X].tried
 
 
-@shows(Flaw.PROMISES_COUNTED_TWICE)
-def p11(options: Options) -> object:
+@shows(PaxosFlaw.PROMISES_COUNTED_TWICE)
+def p11(options: PaxosOptions) -> object:
     core = Proposer("p", A, options)
     core.handle(Propose(X, "mine", 3))
     for _ in range(2):
@@ -146,8 +148,8 @@ def p11(options: Options) -> object:
     return core.instances[X].phase
 
 
-@shows(Flaw.PROMISE_OF_OTHER_BALLOT)
-def p12(options: Options) -> object:
+@shows(PaxosFlaw.PROMISE_OF_OTHER_BALLOT)
+def p12(options: PaxosOptions) -> object:
     core = Proposer("p", A, options)
     core.handle(Propose(X, "mine", 1))
     core.handle(Propose(X, "mine", 3))
@@ -156,84 +158,93 @@ def p12(options: Options) -> object:
     return core.instances[X].phase
 
 
-@shows(Flaw.LEARNER_CROSSES_BALLOTS)
-def p13(options: Options) -> object:
+@shows(PaxosFlaw.LEARNER_CROSSES_BALLOTS)
+def p13(options: PaxosOptions) -> object:
     core = Learner("l", A, options)
     core.handle(Received("a1", Accepted(X, B1, "v")))
     return core.handle(Received("a2", Accepted(X, B2, "v")))
 
 
-@shows(Flaw.REPORT_FIRST_ACCEPTED)
-def p14(options: Options) -> object:
+@shows(PaxosFlaw.REPORT_FIRST_ACCEPTED)
+def p14(options: PaxosOptions) -> object:
     return acceptor(options, Accept(X, B1, "v"), Accept(X, B2, "w"), Prepare(X, B3))[1]
 
 
-@shows(Flaw.QUORUM_HALF)
-def p15(options: Options) -> object:
+@shows(PaxosFlaw.QUORUM_HALF)
+def p15(options: PaxosOptions) -> object:
     return proposed(options, None, None, acceptors=4)
 
 
-@shows(Flaw.LOSSY_PHASE1_NO_RETRY)
-def p20(options: Options) -> object:
+@shows(PaxosFlaw.LOSSY_PHASE1_NO_RETRY)
+def p20(options: PaxosOptions) -> object:
     core = Proposer("p", A, options)
     core.handle(Propose(X, "mine", 3))
     return sent(core.handle(TimedOut(X)))
 
 
-EXPECTED: dict[Flaw, tuple[object, object]] = {
-    Flaw.FORGET_PROMISE: (AcceptorInstance(B2, V1), AcceptorInstance(None, V1)),
-    Flaw.FORGET_ACCEPTED: (AcceptorInstance(B2, V1), AcceptorInstance(B2, None)),
-    Flaw.DISK_LOSS: (AcceptorInstance(B2, V1), AcceptorInstance(None, None)),
-    Flaw.IGNORE_REPORTED: ("v", "mine"),
-    Flaw.ADOPT_LOWEST: ("w", "v"),
-    Flaw.ADOPT_ANY: ("w", "v"),
-    Flaw.PROMISE_NOT_RECORDED: (None, V1),
-    Flaw.ACCEPT_GT: (V1, None),
-    Flaw.ACCEPT_KEEPS_MAXBAL: (V2, V1),
-    Flaw.BALLOT_REUSE: (2, 1),
-    Flaw.FORGET_BALLOT: (False, True),
-    Flaw.LEARNER_CROSSES_BALLOTS: ((), (Learned(X, "v"),)),
-    Flaw.REPORT_FIRST_ACCEPTED: ([Promise(X, B3, V2)], [Promise(X, B3, V1)]),
-    Flaw.QUORUM_HALF: (None, "mine"),
-    Flaw.LOSSY_PHASE1_NO_RETRY: ([Prepare(X, B3)] * 3, []),
+EXPECTED: dict[PaxosFlaw, tuple[object, object]] = {
+    PaxosFlaw.FORGET_PROMISE: (AcceptorInstance(B2, V1), AcceptorInstance(None, V1)),
+    PaxosFlaw.FORGET_ACCEPTED: (AcceptorInstance(B2, V1), AcceptorInstance(B2, None)),
+    PaxosFlaw.DISK_LOSS: (AcceptorInstance(B2, V1), AcceptorInstance(None, None)),
+    PaxosFlaw.IGNORE_REPORTED: ("v", "mine"),
+    PaxosFlaw.ADOPT_LOWEST: ("w", "v"),
+    PaxosFlaw.ADOPT_ANY: ("w", "v"),
+    PaxosFlaw.PROMISE_NOT_RECORDED: (None, V1),
+    PaxosFlaw.ACCEPT_GT: (V1, None),
+    PaxosFlaw.ACCEPT_KEEPS_MAXBAL: (V2, V1),
+    PaxosFlaw.BALLOT_REUSE: (2, 1),
+    PaxosFlaw.FORGET_BALLOT: (False, True),
+    PaxosFlaw.LEARNER_CROSSES_BALLOTS: ((), (Learned(X, "v"),)),
+    PaxosFlaw.REPORT_FIRST_ACCEPTED: ([Promise(X, B3, V2)], [Promise(X, B3, V1)]),
+    PaxosFlaw.QUORUM_HALF: (None, "mine"),
+    PaxosFlaw.LOSSY_PHASE1_NO_RETRY: ([Prepare(X, B3)] * 3, []),
 }
 
 
-@pytest.mark.parametrize("flaw", Flaw)
-def test_the_flawed_core_parts_from_the_correct_one(flaw: Flaw) -> None:
+@pytest.mark.parametrize("flaw", PaxosFlaw)
+def test_the_flawed_core_parts_from_the_correct_one(flaw: PaxosFlaw) -> None:
     story = SHOWN[flaw]
-    correct, flawed = story(Options()), story(Options(flaws=frozenset({flaw})))
+    correct, flawed = story(PaxosOptions()), story(PaxosOptions(flaws=frozenset({flaw})))
     assert correct != flawed
     if flaw in EXPECTED:
         assert (correct, flawed) == EXPECTED[flaw]
 
 
-@pytest.mark.parametrize("flaw", [f for f in Flaw if f is not Flaw.BALLOT_REUSE])
-def test_a_flaw_shows_in_no_other_flaw_s_story(flaw: Flaw) -> None:
+@pytest.mark.parametrize("flaw", [f for f in PaxosFlaw if f is not PaxosFlaw.BALLOT_REUSE])
+def test_a_flaw_shows_in_no_other_flaw_s_story(flaw: PaxosFlaw) -> None:
     """One switch, one guard: what is meant for other flaws runs as ever, but where they overlap.
 
     Not for `ballot_reuse`, whose numbers name no proposer: those in the stories do.
     """
     overlapping = {
-        frozenset({Flaw.FORGET_PROMISE, Flaw.FORGET_ACCEPTED, Flaw.DISK_LOSS}),
-        frozenset({Flaw.ADOPT_LOWEST, Flaw.ADOPT_ANY, Flaw.IGNORE_REPORTED}),
-        frozenset({Flaw.PROMISE_NOT_RECORDED, Flaw.ACCEPT_WITHOUT_CHECK}),
-        frozenset({Flaw.ACCEPT_WITHOUT_CHECK, Flaw.ACCEPT_KEEPS_MAXBAL}),
+        frozenset({PaxosFlaw.FORGET_PROMISE, PaxosFlaw.FORGET_ACCEPTED, PaxosFlaw.DISK_LOSS}),
+        frozenset({PaxosFlaw.ADOPT_LOWEST, PaxosFlaw.ADOPT_ANY, PaxosFlaw.IGNORE_REPORTED}),
+        frozenset({PaxosFlaw.PROMISE_NOT_RECORDED, PaxosFlaw.ACCEPT_WITHOUT_CHECK}),
+        frozenset({PaxosFlaw.ACCEPT_WITHOUT_CHECK, PaxosFlaw.ACCEPT_KEEPS_MAXBAL}),
         # what a restart finds depends on what was recorded before it
-        frozenset({Flaw.PROMISE_NOT_RECORDED, Flaw.FORGET_PROMISE, Flaw.FORGET_ACCEPTED}),
-        frozenset({Flaw.PROMISE_NOT_RECORDED, Flaw.DISK_LOSS}),
+        frozenset(
+            {PaxosFlaw.PROMISE_NOT_RECORDED, PaxosFlaw.FORGET_PROMISE, PaxosFlaw.FORGET_ACCEPTED}
+        ),
+        frozenset({PaxosFlaw.PROMISE_NOT_RECORDED, PaxosFlaw.DISK_LOSS}),
         # and two votes in a row on how the first was recorded
-        frozenset({Flaw.ACCEPT_GT, Flaw.FORGET_PROMISE, Flaw.FORGET_ACCEPTED, Flaw.DISK_LOSS}),
-        frozenset({Flaw.REPORT_FIRST_ACCEPTED, Flaw.ACCEPT_KEEPS_MAXBAL}),
+        frozenset(
+            {
+                PaxosFlaw.ACCEPT_GT,
+                PaxosFlaw.FORGET_PROMISE,
+                PaxosFlaw.FORGET_ACCEPTED,
+                PaxosFlaw.DISK_LOSS,
+            }
+        ),
+        frozenset({PaxosFlaw.REPORT_FIRST_ACCEPTED, PaxosFlaw.ACCEPT_KEEPS_MAXBAL}),
     }
     near = {flaw}.union(*(group for group in overlapping if flaw in group))
-    for other in set(Flaw) - near:
+    for other in set(PaxosFlaw) - near:
         story = SHOWN[other]
-        assert story(Options()) == story(Options(flaws=frozenset({flaw}))), other
+        assert story(PaxosOptions()) == story(PaxosOptions(flaws=frozenset({flaw}))), other
 
 
 def test_flaws_are_named_as_in_specs_and_traces() -> None:
-    assert {flaw.value for flaw in Flaw} == {flaw.name.lower() for flaw in Flaw}
+    assert {flaw.value for flaw in PaxosFlaw} == {flaw.name.lower() for flaw in PaxosFlaw}
 
 
 def test_a_proposer_that_knows_the_value_stops_proposing() -> None:

@@ -26,9 +26,9 @@ from quorate.implementations.paxos import (
     Learned,
     Learner,
     Message,
-    Options,
+    PaxosOptions,
+    PaxosPhase,
     Persist,
-    Phase,
     Prepare,
     Promise,
     Propose,
@@ -38,20 +38,20 @@ from quorate.implementations.paxos import (
     Send,
     SetTimer,
     TimedOut,
+    TimerKind,
     Vote,
-    Wait,
 )
 
 A = ("a1", "a2", "a3")
 X = "x"
-AS_WRITTEN = Options(refusals=False, promises_again=False)
+AS_WRITTEN = PaxosOptions(refusals=False, promises_again=False)
 
 
 def b(number: int, proposer: str = "p") -> Ballot:
     return Ballot(number, proposer)
 
 
-def acceptor(options: Options | None = None) -> Acceptor:
+def acceptor(options: PaxosOptions | None = None) -> Acceptor:
     return Acceptor("a1", ("l1", "l2"), options)
 
 
@@ -79,7 +79,7 @@ def receivers(effects: tuple[Effect, ...]) -> list[str]:
     return [effect.to for effect in effects if isinstance(effect, Send)]
 
 
-def preparing(number: int = 1, options: Options | None = None) -> Proposer:
+def preparing(number: int = 1, options: PaxosOptions | None = None) -> Proposer:
     core = Proposer("p", A, options)
     core.handle(Propose(X, "mine", number))
     return core
@@ -152,7 +152,7 @@ def test_a_proposal_is_issued_after_answers_from_a_majority(count: int) -> None:
         assert promise(core, name, 1) == []  # a copy is no second acceptor
     requests = core.handle(Received(names[needed - 1], Promise(X, b(1), None)))
     assert sent(requests) == [Accept(X, b(1), "mine")] * count
-    assert requests[-1] == SetTimer(X, Wait.CHOICE)
+    assert requests[-1] == SetTimer(X, TimerKind.CHOICE)
 
 
 @pytest.mark.parametrize("order", list(permutations(range(3))))
@@ -230,7 +230,7 @@ def test_a_proposal_can_be_abandoned_and_forgotten() -> None:
     core = preparing(number=4)
     assert core.handle(Abandon(X)) == (CancelTimer(X),)
     state = core.instances[X]
-    assert (state.phase, state.tried, state.wanted) == (Phase.IDLE, b(4), None)
+    assert (state.phase, state.tried, state.wanted) == (PaxosPhase.IDLE, b(4), None)
     assert sent(core.handle(Propose(X, "other"))) == [Prepare(X, b(5))] * 3
 
 
@@ -240,7 +240,7 @@ def test_phase_1a_a_proposer_sends_a_prepare_request_with_its_number() -> None:
     assert effects == (
         Persist(BallotRecord(X, b(3)), forced=True),
         *(Send(name, Prepare(X, b(3))) for name in A),
-        SetTimer(X, Wait.PROMISES),
+        SetTimer(X, TimerKind.PROMISES),
     )
 
 
@@ -287,7 +287,7 @@ def test_a_proposer_can_make_several_proposals() -> None:
     core = preparing(number=1)
     promise(core, "a1", 1)
     promise(core, "a2", 1)
-    assert core.instances[X].phase is Phase.PROPOSING
+    assert core.instances[X].phase is PaxosPhase.PROPOSING
     assert sent(core.handle(Propose(X, "other"))) == [Prepare(X, b(2))] * 3
     promise(core, "a1", 2, Vote(b(1), "mine"))
     assert promise(core, "a2", 2) == [Accept(X, b(2), "mine")] * 3
@@ -312,17 +312,17 @@ def test_a_proposer_is_told_of_a_higher_number_and_abandons_its_own() -> None:
     assert accept(answers, 1, "v") == [Refused(X, b(1), b(2, "q"))]
     core = preparing(number=1)
     effects = core.handle(Received("a1", Refused(X, b(1), b(2, "q"))))
-    assert effects == (SetTimer(X, Wait.BACK_OFF),)
+    assert effects == (SetTimer(X, TimerKind.BACK_OFF),)
     assert promise(core, "a1", 1) == []
     assert promise(core, "a2", 1) == []
-    assert core.instances[X].phase is Phase.BACKING_OFF
+    assert core.instances[X].phase is PaxosPhase.BACKING_OFF
     assert sent(core.handle(TimedOut(X))) == [Prepare(X, b(3))] * 3
 
 
 def test_being_told_does_not_matter_for_safety() -> None:
     """Section 2.2: it is an optimization; without it the acceptor's state is the same."""
     states = []
-    for options in (Options(), Options(refusals=False)):
+    for options in (PaxosOptions(), PaxosOptions(refusals=False)):
         core = acceptor(options)
         prepare(core, 2, "q")
         prepare(core, 1)
@@ -377,7 +377,7 @@ def test_a_learner_can_ask_the_acceptors() -> None:
     learner = Learner("l1", A)
     effects = learner.handle(Ask(X))
     assert receivers(effects) == list(A)
-    assert effects[-1] == SetTimer(X, Wait.ANSWERS)
+    assert effects[-1] == SetTimer(X, TimerKind.ANSWERS)
     assert receivers(learner.handle(TimedOut(X))) == list(A)
     answers = {n: sent(core.handle(Received("l1", Inquiry(X)))) for n, core in cores.items()}
     assert answers["a3"] == []
@@ -422,7 +422,7 @@ def test_a_learner_answers_others() -> None:
 
 def test_silence_is_answered_with_the_same_ballot_and_then_with_a_higher_one() -> None:
     """Section 2.4: the proposer tries again, with a number that is high enough at last."""
-    core = preparing(options=Options(resends=1))
+    core = preparing(options=PaxosOptions(resends=1))
     promise(core, "a1", 1)
     effects = core.handle(TimedOut(X))
     assert receivers(effects) == ["a2", "a3"]
@@ -473,7 +473,7 @@ def test_a_proposer_goes_above_every_number_it_has_used_before_a_crash() -> None
     first = preparing(number=7).instances[X].tried
     assert first is not None
     core = Proposer.recover("p", A, [BallotRecord(X, b(3)), BallotRecord(X, first)])
-    assert core.instances[X].phase is Phase.IDLE
+    assert core.instances[X].phase is PaxosPhase.IDLE
     assert sent(core.handle(Propose(X, "v"))) == [Prepare(X, b(8))] * 3
 
 

@@ -8,7 +8,7 @@ import pytest
 from quorate.harness import sessions
 from quorate.harness.simulation import NO_FAULTS
 from quorate.implementations import paxos as core
-from quorate.implementations.paxos import Flaw, Options, Phase
+from quorate.implementations.paxos import PaxosFlaw, PaxosOptions, PaxosPhase
 from quorate.tests.depth import by_depth
 from quorate.tests.harness.simulation.deployment import ROUGH, Deployment, first_failure, vocabulary
 
@@ -20,7 +20,7 @@ class Paxos(Deployment):
     """Two proposers, two learners, and acceptors. The first learner is the distinguished one."""
 
     vocabulary = vocabulary(persist=core.persist, timers=sessions.TimerEffects(lasts={"i0": 25}))
-    options = Options()
+    options = PaxosOptions()
     events = 200
     reboots = True
 
@@ -48,10 +48,10 @@ class Paxos(Deployment):
             for instance in INSTANCES:
                 state = site.core.instance(instance)
                 if self.fault_free and site.name == self.names[1]:
-                    if state.phase not in (Phase.IDLE, Phase.DONE):
+                    if state.phase not in (PaxosPhase.IDLE, PaxosPhase.DONE):
                         self.feed(site.name, core.Abandon(instance))
                 elif isinstance(site.core, core.Proposer):
-                    if state.phase is Phase.IDLE and self.random.random() < 0.6:
+                    if state.phase is PaxosPhase.IDLE and self.random.random() < 0.6:
                         value = f"{site.name} {len(self.proposed)}"
                         self.proposed.add((instance, value))
                         self.feed(site.name, core.Propose(instance, value))
@@ -73,7 +73,7 @@ class Paxos(Deployment):
         for instance in INSTANCES:
             if not all(one.instance(instance).learned for one in learners):
                 return "a learner has learned nothing"
-            if proposer.instance(instance).phase is not Phase.DONE:
+            if proposer.instance(instance).phase is not PaxosPhase.DONE:
                 return "the proposer has not stopped"
         return ""
 
@@ -81,11 +81,11 @@ class Paxos(Deployment):
 @pytest.mark.parametrize(
     ("acceptors", "options", "faults"),
     [
-        *((acceptors, Options(), ROUGH) for acceptors in (1, 2, 3, 5)),
-        (3, Options(refusals=False), ROUGH),
-        (3, Options(promises_again=False), ROUGH),
-        (3, Options(resends=0), ROUGH),
-        (3, Options(), NO_FAULTS),
+        *((acceptors, PaxosOptions(), ROUGH) for acceptors in (1, 2, 3, 5)),
+        (3, PaxosOptions(refusals=False), ROUGH),
+        (3, PaxosOptions(promises_again=False), ROUGH),
+        (3, PaxosOptions(resends=0), ROUGH),
+        (3, PaxosOptions(), NO_FAULTS),
     ],
 )
 def test_agreement_and_progress(acceptors, options, faults):
@@ -102,12 +102,17 @@ def test_same_seed_same_events():
 
 
 # These need three ballots in an order that random runs rarely take.
-RARE = {Flaw.ADOPT_LOWEST, Flaw.ADOPT_ANY, Flaw.ACCEPT_KEEPS_MAXBAL, Flaw.REPORT_FIRST_ACCEPTED}
+RARE = {
+    PaxosFlaw.ADOPT_LOWEST,
+    PaxosFlaw.ADOPT_ANY,
+    PaxosFlaw.ACCEPT_KEEPS_MAXBAL,
+    PaxosFlaw.REPORT_FIRST_ACCEPTED,
+}
 
 
-@pytest.mark.parametrize("flaw", [flaw for flaw in Flaw if flaw not in RARE])
+@pytest.mark.parametrize("flaw", [flaw for flaw in PaxosFlaw if flaw not in RARE])
 def test_the_simulation_finds_flaws(flaw):
-    options = Options(flaws=frozenset({flaw}), resends=0 if flaw is Flaw.ACCEPT_GT else 1)
+    options = PaxosOptions(flaws=frozenset({flaw}), resends=0 if flaw is PaxosFlaw.ACCEPT_GT else 1)
     faults = replace(ROUGH, duplicate=0.4, slow=0.3)
-    size = 8 if flaw is Flaw.QUORUM_HALF else 7
+    size = 8 if flaw is PaxosFlaw.QUORUM_HALF else 7
     assert first_failure(lambda seed: Paxos.run(seed, size, faults, options=options), range(400))

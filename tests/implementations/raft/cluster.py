@@ -18,18 +18,18 @@ from quorate.implementations.raft import (
     Heartbeat,
     InstallSnapshot,
     InstallSnapshotReply,
-    Journal,
     Message,
-    Options,
-    Raft,
+    RaftCore,
+    RaftJournal,
+    RaftOptions,
+    RaftRole,
+    RaftTimer,
     Received,
     Replicate,
     RequestVote,
     RequestVoteReply,
-    Role,
     Send,
     TimedOut,
-    Timer,
 )
 from quorate.implementations.raft.log import RaftLog
 from quorate.runtime.storage import MemoryLog
@@ -58,7 +58,7 @@ def of_kind(effects: Iterable[Effect], kind: type) -> list[Any]:
     return [effect for effect in effects if isinstance(effect, kind)]
 
 
-def image(core: Raft) -> str:
+def image(core: RaftCore) -> str:
     """A core's whole state, for checking that nothing changed."""
     server = core._server
     found = {}
@@ -71,30 +71,30 @@ def image(core: Raft) -> str:
 
 
 def follower(
-    *entries: Entry, term: int = 0, voters: str = "abc", options: Options | None = None
-) -> Raft:
+    *entries: Entry, term: int = 0, voters: str = "abc", options: RaftOptions | None = None
+) -> RaftCore:
     """Server `a` in a term, with a log that a leader `b` of that term gave it."""
-    core = Raft("a", voters, options)
+    core = RaftCore("a", voters, options)
     if term:
         core.handle(Received("b", AppendEntries(term, 0, 0, entries, 0)))
     return core
 
 
-def candidate(*entries: Entry, term: int = 1, voters: str = "abc", **options: Any) -> Raft:
+def candidate(*entries: Entry, term: int = 1, voters: str = "abc", **options: Any) -> RaftCore:
     """Server `a`, asking for votes in `term`; its log is from earlier terms."""
-    core = Raft("a", voters, Options(**options))
+    core = RaftCore("a", voters, RaftOptions(**options))
     if term > 1:
         core.handle(Received("b", AppendEntries(term - 1, 0, 0, entries, 0)))
-    core.handle(TimedOut(Timer.ELECTION))
+    core.handle(TimedOut(RaftTimer.ELECTION))
     return core
 
 
-def leader(*entries: Entry, term: int = 1, voters: str = "abc", **options: Any) -> Raft:
+def leader(*entries: Entry, term: int = 1, voters: str = "abc", **options: Any) -> RaftCore:
     """Server `a`, elected in `term` by everybody else."""
     core = candidate(*entries, term=term, voters=voters, **options)
     for voter in sorted(set(voters) - {"a"}):
         core.handle(Received(voter, RequestVoteReply(term, True)))
-    assert core.role is Role.LEADER or options.get("flaws")
+    assert core.role is RaftRole.LEADER or options.get("flaws")
     return core
 
 
@@ -102,10 +102,10 @@ class Cluster:
     """Servers `1` to `n`, and the messages between them, which wait to be delivered."""
 
     def __init__(self, count: int, *, voters: int | None = None, **options: Any) -> None:
-        self.options = Options(**{"eager": False, **options})
+        self.options = RaftOptions(**{"eager": False, **options})
         self.names = [str(number + 1) for number in range(count)]
         self.logs = {name: MemoryLog() for name in self.names}
-        self.cores: dict[str, Raft] = {}
+        self.cores: dict[str, RaftCore] = {}
         first = tuple(self.names[:voters])
         self.voters = {name: first if name in first else () for name in self.names}
         self.led: dict[int, set[str]] = {}
@@ -116,7 +116,7 @@ class Cluster:
         for name in self.names:
             self.restart(name)
 
-    def __getitem__(self, number: int) -> Raft:
+    def __getitem__(self, number: int) -> RaftCore:
         return self.cores[str(number)]
 
     def restart(self, name: str | int, *, wipe: bool = False) -> None:
@@ -125,21 +125,21 @@ class Cluster:
         if wipe:
             self.logs[name] = MemoryLog()
         self.logs[name].crash()
-        records = Journal(self.logs[name]).load()
-        self.cores[name], _ = Raft.recover(name, self.voters[name], records, self.options)
+        records = RaftJournal(self.logs[name]).load()
+        self.cores[name], _ = RaftCore.recover(name, self.voters[name], records, self.options)
 
     def step(self, server: str | int, event: Event) -> list[Effect]:
         """Handle an event, and put the messages that it sends in flight."""
         name = str(server)
-        rest = Journal(self.logs[name]).write(self.cores[name].handle(event))
+        rest = RaftJournal(self.logs[name]).write(self.cores[name].handle(event))
         self.flying += [(name, *sent) for sent in sends(rest)]
         core = self.cores[name]
-        if core.role is Role.LEADER:
+        if core.role is RaftRole.LEADER:
             self.led.setdefault(core.current_term, set()).add(name)
         self.effects = [effect for effect in rest if not isinstance(effect, Send)]
         return self.effects
 
-    def time_out(self, server: int, timer: Timer = Timer.ELECTION) -> None:
+    def time_out(self, server: int, timer: RaftTimer = RaftTimer.ELECTION) -> None:
         self.step(server, TimedOut(timer))
 
     def request(self, server: int, data: str) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
-from quorate.implementations.raft import Flaw
+from quorate.implementations.raft import RaftFlaw
 from quorate.tests.implementations.raft.cluster import Cluster
 
 
@@ -19,14 +19,14 @@ class Case:
     flawed: object
     servers: int = 3
     options: dict[str, Any] = field(default_factory=dict)
-    together: frozenset[Flaw] = frozenset()
+    together: frozenset[RaftFlaw] = frozenset()
     """Other flaws, on in both runs: guards that mask this one."""
 
 
-CASES: dict[Flaw, Case] = {}
+CASES: dict[RaftFlaw, Case] = {}
 
 
-def shows(flaw: Flaw, correct: object, flawed: object, **how: Any) -> Callable[[Any], Any]:
+def shows(flaw: RaftFlaw, correct: object, flawed: object, **how: Any) -> Callable[[Any], Any]:
     """Add a scenario to the table."""
 
     def add(scenario: Callable[[Cluster], object]) -> Callable[[Cluster], object]:
@@ -37,6 +37,6 @@ def shows(flaw: Flaw, correct: object, flawed: object, **how: Any) -> Callable[[
     return add
 
 
-def play(case: Case, flaws: Iterable[Flaw]) -> object:
+def play(case: Case, flaws: Iterable[RaftFlaw]) -> object:
     cluster = Cluster(case.servers, flaws=case.together | set(flaws), **case.options)
     return case.scenario(cluster)

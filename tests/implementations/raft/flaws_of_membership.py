@@ -5,19 +5,19 @@ from __future__ import annotations
 from quorate.implementations.raft import (
     AddServer,
     ApplyCommitted,
-    Flaw,
-    Journal,
     LocalError,
-    Membership,
-    Raft,
+    MembershipMode,
+    RaftCore,
+    RaftFlaw,
+    RaftJournal,
+    RaftRole,
     Reconfigure,
     RemoveServer,
-    Role,
 )
 from quorate.tests.implementations.raft.cluster import Cluster
 from quorate.tests.implementations.raft.flaw_cases import shows
 
-SINGLE = {"membership": Membership.SINGLE}
+SINGLE = {"membership": MembershipMode.SINGLE}
 
 
 def error_of(c: Cluster, event: AddServer | RemoveServer) -> bool:
@@ -29,7 +29,7 @@ def error_of(c: Cluster, event: AddServer | RemoveServer) -> bool:
 
 
 @shows(
-    Flaw.CONFIG_BEFORE_OWN_TERM_COMMIT,
+    RaftFlaw.CONFIG_BEFORE_OWN_TERM_COMMIT,
     True,
     False,
     servers=4,
@@ -41,9 +41,9 @@ def change_before_a_commit(c: Cluster) -> object:
 
 
 @shows(
-    Flaw.CONFIG_AT_APPLY_TIME_WITHOUT_GUARD,
-    (Role.FOLLOWER, {1: {"1"}}),
-    (Role.LEADER, {1: {"1"}, 2: {"2"}}),
+    RaftFlaw.CONFIG_AT_APPLY_TIME_WITHOUT_GUARD,
+    (RaftRole.FOLLOWER, {1: {"1"}}),
+    (RaftRole.LEADER, {1: {"1"}, 2: {"2"}}),
     options={**SINGLE, "configuration_at_apply": True, "lazy_apply": True},
 )
 def two_removed_servers_elect_each_other(c: Cluster) -> object:
@@ -56,17 +56,17 @@ def two_removed_servers_elect_each_other(c: Cluster) -> object:
     assert c[2].commit_index == 2
     assert c[2].last_applied == 0
     c.time_out(2)
-    if c[2].role is Role.CANDIDATE:
+    if c[2].role is RaftRole.CANDIDATE:
         c.vote(2, 3)
     return c[2].role, c.led
 
 
 @shows(
-    Flaw.JOINT_QUORUM_OVER_UNION,
+    RaftFlaw.JOINT_QUORUM_OVER_UNION,
     None,
     {"4"},
     servers=5,
-    options={"membership": Membership.JOINT, "voters": 3},
+    options={"membership": MembershipMode.JOINT, "voters": 3},
 )
 def majority_of_all(c: Cluster) -> object:
     c.elect(1, 2)
@@ -81,7 +81,7 @@ def majority_of_all(c: Cluster) -> object:
     return c.led.get(2)
 
 
-@shows(Flaw.IDENTITY_REUSED_AFTER_WIPE, True, False, options=SINGLE)
+@shows(RaftFlaw.IDENTITY_REUSED_AFTER_WIPE, True, False, options=SINGLE)
 def removed_server_comes_back(c: Cluster) -> object:
     c.elect(1, 2)
     c.copy(1, 2)
@@ -91,7 +91,7 @@ def removed_server_comes_back(c: Cluster) -> object:
     return error_of(c, AddServer("3"))
 
 
-@shows(Flaw.PREMATURE_RETIREMENT, Role.LEADER, Role.FOLLOWER, options=SINGLE)
+@shows(RaftFlaw.PREMATURE_RETIREMENT, RaftRole.LEADER, RaftRole.FOLLOWER, options=SINGLE)
 def leader_removes_itself(c: Cluster) -> object:
     c.elect(1, 2)
     c.copy(1, 2)
@@ -100,15 +100,15 @@ def leader_removes_itself(c: Cluster) -> object:
 
 
 @shows(
-    Flaw.COMMIT_INDEX_WRITTEN_APART,
+    RaftFlaw.COMMIT_INDEX_WRITTEN_APART,
     (2, 0),
     (3, 0),
-    options={"membership": Membership.JOINT, "configuration_at_apply": True},
+    options={"membership": MembershipMode.JOINT, "configuration_at_apply": True},
 )
 def crash_before_the_last_record(c: Cluster) -> object:
     c.elect(1, 2)
     c.step(1, Reconfigure(("1", "2")))
     c.copy(1, 2)
     c.copy(1, 2)
-    core, _ = Raft.recover("2", "123", Journal(c.logs["2"]).load()[:-1], c.options)
+    core, _ = RaftCore.recover("2", "123", RaftJournal(c.logs["2"]).load()[:-1], c.options)
     return core.last_index, core.commit_index

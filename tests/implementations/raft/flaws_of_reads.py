@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from quorate.implementations.raft import Flaw, ReadReady, ReadRequest, Reads, Timer
+from quorate.implementations.raft import RaftFlaw, RaftTimer, ReadMode, ReadReady, ReadRequest
 from quorate.tests.implementations.raft.cluster import ACKS, APPENDS, ASKS, Cluster
 from quorate.tests.implementations.raft.flaw_cases import shows
 
-READ_INDEX = {"reads": Reads.READ_INDEX}
-LEASE = {"reads": Reads.LEASE, "election_timeout": 100, "clock_drift": 10}
+READ_INDEX = {"reads": ReadMode.READ_INDEX}
+LEASE = {"reads": ReadMode.LEASE, "election_timeout": 100, "clock_drift": 10}
 READ = ReadRequest(7)
 
 
@@ -16,7 +16,7 @@ def answered(c: Cluster) -> bool:
     return ReadReady(7) in c.effects
 
 
-@shows(Flaw.LOCAL_READ_AT_LEADER, False, True, options=READ_INDEX)
+@shows(RaftFlaw.LOCAL_READ_AT_LEADER, False, True, options=READ_INDEX)
 def deposed_leader_reads(c: Cluster) -> object:
     c.elect(1, 2)
     c.copy(1, 2)
@@ -30,7 +30,7 @@ def deposed_leader_reads(c: Cluster) -> object:
 
 
 @shows(
-    Flaw.READINDEX_WITHOUT_CURRENT_TERM_COMMIT,
+    RaftFlaw.READINDEX_WITHOUT_CURRENT_TERM_COMMIT,
     (0, False),
     (0, True),
     options={**READ_INDEX, "no_op": False},
@@ -46,7 +46,7 @@ def new_leader_reads(c: Cluster) -> object:
     return c[2].commit_index, answered(c)
 
 
-@shows(Flaw.READINDEX_ACK_REUSED, False, True, options=READ_INDEX)
+@shows(RaftFlaw.READINDEX_ACK_REUSED, False, True, options=READ_INDEX)
 def answer_to_the_first_attempt(c: Cluster) -> object:
     c.elect(1, 2)
     c.copy(1, 2)
@@ -63,7 +63,7 @@ def answer_to_the_first_attempt(c: Cluster) -> object:
     return answered(c)
 
 
-@shows(Flaw.READ_BEFORE_QUORUM_ACK, False, True, options=READ_INDEX)
+@shows(RaftFlaw.READ_BEFORE_QUORUM_ACK, False, True, options=READ_INDEX)
 def leader_asks_nobody(c: Cluster) -> object:
     c.elect(1, 2)
     c.copy(1, 2)
@@ -75,7 +75,7 @@ def lease(c: Cluster, *, acknowledged: int, read: int) -> bool:
     """Send a heartbeat at time 0, reply later, and see if the lease covers a read."""
     c.elect(1, 2)
     c.copy(1, 2)
-    c.time_out(1, Timer.HEARTBEAT)
+    c.time_out(1, RaftTimer.HEARTBEAT)
     c.deliver(APPENDS, 1, 2)
     c.clock(1, acknowledged)
     c.deliver(ACKS, 2, 1)
@@ -84,17 +84,17 @@ def lease(c: Cluster, *, acknowledged: int, read: int) -> bool:
     return answered(c)
 
 
-@shows(Flaw.LEASE_IGNORES_SKEW, False, True, options=LEASE)
+@shows(RaftFlaw.LEASE_IGNORES_SKEW, False, True, options=LEASE)
 def clock_may_be_slow(c: Cluster) -> object:
     return lease(c, acknowledged=1, read=95)
 
 
-@shows(Flaw.LEASE_FROM_ACK_TIME, False, True, options=LEASE)
+@shows(RaftFlaw.LEASE_FROM_ACK_TIME, False, True, options=LEASE)
 def answer_takes_long(c: Cluster) -> object:
     return lease(c, acknowledged=50, read=95)
 
 
-@shows(Flaw.NO_STICKINESS, 1, 2, options={"stickiness": True})
+@shows(RaftFlaw.NO_STICKINESS, 1, 2, options={"stickiness": True})
 def follower_of_a_live_leader_is_asked(c: Cluster) -> object:
     c.elect(1, 2)
     c.copy(1, 2, entries=False)

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from quorate.implementations.raft import AlreadyApplied, Apply, ClientRequest, Flaw
+from quorate.implementations.raft import AlreadyApplied, Apply, ClientRequest, RaftFlaw
 from quorate.tests.implementations.raft.cluster import ACKS, APPENDS, ASKS, VOTES, Cluster
 from quorate.tests.implementations.raft.flaw_cases import shows
 
 
-@shows(Flaw.COMMIT_ANY_TERM, (0, {"2"}), (1, {"2"}))
+@shows(RaftFlaw.COMMIT_ANY_TERM, (0, {"2"}), (1, {"2"}))
 def figure_8(c: Cluster) -> object:
     c.time_out(1)
     c.take(ASKS, 1, 3)
@@ -31,7 +31,7 @@ def figure_8(c: Cluster) -> object:
     return committed, c.led[4]
 
 
-@shows(Flaw.TRUNCATE_UNCONDITIONALLY, ["e"], [])
+@shows(RaftFlaw.TRUNCATE_UNCONDITIONALLY, ["e"], [])
 def an_empty_message_comes_late(c: Cluster) -> object:
     c.elect(1, 2)
     c.heartbeat(1, 2)
@@ -53,7 +53,7 @@ def different_first_entries(c: Cluster) -> None:
     c.request(2, "b")
 
 
-@shows(Flaw.NO_PREVLOG_TERM_CHECK, ["b"], ["b", "c"])
+@shows(RaftFlaw.NO_PREVLOG_TERM_CHECK, ["b"], ["b", "c"])
 def another_entry_comes_before(c: Cluster) -> object:
     different_first_entries(c)
     c.restart(1)
@@ -66,7 +66,7 @@ def another_entry_comes_before(c: Cluster) -> object:
     return c.data(2)
 
 
-@shows(Flaw.COMMIT_MIN_OWN_LOG, (["a"], 0), (["a"], 1))
+@shows(RaftFlaw.COMMIT_MIN_OWN_LOG, (["a"], 0), (["a"], 1))
 def heartbeat_to_a_different_log(c: Cluster) -> object:
     different_first_entries(c)
     c.copy(2, 3)
@@ -76,7 +76,7 @@ def heartbeat_to_a_different_log(c: Cluster) -> object:
     return c.data(1), c[1].commit_index
 
 
-@shows(Flaw.COMMIT_NOT_MONOTONIC, 1, 0)
+@shows(RaftFlaw.COMMIT_NOT_MONOTONIC, 1, 0)
 def old_heartbeat_comes_late(c: Cluster) -> object:
     c.elect(1, 2)
     c.heartbeat(1, 2)
@@ -89,7 +89,7 @@ def old_heartbeat_comes_late(c: Cluster) -> object:
     return c[2].commit_index
 
 
-@shows(Flaw.MATCH_NOT_MONOTONIC, 2, 1)
+@shows(RaftFlaw.MATCH_NOT_MONOTONIC, 2, 1)
 def answers_out_of_order(c: Cluster) -> object:
     c.elect(1, 2)
     c.request(1, "x")
@@ -102,7 +102,7 @@ def answers_out_of_order(c: Cluster) -> object:
     return c[1].match_index["2"]
 
 
-@shows(Flaw.ACK_OWN_LAST_INDEX, (0, 0), (1, 1))
+@shows(RaftFlaw.ACK_OWN_LAST_INDEX, (0, 0), (1, 1))
 def heartbeat_before_another_log_is_replaced(c: Cluster) -> object:
     c.elect(1, 3)
     c.request(1, "a")
@@ -116,7 +116,7 @@ def heartbeat_before_another_log_is_replaced(c: Cluster) -> object:
     return c[2].match_index["1"], c[2].commit_index
 
 
-@shows(Flaw.NACK_ADVANCES_MATCH, 0, 1)
+@shows(RaftFlaw.NACK_ADVANCES_MATCH, 0, 1)
 def refusal_of_another_log(c: Cluster) -> object:
     different_first_entries(c)
     c.copy(2, 3)
@@ -126,7 +126,7 @@ def refusal_of_another_log(c: Cluster) -> object:
     return c[3].match_index["1"]
 
 
-@shows(Flaw.STALE_TERM_APPEND_ACCEPTED, [], ["e"])
+@shows(RaftFlaw.STALE_TERM_APPEND_ACCEPTED, [], ["e"])
 def append_after_a_later_vote(c: Cluster) -> object:
     c.elect(1, 2)
     c.request(1, "e")
@@ -137,7 +137,7 @@ def append_after_a_later_vote(c: Cluster) -> object:
     return c.data(3)
 
 
-@shows(Flaw.STALE_APPEND_REPLY_ACCEPTED, 0, 2, servers=5)
+@shows(RaftFlaw.STALE_APPEND_REPLY_ACCEPTED, 0, 2, servers=5)
 def answer_to_an_earlier_leadership(c: Cluster) -> object:
     c.elect(1, 2, 3)
     c.request(1, "a")
@@ -155,7 +155,7 @@ def answer_to_an_earlier_leadership(c: Cluster) -> object:
     return c[1].match_index["2"]
 
 
-@shows(Flaw.ACK_BEFORE_FSYNC, (1, ["e"]), (1, []))
+@shows(RaftFlaw.ACK_BEFORE_FSYNC, (1, ["e"]), (1, []))
 def follower_restarts_after_its_answer(c: Cluster) -> object:
     c.elect(1, 2)
     c.request(1, "e")
@@ -172,7 +172,7 @@ def entries_of_two_terms(c: Cluster) -> None:
     c.elect(1, 3)
 
 
-@shows(Flaw.COMMIT_SCAN_BREAKS_ON_OLD_TERM, 2, 0)
+@shows(RaftFlaw.COMMIT_SCAN_BREAKS_ON_OLD_TERM, 2, 0)
 def old_entry_before_a_new_one(c: Cluster) -> object:
     entries_of_two_terms(c)
     c.request(1, "b")
@@ -181,7 +181,7 @@ def old_entry_before_a_new_one(c: Cluster) -> object:
     return c[1].commit_index
 
 
-@shows(Flaw.NEXT_LE_MATCH, (2, 1), (1, 1))
+@shows(RaftFlaw.NEXT_LE_MATCH, (2, 1), (1, 1))
 def refusal_comes_late(c: Cluster) -> object:
     entries_of_two_terms(c)
     c.heartbeat(1, 2)
@@ -194,7 +194,7 @@ def refusal_comes_late(c: Cluster) -> object:
 
 
 @shows(
-    Flaw.NO_CLIENT_DEDUP,
+    RaftFlaw.NO_CLIENT_DEDUP,
     [Apply, AlreadyApplied],
     [Apply, Apply],
     servers=1,

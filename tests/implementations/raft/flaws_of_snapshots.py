@@ -11,11 +11,11 @@ from quorate.implementations.raft import (
     ClientRequest,
     Compact,
     Configuration,
-    Flaw,
     InstallSnapshot,
-    Membership,
+    MembershipMode,
     Persist,
-    Raft,
+    RaftCore,
+    RaftFlaw,
     Received,
     RemoveServer,
     RequestVote,
@@ -54,10 +54,10 @@ def three_with_a_snapshot(c: Cluster) -> None:
 
 
 @shows(
-    Flaw.SNAPSHOT_DROPS_SUFFIX,
+    RaftFlaw.SNAPSHOT_DROPS_SUFFIX,
     ["e2"],
     [],
-    together=frozenset({Flaw.SNAPSHOT_IGNORES_COMMIT_CHECK}),
+    together=frozenset({RaftFlaw.SNAPSHOT_IGNORES_COMMIT_CHECK}),
 )
 def snapshot_comes_twice(c: Cluster) -> object:
     three_with_a_snapshot(c)
@@ -66,10 +66,10 @@ def snapshot_comes_twice(c: Cluster) -> object:
 
 
 @shows(
-    Flaw.SNAPSHOT_IGNORES_COMMIT_CHECK,
+    RaftFlaw.SNAPSHOT_IGNORES_COMMIT_CHECK,
     [],
     ["e2"],
-    together=frozenset({Flaw.SNAPSHOT_DROPS_SUFFIX}),
+    together=frozenset({RaftFlaw.SNAPSHOT_DROPS_SUFFIX}),
 )
 def what_a_repeated_snapshot_takes(c: Cluster) -> object:
     three_with_a_snapshot(c)
@@ -78,25 +78,25 @@ def what_a_repeated_snapshot_takes(c: Cluster) -> object:
     return [data for data in before if data not in c.data(3)]
 
 
-@shows(Flaw.SNAPSHOT_MOVES_COMMIT_BACK, (2, 2), (1, 1))
+@shows(RaftFlaw.SNAPSHOT_MOVES_COMMIT_BACK, (2, 2), (1, 1))
 def snapshot_comes_late(c: Cluster) -> object:
     three_with_a_snapshot(c)
     c.deliver(INSTALLS, 1, 3)
     return c[3].commit_index, c[3].last_applied
 
 
-def install(core: Raft, term: int, index: int, last_term: int) -> list[Any]:
+def install(core: RaftCore, term: int, index: int, last_term: int) -> list[Any]:
     part = Snapshot(index, last_term, ABC, (), b"state")
     return of_kind(core.handle(Received("1", InstallSnapshot(term, part, 0, True))), Persist)
 
 
-@shows(Flaw.SNAPSHOT_SETS_TERM, 5, 1)
+@shows(RaftFlaw.SNAPSHOT_SETS_TERM, 5, 1)
 def snapshot_of_an_old_term(c: Cluster) -> object:
     install(c[3], 5, 2, 1)
     return c[3].current_term
 
 
-@shows(Flaw.SNAPSHOT_BOUNDARY_OFF_BY_ONE, InstallSnapshot, (), options={"max_batch": 1})
+@shows(RaftFlaw.SNAPSHOT_BOUNDARY_OFF_BY_ONE, InstallSnapshot, (), options={"max_batch": 1})
 def follower_lacks_the_last_entry_of_the_snapshot(c: Cluster) -> object:
     c.elect(1, 2)
     c.request(1, "a")
@@ -114,7 +114,7 @@ def follower_lacks_the_last_entry_of_the_snapshot(c: Cluster) -> object:
     return message.entries if isinstance(message, AppendEntries) else type(message)
 
 
-@shows(Flaw.PREV0_ALWAYS_MATCHES, 0, 1)
+@shows(RaftFlaw.PREV0_ALWAYS_MATCHES, 0, 1)
 def previous_term_is_unknown(c: Cluster) -> object:
     core = c[3]
     core.handle(Received("1", AppendEntries(1, 0, 0, (entry(1, "a"), entry(1, "b")), 0)))
@@ -122,7 +122,7 @@ def previous_term_is_unknown(c: Cluster) -> object:
     return core.commit_index
 
 
-@shows(Flaw.SNAPSHOT_KEEPS_CONFLICT, True, False)
+@shows(RaftFlaw.SNAPSHOT_KEEPS_CONFLICT, True, False)
 def snapshot_of_another_entry(c: Cluster) -> object:
     core = c[3]
     core.handle(Received("2", AppendEntries(1, 0, 0, (entry(1, "a"), entry(1, "b")), 0)))
@@ -132,7 +132,7 @@ def snapshot_of_another_entry(c: Cluster) -> object:
     return reply.success
 
 
-@shows(Flaw.LAST_LOG_TERM_ZERO_AFTER_COMPACTION, (1, 1), (1, 0))
+@shows(RaftFlaw.LAST_LOG_TERM_ZERO_AFTER_COMPACTION, (1, 1), (1, 0))
 def candidate_with_nothing_but_a_snapshot(c: Cluster) -> object:
     c.elect(1, 2)
     c.request(1, "a")
@@ -147,10 +147,10 @@ def candidate_with_nothing_but_a_snapshot(c: Cluster) -> object:
 
 
 @shows(
-    Flaw.SNAPSHOT_WITHOUT_CONFIGURATION,
+    RaftFlaw.SNAPSHOT_WITHOUT_CONFIGURATION,
     ("1", "3"),
     ("1", "2", "3"),
-    options={"membership": Membership.SINGLE, "no_op": False},
+    options={"membership": MembershipMode.SINGLE, "no_op": False},
 )
 def snapshot_covers_a_change_of_members(c: Cluster) -> object:
     c.elect(1, 2)
@@ -164,7 +164,7 @@ def snapshot_covers_a_change_of_members(c: Cluster) -> object:
 
 
 @shows(
-    Flaw.SNAPSHOT_WITHOUT_SESSIONS,
+    RaftFlaw.SNAPSHOT_WITHOUT_SESSIONS,
     [Apply, AlreadyApplied, AlreadyApplied],
     [Apply, Apply, Apply, AlreadyApplied],
     servers=1,

@@ -19,7 +19,7 @@ class Lines(list[str]):
         self.append(text.rstrip("\n"))
 
 
-class RecordedRaft(raft.Raft):
+class RecordedRaft(raft.RaftCore):
     """Records its steps, and attaches its vector clock to every message."""
 
     recorder: RaftRecorder
@@ -41,15 +41,15 @@ class RecordedRaft(raft.Raft):
 class Logging(Deployment):
     """Runs commands only, and asserts nothing."""
 
-    vocabulary = vocabulary(journal=raft.Journal, timers=TIMERS)
-    options: raft.Options
+    vocabulary = vocabulary(journal=raft.RaftJournal, timers=TIMERS)
+    options: raft.RaftOptions
     recorders: dict[str, RaftRecorder]
     lines: Lines
     events: int
 
     def recover(self, name: str, log: Any) -> Any:
         core, effects = RecordedRaft.recover(
-            name, self.names, raft.Journal(log).load(), self.options
+            name, self.names, raft.RaftJournal(log).load(), self.options
         )
         assert isinstance(core, RecordedRaft)
         core.recorder = self.recorders.setdefault(name, RaftRecorder(EventLog(name, self.lines)))
@@ -66,7 +66,7 @@ class Logging(Deployment):
 
     def work(self) -> None:
         for site in self.running():
-            if site.core.role is raft.Role.LEADER:
+            if site.core.role is raft.RaftRole.LEADER:
                 self.commands += 1
                 self.feed(site.name, raft.ClientRequest(b"%d" % self.commands))
 
@@ -74,9 +74,9 @@ class Logging(Deployment):
         return "the log is too short" if len(self.lines) < self.events else ""
 
 
-def event_log(seed: int, length: int, *flaws: raft.Flaw) -> list[str]:
+def event_log(seed: int, length: int, *flaws: raft.RaftFlaw) -> list[str]:
     """The first lines of a run's log. As in the spec, servers crash between steps only."""
-    options, lines = raft.Options(flaws=frozenset(flaws)), Lines()
+    options, lines = raft.RaftOptions(flaws=frozenset(flaws)), Lines()
     faults = replace(FAULTS, crash=0.7, within=0)
     Logging.run(seed, 3, faults, options=options, lines=lines, recorders={}, events=length)
     return lines[:length]

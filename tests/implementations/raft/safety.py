@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from quorate.implementations.raft import Command, Entry, Raft, Role
+from quorate.implementations.raft import Command, Entry, RaftCore, RaftRole
 from quorate.implementations.raft.log import RaftLog
 
 
@@ -27,21 +27,21 @@ class Safety:
         """A restart keeps currentTerm, and may forget commitIndex."""
         self.progress[name] = (self.progress.get(name, (0, 0))[0], 0)
 
-    def check(self, core: Raft) -> None:
+    def check(self, core: RaftCore) -> None:
         """All of a server's state."""
         self._vote(core)
         self._progress(core)
-        if core.role is Role.LEADER:
+        if core.role is RaftRole.LEADER:
             self._leader(core)
         self._log(core)
 
-    def _vote(self, core: Raft) -> None:
+    def _vote(self, core: RaftCore) -> None:
         """One vote a term, crashes or not (5.2)."""
         known = self.votes.setdefault((core.name, core.current_term), core.voted_for)
         assert known in (None, core.voted_for), f"votes of {core.name} in {core.current_term}"
         self.votes[core.name, core.current_term] = core.voted_for
 
-    def _progress(self, core: Raft) -> None:
+    def _progress(self, core: RaftCore) -> None:
         """commitIndex never goes back while a server is up, nor matchIndex within a term."""
         before = self.progress.get(core.name, (0, 0))
         self.progress[core.name] = (core.current_term, core.commit_index)
@@ -55,7 +55,7 @@ class Safety:
             assert match < next_index[peer], f"nextIndex of {key} is not above matchIndex"
             self.matches[key] = match
 
-    def _leader(self, core: Raft) -> None:
+    def _leader(self, core: RaftCore) -> None:
         """Election Safety; and Leader Completeness, of what was applied when it was elected."""
         term = core.current_term
         known = self.leaders.setdefault(term, core.name)
@@ -70,7 +70,7 @@ class Safety:
                 found = isinstance(has, Command) and has.data == data
                 assert found, f"Leader Completeness: entry {index} in term {term}"
 
-    def _log(self, core: Raft) -> None:
+    def _log(self, core: RaftCore) -> None:
         """Log Matching, by induction: each new entry is compared along with its predecessor."""
         log = core.history
         kept = log.unchanged_since(self.checked.get(log, 0))

@@ -11,25 +11,27 @@ from quorate.implementations import raft
 from quorate.tests.harness.simulation.deployment import Deployment, vocabulary
 from quorate.tests.implementations.raft.safety import Safety
 
-TIMERS = TimerEffects(lasts={raft.Timer.HEARTBEAT: 20, raft.Timer.QUORUM: 100})
+TIMERS = TimerEffects(lasts={raft.RaftTimer.HEARTBEAT: 20, raft.RaftTimer.QUORUM: 100})
 FAULTS = Faults(loss=0.1, duplicate=0.1, slow=0.1, partition=1, crash=1.5, within=0.2, skew=0.025)
 
 
 class Service(Deployment):
     """Asserts safety after every event. Once faults stop, all members must apply a new command."""
 
-    vocabulary = vocabulary(journal=raft.Journal, timers=TIMERS, clock=raft.Clock)
-    options: raft.Options
+    vocabulary = vocabulary(journal=raft.RaftJournal, timers=TIMERS, clock=raft.Clock)
+    options: raft.RaftOptions
     spare = 0
     """The number of servers outside the initial configuration."""
     hasty = False
     """If true, timers also expire early. That breaks leases, and must break nothing else."""
     must_settle = True
 
-    def recover(self, name: str, log: Any) -> tuple[raft.Raft, tuple[raft.Effect, ...]]:
+    def recover(self, name: str, log: Any) -> tuple[raft.RaftCore, tuple[raft.Effect, ...]]:
         first = self.names[self.spare :]
-        voters, records = first if name in first else (), raft.Journal(log).load()
-        return raft.Raft.recover(name, voters, records, self.options, now=self.clocks.shows(name))
+        voters, records = first if name in first else (), raft.RaftJournal(log).load()
+        return raft.RaftCore.recover(
+            name, voters, records, self.options, now=self.clocks.shows(name)
+        )
 
     def start(self) -> None:
         self.safety = Safety()
@@ -48,7 +50,7 @@ class Service(Deployment):
         super().restart(name)
 
     def leaders(self) -> list[NodeUnderTest]:
-        return [site for site in self.running() if site.core.role is raft.Role.LEADER]
+        return [site for site in self.running() if site.core.role is raft.RaftRole.LEADER]
 
     def work(self) -> None:
         self.reader, pick = None, self.random.choice
@@ -61,7 +63,7 @@ class Service(Deployment):
                 self.feed(leader.name, self.command())
                 if not self.fault_free:
                     self.administer(leader, site)
-            if self.options.reads is not raft.Reads.NONE and self.random.random() < 0.4:
+            if self.options.reads is not raft.ReadMode.NONE and self.random.random() < 0.4:
                 self.reader = leader
 
     def command(self) -> raft.ClientRequest:
@@ -78,12 +80,12 @@ class Service(Deployment):
         elif roll > 0.7 and other.up:
             state = b" ".join(other.memory["machine"])
             self.feed(other.name, raft.Compact(other.core.last_applied, state))
-        elif roll < 0.3 and self.options.membership is raft.Membership.SINGLE:
+        elif roll < 0.3 and self.options.membership is raft.MembershipMode.SINGLE:
             if other.name not in current.members:
                 self.feed(leader.name, raft.AddServer(other.name))
             elif len(current.members) > 2:
                 self.feed(leader.name, raft.RemoveServer(other.name))
-        elif roll < 0.3 and self.options.membership is raft.Membership.JOINT:
+        elif roll < 0.3 and self.options.membership is raft.MembershipMode.JOINT:
             names = [name for name in self.names if name not in current.retired]
             voters = self.random.sample(names, self.random.randint(3, len(names)))
             self.feed(leader.name, raft.Reconfigure(tuple(voters)))
@@ -106,7 +108,7 @@ class Service(Deployment):
     def observe(self, site: NodeUnderTest) -> None:
         self.safety.check(site.core)
         # A lease needs the current time, so a read waits for its server's next `Clock`.
-        if site is self.reader and site.core.role is raft.Role.LEADER:
+        if site is self.reader and site.core.role is raft.RaftRole.LEADER:
             self.reader = None
             self.reads.append(set(self.safety.applied.values()))
             self.feed(site.name, raft.ReadRequest(len(self.reads) - 1))

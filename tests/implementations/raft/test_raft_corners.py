@@ -22,26 +22,26 @@ from quorate.implementations.raft import (
     Entry,
     InstallSnapshot,
     InstallSnapshotReply,
-    Journal,
     LocalError,
-    Membership,
+    MembershipMode,
     NotLeaderError,
-    Options,
     Persist,
-    Raft,
+    RaftCore,
+    RaftJournal,
+    RaftOptions,
+    RaftRole,
+    RaftTimer,
+    ReadMode,
     ReadReady,
     ReadRequest,
-    Reads,
     Received,
     Record,
     RequestVoteReply,
-    Role,
     SetTimer,
     Snapshot,
     TermRecord,
     TimedOut,
     TimeoutNow,
-    Timer,
     TransferLeadership,
 )
 from quorate.implementations.raft.log import RaftLog
@@ -51,10 +51,10 @@ from quorate.tests.implementations.raft.cluster import entry, follower, leader, 
 
 A, B, C = entry(1, "a"), entry(1, "b"), entry(1, "c")
 ABC = Configuration.of("abc")
-ELECTION, HEARTBEAT = TimedOut(Timer.ELECTION), TimedOut(Timer.HEARTBEAT)
+ELECTION, HEARTBEAT = TimedOut(RaftTimer.ELECTION), TimedOut(RaftTimer.HEARTBEAT)
 
 
-def acknowledged(core: Raft, peer: str, match: int, **more: Any) -> tuple[Any, ...]:
+def acknowledged(core: RaftCore, peer: str, match: int, **more: Any) -> tuple[Any, ...]:
     return core.handle(Received(peer, AppendEntriesReply(core.current_term, True, match, **more)))
 
 
@@ -62,21 +62,21 @@ def acknowledged(core: Raft, peer: str, match: int, **more: Any) -> tuple[Any, .
 
 
 def test_a_server_goes_on_from_the_time_at_which_it_starts() -> None:
-    core, _ = Raft.recover("a", "abc", (), now=5)
+    core, _ = RaftCore.recover("a", "abc", (), now=5)
     with pytest.raises(LocalError, match="went back from 5"):
         core.handle(Clock(4))
 
 
 def test_an_entry_of_a_term_that_never_began_is_damage() -> None:
     with pytest.raises(DamagedRecordError, match="term 3, which never began"):
-        Raft.recover("a", "abc", [TermRecord(2, None), EntriesRecord(1, (entry(3, "x"),))])
+        RaftCore.recover("a", "abc", [TermRecord(2, None), EntriesRecord(1, (entry(3, "x"),))])
 
 
 @pytest.mark.parametrize("lazy", [False, True])
 def test_what_is_known_to_be_committed_is_applied_at_the_start_unless_lazily(lazy: bool) -> None:
-    options = Options(configuration_at_apply=True, lazy_apply=lazy)
+    options = RaftOptions(configuration_at_apply=True, lazy_apply=lazy)
     records: list[Record] = [TermRecord(1, None, 1), EntriesRecord(1, (A,))]
-    _, effects = Raft.recover("a", "abc", records, options)
+    _, effects = RaftCore.recover("a", "abc", records, options)
     assert len(of_kind(effects, Apply)) == (0 if lazy else 1)
 
 
@@ -85,7 +85,7 @@ def test_a_journal_forgets_what_a_crash_left_of_the_generation_before() -> None:
     checkpoint = CheckpointRecord(1, None, Snapshot(1, 1, ABC, (), b""), ())
     for key, record in (("0", TermRecord(1, None)), ("1", checkpoint)):
         log.append(key, encode(record), forced=True)
-    Journal(log)
+    RaftJournal(log)
     assert [key for key, _ in log.entries()] == ["1"]
 
 
@@ -113,7 +113,7 @@ def test_a_log_knows_what_has_changed_in_it() -> None:
 
 
 def test_who_asks_for_votes_follows_nobody() -> None:
-    asking = follower(term=1, options=Options(pre_vote=True))
+    asking = follower(term=1, options=RaftOptions(pre_vote=True))
     asking.handle(ELECTION)
     told = follower(term=1)
     told.handle(Received("b", TimeoutNow(1)))
@@ -127,10 +127,10 @@ def test_who_is_told_to_lead_after_a_newer_term_takes_the_one_behind() -> None:
 
 
 def test_a_configuration_that_waits_for_being_applied_stops_no_election() -> None:
-    core = follower(Entry(1, ABC), term=1, options=Options(lazy_apply=True))
+    core = follower(Entry(1, ABC), term=1, options=RaftOptions(lazy_apply=True))
     core.handle(Received("b", AppendEntries(1, 1, 1, (), 1)))
     core.handle(ELECTION)
-    assert core.role is Role.CANDIDATE
+    assert core.role is RaftRole.CANDIDATE
 
 
 def test_a_leader_begins_each_term_without_what_it_knew_in_the_last() -> None:
@@ -142,8 +142,8 @@ def test_a_leader_begins_each_term_without_what_it_knew_in_the_last() -> None:
     core.handle(Received("b", RequestVoteReply(3, True)))
     assert not core._server.lease_forfeited
     led = core.role
-    core.handle(TimedOut(Timer.QUORUM))
-    assert (led, core.role) == (Role.LEADER, Role.FOLLOWER)
+    core.handle(TimedOut(RaftTimer.QUORUM))
+    assert (led, core.role) == (RaftRole.LEADER, RaftRole.FOLLOWER)
 
 
 def test_the_error_of_who_does_not_lead_has_the_leader() -> None:
@@ -162,7 +162,7 @@ def test_without_a_pipeline_silence_does_not_move_next_index() -> None:
     assert core.next_index == {"b": 3, "c": 3}
 
 
-def pipelined() -> Raft:
+def pipelined() -> RaftCore:
     """Its log has agreed with that of `b` from the start, and three entries are on their way."""
     core = leader(max_in_flight=4)
     acknowledged(core, "b", 0)
@@ -205,7 +205,7 @@ def test_who_has_the_whole_log_by_a_snapshot_can_take_over() -> None:
     acknowledged(core, "c", 1)
     core.handle(Compact(1, b"state"))
     core.handle(HEARTBEAT)
-    assert SetTimer(Timer.TRANSFER) in core.handle(TransferLeadership("b"))
+    assert SetTimer(RaftTimer.TRANSFER) in core.handle(TransferLeadership("b"))
     effects = core.handle(Received("b", InstallSnapshotReply(1, 1, 5, True)))
     assert ("b", TimeoutNow(1)) in sends(effects)
 
@@ -231,7 +231,7 @@ def test_a_leader_of_the_own_term_cannot_overwrite_what_is_committed() -> None:
 
 
 def test_a_configuration_that_counts_once_applied_is_durable_before_anything_is() -> None:
-    core = leader(membership=Membership.SINGLE, configuration_at_apply=True)
+    core = leader(membership=MembershipMode.SINGLE, configuration_at_apply=True)
     acknowledged(core, "b", 1)
     core.handle(AddServer("d"))
     core.handle(ClientRequest(b"x"))
@@ -242,18 +242,20 @@ def test_a_configuration_that_counts_once_applied_is_durable_before_anything_is(
 
 def test_a_crash_between_two_records_brings_no_configuration_back() -> None:
     """Others may be two configurations ahead, with a majority disjoint from this server's."""
-    options = Options(membership=Membership.SINGLE, configuration_at_apply=True)
+    options = RaftOptions(membership=MembershipMode.SINGLE, configuration_at_apply=True)
     four, five = (Entry(1, Configuration.of(names)) for names in ("abcd", "abcde"))
-    core, _ = Raft.recover("b", "abc", (), options)
+    core, _ = RaftCore.recover("b", "abc", (), options)
     effects = core.handle(Received("a", AppendEntries(1, 0, 0, (four, five), 2)))
     records = [effect.record for effect in of_kind(effects, Persist)]
-    recovered = [Raft.recover("b", "abc", records[:n], options)[0] for n in range(len(records) + 1)]
+    recovered = [
+        RaftCore.recover("b", "abc", records[:n], options)[0] for n in range(len(records) + 1)
+    ]
     voters = ["".join(one.configuration.voters) for one in recovered]
     assert voters == ["abc", "abc", "abc", "abcde"]
 
 
 def test_to_commit_a_configuration_that_counts_already_writes_nothing() -> None:
-    core = leader(membership=Membership.SINGLE)
+    core = leader(membership=MembershipMode.SINGLE)
     acknowledged(core, "b", 1)
     core.handle(AddServer("d"))
     acknowledged(core, "b", 2)
@@ -274,7 +276,7 @@ def test_a_snapshot_of_a_newer_term_is_one_record() -> None:
 
 
 def test_a_read_waits_for_what_was_committed_when_it_came_and_for_no_more() -> None:
-    core = leader(voters="abcde", reads=Reads.READ_INDEX, lazy_apply=True)
+    core = leader(voters="abcde", reads=ReadMode.READ_INDEX, lazy_apply=True)
     for peer in "bc":
         acknowledged(core, peer, 1)
     core.handle(ApplyCommitted())
@@ -288,7 +290,7 @@ def test_a_read_waits_for_what_was_committed_when_it_came_and_for_no_more() -> N
 
 
 def test_a_read_that_is_asked_for_anew_has_the_last_turn() -> None:
-    core = leader(reads=Reads.READ_INDEX)
+    core = leader(reads=ReadMode.READ_INDEX)
     acknowledged(core, "b", 1)
     for number in (7, 8, 7):
         core.handle(ReadRequest(number))
@@ -297,7 +299,7 @@ def test_a_read_that_is_asked_for_anew_has_the_last_turn() -> None:
 
 
 def test_calls_that_are_too_old_for_a_lease_are_forgotten() -> None:
-    core = leader(reads=Reads.LEASE)
+    core = leader(reads=ReadMode.LEASE)
     for now in range(0, 2000, 10):
         core.handle(Clock(now))
         core.handle(HEARTBEAT)

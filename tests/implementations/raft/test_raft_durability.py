@@ -22,11 +22,12 @@ from quorate.implementations.raft import (
     Entry,
     Event,
     InstallSnapshot,
-    Journal,
     Message,
     NoOp,
     Persist,
-    Raft,
+    RaftCore,
+    RaftJournal,
+    RaftTimer,
     Received,
     Record,
     RequestVote,
@@ -36,7 +37,6 @@ from quorate.implementations.raft import (
     Snapshot,
     TermRecord,
     TimedOut,
-    Timer,
     decode,
     encode,
 )
@@ -113,14 +113,14 @@ def test_entries_that_cannot_follow_are_refused(first: int) -> None:
         EntriesRecord(first, (C,)),
     ]
     with pytest.raises(DamagedRecordError, match="cannot follow"):
-        Raft.recover("a", "abc", records)
+        RaftCore.recover("a", "abc", records)
 
 
 def test_a_log_of_something_else_is_refused() -> None:
     log = MemoryLog()
     log.append("transaction", b"{}", forced=True)
     with pytest.raises(DamagedRecordError, match="not a generation"):
-        Journal(log)
+        RaftJournal(log)
 
 
 # A server's life, with a record of each kind and for each reason to write one
@@ -129,7 +129,7 @@ LIFE: list[Event] = [
     Received("b", AppendEntries(1, 0, 0, (A, B), 1)),
     Received("c", RequestVote(2, 2, 1)),
     Received("c", AppendEntries(2, 1, 1, (C,), 0)),
-    TimedOut(Timer.ELECTION),
+    TimedOut(RaftTimer.ELECTION),
     Received("b", RequestVoteReply(3, True)),
     ClientRequest(b"x"),
     Received("b", AppendEntriesReply(3, True, 3)),
@@ -143,18 +143,18 @@ LIFE: list[Event] = [
 Durable = tuple[int, str | None, int, tuple[Entry, ...], Snapshot | None]
 
 
-def durable(core: Raft) -> Durable:
+def durable(core: RaftCore) -> Durable:
     return core.current_term, core.voted_for, core.last_index, core.log, core.snapshot
 
 
-def recovered(log: MemoryLog | SqliteLog) -> Raft:
-    return Raft.recover("a", "abc", Journal(log).load())[0]
+def recovered(log: MemoryLog | SqliteLog) -> RaftCore:
+    return RaftCore.recover("a", "abc", RaftJournal(log).load())[0]
 
 
 def test_recovery_gives_back_what_is_durable_after_every_event() -> None:
     log = MemoryLog()
-    core, _ = Raft.recover("a", "abc", ())
-    journal = Journal(log)
+    core, _ = RaftCore.recover("a", "abc", ())
+    journal = RaftJournal(log)
     for event in LIFE:
         journal.write(core.handle(event))
         log.crash()
@@ -162,7 +162,7 @@ def test_recovery_gives_back_what_is_durable_after_every_event() -> None:
 
 
 def test_every_kind_of_record_is_written() -> None:
-    core = Raft("a", "abc")
+    core = RaftCore("a", "abc")
     kinds = {type(e.record) for event in LIFE for e in core.handle(event) if isinstance(e, Persist)}
     assert kinds == {TermRecord, EntriesRecord, CheckpointRecord}
 
@@ -177,7 +177,7 @@ def test_after_a_crash_at_each_write_the_rest_of_life_goes_on() -> None:
     assert len(writes) == 12
     for crashed, part in writes:
         log = MemoryLog()
-        core, journal = Raft("a", "abc"), Journal(log)
+        core, journal = RaftCore("a", "abc"), RaftJournal(log)
         for number, event in enumerate(LIFE[: crashed + 1]):
             records = [e for e in core.handle(event) if isinstance(e, Persist)]
             journal.write(records if number < crashed else records[:part])
@@ -186,13 +186,13 @@ def test_after_a_crash_at_each_write_the_rest_of_life_goes_on() -> None:
         before = core.current_term
         for event in LIFE[crashed:]:
             if isinstance(event, Received):
-                Journal(log).write(core.handle(event))
+                RaftJournal(log).write(core.handle(event))
         assert core.current_term >= before
         assert durable(recovered(log)) == durable(core)
 
 
 def _life() -> list[tuple[Effect, ...]]:
-    core = Raft("a", "abc")
+    core = RaftCore("a", "abc")
     return [core.handle(event) for event in LIFE]
 
 
@@ -205,7 +205,7 @@ def test_a_checkpoint_is_there_whole_or_not_at_all(kept: int) -> None:
             """Not yet."""
 
     log = Lazy()
-    core, journal = Raft("a", "abc"), Journal(log)
+    core, journal = RaftCore("a", "abc"), RaftJournal(log)
     for event in LIFE[:7]:
         journal.write(core.handle(event))
     MemoryLog.force(log)
@@ -215,7 +215,7 @@ def test_a_checkpoint_is_there_whole_or_not_at_all(kept: int) -> None:
     log.crash(kept=kept)
     expected = before if kept == 0 else durable(core)
     assert durable(recovered(log)) == expected
-    again = Journal(log)
+    again = RaftJournal(log)
     again.write((Persist(TermRecord(9, "c"), forced=True),))
     assert recovered(log).voted_for == "c"
     assert recovered(log).log == expected[3]
@@ -223,14 +223,14 @@ def test_a_checkpoint_is_there_whole_or_not_at_all(kept: int) -> None:
 
 def test_old_generations_leave_the_log() -> None:
     log = MemoryLog()
-    core, journal = Raft("a", "abc"), Journal(log)
+    core, journal = RaftCore("a", "abc"), RaftJournal(log)
     for event in LIFE:
         journal.write(core.handle(event))
     assert {key for key, _ in log.entries()} == {"2"}
 
 
 def test_recovery_restores_the_state_machine_before_anything_else() -> None:
-    core, effects = Raft.recover("a", "abc", [CheckpointRecord(3, "a", SNAPSHOT, (C,))])
+    core, effects = RaftCore.recover("a", "abc", [CheckpointRecord(3, "a", SNAPSHOT, (C,))])
     assert effects[0] == Restore(SNAPSHOT)
     assert (core.commit_index, core.last_applied, core.last_index) == (2, 2, 3)
     assert core.sessions == {"client": 4}
@@ -238,7 +238,7 @@ def test_recovery_restores_the_state_machine_before_anything_else() -> None:
 
 
 def test_committed_entries_are_applied_again_after_a_crash() -> None:
-    core, _ = Raft.recover("a", "abc", [TermRecord(1, None), EntriesRecord(1, (A, B))])
+    core, _ = RaftCore.recover("a", "abc", [TermRecord(1, None), EntriesRecord(1, (A, B))])
     effects = core.handle(Received("b", AppendEntries(1, 2, 1, (), 2)))
     assert [effect.index for effect in effects if isinstance(effect, Apply)] == [1, 2]
 
@@ -251,9 +251,9 @@ def test_group_commit_forces_once_for_many_events() -> None:
             Counting.forces += 1
             super().force()
 
-    log, core = Counting(), Raft("a", "a")
-    journal = Journal(log)
-    effects = [*core.handle(TimedOut(Timer.ELECTION))]
+    log, core = Counting(), RaftCore("a", "a")
+    journal = RaftJournal(log)
+    effects = [*core.handle(TimedOut(RaftTimer.ELECTION))]
     for data in (b"x", b"y", b"z"):
         effects += core.handle(ClientRequest(data))
     rest = journal.write(effects)
@@ -268,7 +268,7 @@ def test_records_that_need_no_force_stay_lazy() -> None:
         Persist(TermRecord(1, "a"), forced=True),
         Persist(TermRecord(2, "b"), forced=False),
     )
-    Journal(log).write((lazy, forced, lazy))
+    RaftJournal(log).write((lazy, forced, lazy))
     assert len(log.durable()) == 2
     assert len(log.entries()) == 3
 
@@ -317,18 +317,18 @@ def test_no_message_leaves_before_what_it_promises_is_durable(variant: str) -> N
 
 def test_recovery_from_sqlite_after_every_event(tmp_path: Path) -> None:
     path = tmp_path / "a.sqlite"
-    core = Raft("a", "abc")
+    core = RaftCore("a", "abc")
     for event in LIFE:
         with SqliteLog(path) as log:
-            Journal(log).write(core.handle(event))
+            RaftJournal(log).write(core.handle(event))
         with SqliteLog(path) as log:
             assert durable(recovered(log)) == durable(core), event
 
 
 VOTES = """
 from quorate.implementations.raft import *
-core = Raft("a", "abc")
-journal = Journal(log)
+core = RaftCore("a", "abc")
+journal = RaftJournal(log)
 journal.write(core.handle(Received("b", AppendEntries(1, 0, 0, (Entry(1, NoOp()),), 0))))
 journal.write(core.handle(Received("c", RequestVote(2, 1, 1))))
 journal.write((Persist(TermRecord(9, None), forced=False),))

@@ -14,10 +14,10 @@ from quorate.implementations.raft import (
     AppendEntriesReply,
     ClientRequest,
     Compact,
-    Flaw,
+    RaftFlaw,
+    RaftTimer,
     Received,
     TimedOut,
-    Timer,
 )
 from quorate.implementations.raft.flaws import FlawedRules
 from quorate.implementations.raft.rules import RaftRules
@@ -42,11 +42,11 @@ SCENARIOS = (
 
 
 def test_every_flaw_has_a_scenario() -> None:
-    assert set(CASES) == set(Flaw)
+    assert set(CASES) == set(RaftFlaw)
 
 
-@pytest.mark.parametrize("flaw", Flaw, ids=lambda flaw: flaw.value)
-def test_a_flaw_is_one_guard(flaw: Flaw) -> None:
+@pytest.mark.parametrize("flaw", RaftFlaw, ids=lambda flaw: flaw.value)
+def test_a_flaw_is_one_guard(flaw: RaftFlaw) -> None:
     case = CASES[flaw]
     assert play(case, ()) == case.correct
     assert play(case, {flaw}) == case.flawed
@@ -54,17 +54,17 @@ def test_a_flaw_is_one_guard(flaw: Flaw) -> None:
 
 def test_only_flaws_select_the_flawed_rules() -> None:
     assert type(Cluster(1)[1]._server) is RaftRules
-    assert type(Cluster(1, flaws=frozenset({Flaw.MAJORITY_HALF}))[1]._server) is FlawedRules
+    assert type(Cluster(1, flaws=frozenset({RaftFlaw.MAJORITY_HALF}))[1]._server) is FlawedRules
 
 
 def test_an_eager_leader_does_not_send_for_ever_at_the_snapshot_boundary() -> None:
-    core = leader(flaws=frozenset({Flaw.SNAPSHOT_BOUNDARY_OFF_BY_ONE}))
+    core = leader(flaws=frozenset({RaftFlaw.SNAPSHOT_BOUNDARY_OFF_BY_ONE}))
     core.handle(ClientRequest(b"x"))
     core.handle(Received("b", AppendEntriesReply(1, True, 1)))
     core.handle(Compact(1, b"state"))
     with patch.object(RaftRules, "send", side_effect=[None] * 10) as send:  # The eleventh raises.
-        core.handle(TimedOut(Timer.HEARTBEAT))
-        core.handle(TimedOut(Timer.HEARTBEAT))
+        core.handle(TimedOut(RaftTimer.HEARTBEAT))
+        core.handle(TimedOut(RaftTimer.HEARTBEAT))
     assert send.call_count == 4
 
 
@@ -72,15 +72,15 @@ def test_an_eager_leader_does_not_send_for_ever_at_the_snapshot_boundary() -> No
 
 
 def test_a_snapshot_that_drops_the_suffix_is_masked_by_the_check_of_commit_index() -> None:
-    case = CASES[Flaw.SNAPSHOT_DROPS_SUFFIX]
+    case = CASES[RaftFlaw.SNAPSHOT_DROPS_SUFFIX]
     masked = Case(case.scenario, case.correct, case.correct)
-    assert play(masked, {Flaw.SNAPSHOT_DROPS_SUFFIX}) == case.correct
+    assert play(masked, {RaftFlaw.SNAPSHOT_DROPS_SUFFIX}) == case.correct
 
 
 def test_a_suffix_behind_an_uncommitted_snapshot_is_dropped_by_the_flaw_alone() -> None:
     """Figure 13, step 6, without the second switch."""
 
-    def suffix(*flaws: Flaw) -> int:
+    def suffix(*flaws: RaftFlaw) -> int:
         core = Cluster(3, flaws=frozenset(flaws))[3]
         entries = (entry(1, "a"), entry(1, "b"))
         core.handle(Received("1", AppendEntries(1, 0, 0, entries, 0)))
@@ -88,13 +88,13 @@ def test_a_suffix_behind_an_uncommitted_snapshot_is_dropped_by_the_flaw_alone() 
         return len(core.log)
 
     assert suffix() == 1
-    assert suffix(Flaw.SNAPSHOT_DROPS_SUFFIX) == 0
+    assert suffix(RaftFlaw.SNAPSHOT_DROPS_SUFFIX) == 0
 
 
 def test_the_boundary_and_the_unknown_term_commit_another_entry_only_together() -> None:
     """R45 with R46: S3 has its own entries where the snapshot of S1 ends."""
 
-    def committed(*flaws: Flaw) -> int:
+    def committed(*flaws: RaftFlaw) -> int:
         c = Cluster(3, flaws=frozenset(flaws))
         c.elect(3, 2)
         c.request(3, "x")
@@ -110,13 +110,13 @@ def test_the_boundary_and_the_unknown_term_commit_another_entry_only_together() 
         c.copy(1, 2)
         c.step(1, Compact(3, b"state"))
         c.heartbeat(1, 3)
-        if Flaw.SNAPSHOT_BOUNDARY_OFF_BY_ONE in flaws:
+        if RaftFlaw.SNAPSHOT_BOUNDARY_OFF_BY_ONE in flaws:
             assert c[1].next_index["3"] == 3
             c.deliver(APPENDS, 1, 3)
         return c[3].commit_index if c.data(3) == ["x"] else 0
 
     assert committed() == 0
-    assert committed(Flaw.SNAPSHOT_BOUNDARY_OFF_BY_ONE) == 0
-    assert committed(Flaw.PREV0_ALWAYS_MATCHES) == 0
-    both = committed(Flaw.SNAPSHOT_BOUNDARY_OFF_BY_ONE, Flaw.PREV0_ALWAYS_MATCHES)
+    assert committed(RaftFlaw.SNAPSHOT_BOUNDARY_OFF_BY_ONE) == 0
+    assert committed(RaftFlaw.PREV0_ALWAYS_MATCHES) == 0
+    both = committed(RaftFlaw.SNAPSHOT_BOUNDARY_OFF_BY_ONE, RaftFlaw.PREV0_ALWAYS_MATCHES)
     assert both > 0

@@ -21,14 +21,15 @@ from quorate.implementations.raft import (
     InstallSnapshot,
     InstallSnapshotReply,
     LocalError,
-    Membership,
+    MembershipMode,
     Message,
     NotLeaderError,
-    Options,
     Persist,
-    Raft,
+    RaftCore,
+    RaftOptions,
+    RaftTimer,
+    ReadMode,
     ReadRequest,
-    Reads,
     Received,
     Reconfigure,
     RemoteError,
@@ -39,7 +40,6 @@ from quorate.implementations.raft import (
     Snapshot,
     TimedOut,
     TimeoutNow,
-    Timer,
     TransferLeadership,
 )
 from quorate.tests.implementations.raft.cluster import (
@@ -55,7 +55,7 @@ A, B = entry(1, "a"), entry(1, "b")
 PART = Snapshot(1, 1, Configuration.of("abc"), (), b"state")
 
 
-def refused(core: Raft, event: Event, error: type[Exception], match: str | None = None) -> None:
+def refused(core: RaftCore, event: Event, error: type[Exception], match: str | None = None) -> None:
     before = image(core)
     with pytest.raises(error, match=match):
         core.handle(event)
@@ -81,13 +81,13 @@ def test_only_a_leader_does_this_and_the_error_names_it(event: Event) -> None:
     refused(core, event, NotLeaderError, "'b'")
 
 
-@pytest.mark.parametrize("timer", [Timer.HEARTBEAT, Timer.QUORUM, Timer.TRANSFER])
-def test_timers_of_leaders_do_not_run_out_at_others(timer: Timer) -> None:
+@pytest.mark.parametrize("timer", [RaftTimer.HEARTBEAT, RaftTimer.QUORUM, RaftTimer.TRANSFER])
+def test_timers_of_leaders_do_not_run_out_at_others(timer: RaftTimer) -> None:
     refused(follower(), TimedOut(timer), LocalError, "not set")
 
 
-@pytest.mark.parametrize("timer", [Timer.ELECTION, Timer.QUORUM, Timer.TRANSFER])
-def test_timers_that_a_leader_has_not_set(timer: Timer) -> None:
+@pytest.mark.parametrize("timer", [RaftTimer.ELECTION, RaftTimer.QUORUM, RaftTimer.TRANSFER])
+def test_timers_that_a_leader_has_not_set(timer: RaftTimer) -> None:
     refused(leader(), TimedOut(timer), LocalError, "not set")
 
 
@@ -124,11 +124,11 @@ SINGLE: list[tuple[Event, str]] = [
 
 @pytest.mark.parametrize(("event", "match"), SINGLE, ids=lambda value: str(value))
 def test_changes_of_members_that_cannot_be(event: Event, match: str) -> None:
-    refused(leader(membership=Membership.SINGLE), event, LocalError, match)
+    refused(leader(membership=MembershipMode.SINGLE), event, LocalError, match)
 
 
 def test_changes_of_members_come_one_at_a_time() -> None:
-    core = leader(membership=Membership.SINGLE)
+    core = leader(membership=MembershipMode.SINGLE)
     core.handle(Received("b", AppendEntriesReply(1, True, 1)))
     core.handle(AddServer("d"))
     refused(core, RemoveServer("b"), LocalError, "under way")
@@ -138,7 +138,7 @@ def test_changes_of_members_come_one_at_a_time() -> None:
 
 
 def test_joint_changes_that_cannot_be() -> None:
-    core = leader(membership=Membership.JOINT)
+    core = leader(membership=MembershipMode.JOINT)
     core.handle(Received("b", AppendEntriesReply(1, True, 1)))
     refused(core, Reconfigure(()), LocalError, "at least one")
     refused(core, Reconfigure(("a", "b", "c")), LocalError, "already")
@@ -147,7 +147,7 @@ def test_joint_changes_that_cannot_be() -> None:
 
 
 def test_the_last_member_stays() -> None:
-    core = leader(voters="a", membership=Membership.SINGLE)
+    core = leader(voters="a", membership=MembershipMode.SINGLE)
     refused(core, RemoveServer("a"), LocalError, "only member")
 
 
@@ -221,7 +221,7 @@ def test_a_transfer_stops_requests_until_its_time_out() -> None:
     core.handle(TransferLeadership("b"))
     refused(core, ClientRequest(b"y"), LocalError, "being handed")
     refused(core, TransferLeadership("c"), LocalError, "being handed")
-    core.handle(TimedOut(Timer.TRANSFER))
+    core.handle(TimedOut(RaftTimer.TRANSFER))
     core.handle(ClientRequest(b"y"))
 
 
@@ -237,7 +237,7 @@ def test_a_transfer_stops_requests_until_its_time_out() -> None:
 )
 def test_options_that_make_no_sense(values: dict[str, int]) -> None:
     with pytest.raises(ValueError, match=next(iter(values))):
-        Options(**values)  # type: ignore[arg-type]
+        RaftOptions(**values)  # type: ignore[arg-type]
 
 
 # Duplicates
@@ -266,7 +266,7 @@ KINDS = ("follower", "candidate", "leader")
     ids=str,
 )
 def test_a_message_that_comes_again_changes_nothing(kind: str, message: Message) -> None:
-    options = Options(conflict_hints=True, reads=Reads.READ_INDEX)
+    options = RaftOptions(conflict_hints=True, reads=ReadMode.READ_INDEX)
     if kind == "follower":
         core = follower(A, term=1, options=options)
     elif kind == "candidate":

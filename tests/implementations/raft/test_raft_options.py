@@ -20,18 +20,18 @@ from quorate.implementations.raft import (
     Entry,
     Message,
     NoOp,
-    Options,
     Persist,
-    Raft,
+    RaftCore,
+    RaftOptions,
+    RaftRole,
+    RaftTimer,
     Received,
     Replicate,
     RequestVote,
     RequestVoteReply,
-    Role,
     TermRecord,
     TimedOut,
     TimeoutNow,
-    Timer,
     TransferLeadership,
 )
 from quorate.tests.implementations.raft.cluster import (
@@ -44,10 +44,10 @@ from quorate.tests.implementations.raft.cluster import (
 )
 
 A, B, C = entry(1, "a"), entry(1, "b"), entry(1, "c")
-ELECTION = TimedOut(Timer.ELECTION)
+ELECTION = TimedOut(RaftTimer.ELECTION)
 
 
-def role(core: Raft) -> Role:
+def role(core: RaftCore) -> RaftRole:
     return core.role
 
 
@@ -55,32 +55,32 @@ def role(core: Raft) -> Role:
 
 
 def test_a_pre_vote_asks_for_the_next_term_and_changes_nothing_durable() -> None:
-    core = follower(A, term=1, options=Options(pre_vote=True))
+    core = follower(A, term=1, options=RaftOptions(pre_vote=True))
     effects = core.handle(ELECTION)
     request = RequestVote(2, 1, 1, pre_vote=True)
     assert sends(effects) == [("b", request), ("c", request)]
     assert not of_kind(effects, Persist)
-    assert (core.role, core.current_term) == (Role.PRE_CANDIDATE, 1)
+    assert (core.role, core.current_term) == (RaftRole.PRE_CANDIDATE, 1)
 
 
 def test_with_a_majority_of_pre_votes_the_election_begins() -> None:
-    core = follower(options=Options(pre_vote=True), voters="abcde")
+    core = follower(options=RaftOptions(pre_vote=True), voters="abcde")
     core.handle(ELECTION)
     welcome = RequestVoteReply(1, True, pre_vote=True)
     core.handle(Received("b", welcome))
     core.handle(Received("b", welcome))
-    assert role(core) is Role.PRE_CANDIDATE
+    assert role(core) is RaftRole.PRE_CANDIDATE
     core.handle(Received("c", welcome))
-    assert (role(core), core.current_term, core.votes) == (Role.CANDIDATE, 1, ("a",))
+    assert (role(core), core.current_term, core.votes) == (RaftRole.CANDIDATE, 1, ("a",))
     core.handle(Received("d", welcome))  # late: it is not a vote
     assert core.votes == ("a",)
 
 
 def test_a_refused_pre_vote_tells_a_later_term() -> None:
-    core = follower(options=Options(pre_vote=True))
+    core = follower(options=RaftOptions(pre_vote=True))
     core.handle(ELECTION)
     core.handle(Received("b", RequestVoteReply(7, False, pre_vote=True)))
-    assert (core.role, core.current_term) == (Role.FOLLOWER, 7)
+    assert (core.role, core.current_term) == (RaftRole.FOLLOWER, 7)
 
 
 @pytest.mark.parametrize(
@@ -89,7 +89,7 @@ def test_a_refused_pre_vote_tells_a_later_term() -> None:
 def test_a_pre_vote_is_granted_for_a_later_term_and_an_up_to_date_log(
     term: int, index: int, granted: bool
 ) -> None:
-    core = follower(A, term=2, options=Options(pre_vote=True))
+    core = follower(A, term=2, options=RaftOptions(pre_vote=True))
     core.handle(Clock(500))  # the leader is silent for long
     request = RequestVote(term, index, 1 if index else 0, pre_vote=True)
     if not 0 <= request.last_log_term < term:
@@ -100,7 +100,7 @@ def test_a_pre_vote_is_granted_for_a_later_term_and_an_up_to_date_log(
 
 
 def test_no_pre_vote_while_a_leader_is_heard() -> None:
-    core = follower(A, term=1, options=Options(pre_vote=True))
+    core = follower(A, term=1, options=RaftOptions(pre_vote=True))
     request = Received("c", RequestVote(2, 9, 1, pre_vote=True))
     assert sends(core.handle(request)) == [("c", RequestVoteReply(1, False, pre_vote=True))]
     core.handle(Clock(100))
@@ -113,28 +113,28 @@ def test_no_pre_vote_while_a_leader_is_heard() -> None:
 def test_a_leader_that_hears_from_a_majority_stays() -> None:
     core = leader(check_quorum=True)
     core.handle(Received("b", AppendEntriesReply(1, True, 0)))
-    effects = core.handle(TimedOut(Timer.QUORUM))
-    assert role(core) is Role.LEADER
-    assert [effect.timer for effect in effects] == [Timer.QUORUM]  # type: ignore[union-attr]
+    effects = core.handle(TimedOut(RaftTimer.QUORUM))
+    assert role(core) is RaftRole.LEADER
+    assert [effect.timer for effect in effects] == [RaftTimer.QUORUM]  # type: ignore[union-attr]
 
 
 def test_a_leader_that_hears_from_no_majority_steps_down_in_its_term() -> None:
     core = leader(check_quorum=True)
-    effects = core.handle(TimedOut(Timer.QUORUM))
-    assert (role(core), core.current_term, core.voted_for) == (Role.FOLLOWER, 1, "a")
-    assert CancelTimer(Timer.HEARTBEAT) in effects
+    effects = core.handle(TimedOut(RaftTimer.QUORUM))
+    assert (role(core), core.current_term, core.voted_for) == (RaftRole.FOLLOWER, 1, "a")
+    assert CancelTimer(RaftTimer.HEARTBEAT) in effects
     assert not of_kind(effects, Persist)
 
 
 # 4.2.3: no elections while a leader is heard
 
 
-def asked(core: Raft, term: int, *, transfer: bool = False) -> list[tuple[str, Message]]:
+def asked(core: RaftCore, term: int, *, transfer: bool = False) -> list[tuple[str, Message]]:
     return sends(core.handle(Received("c", RequestVote(term, 9, 1, transfer=transfer))))
 
 
 def test_who_hears_a_leader_takes_part_in_no_election() -> None:
-    core = follower(A, term=2, options=Options(stickiness=True))
+    core = follower(A, term=2, options=RaftOptions(stickiness=True))
     core.handle(Clock(99))
     assert not asked(core, 9)
     assert core.current_term == 2
@@ -144,7 +144,7 @@ def test_who_hears_a_leader_takes_part_in_no_election() -> None:
 
 def test_a_newer_term_does_not_break_the_promise_to_a_leader() -> None:
     """A lease may rest on it: only time, or one's own time-out, ends it."""
-    core = follower(A, term=2, options=Options(stickiness=True))
+    core = follower(A, term=2, options=RaftOptions(stickiness=True))
     core.handle(Received("c", RequestVoteReply(5, False)))
     assert (core.current_term, core.leader) == (5, None)
     assert not asked(core, 9)
@@ -153,24 +153,24 @@ def test_a_newer_term_does_not_break_the_promise_to_a_leader() -> None:
 
 
 def test_a_restart_does_not_break_the_promise_to_a_leader() -> None:
-    options = Options(stickiness=True)
-    core, _ = Raft.recover("a", "abc", [TermRecord(2, None)], options, now=1000)
+    options = RaftOptions(stickiness=True)
+    core, _ = RaftCore.recover("a", "abc", [TermRecord(2, None)], options, now=1000)
     assert not asked(core, 9)
     core.handle(Clock(1100))
     assert asked(core, 9) == [("c", RequestVoteReply(9, True))]
 
 
 def test_an_election_that_the_leader_wants_is_no_disturbance() -> None:
-    core = follower(A, term=2, options=Options(stickiness=True))
+    core = follower(A, term=2, options=RaftOptions(stickiness=True))
     assert asked(core, 3, transfer=True) == [("c", RequestVoteReply(3, True))]
 
 
 def test_a_leader_ignores_who_disturbs_until_it_hears_of_a_newer_term() -> None:
     core = leader(stickiness=True)
     assert not asked(core, 9)
-    assert role(core) is Role.LEADER
+    assert role(core) is RaftRole.LEADER
     core.handle(Received("c", AppendEntriesReply(9, False, 0)))
-    assert role(core) is Role.FOLLOWER
+    assert role(core) is RaftRole.FOLLOWER
 
 
 # 6.4: the empty entry
@@ -215,7 +215,7 @@ def test_a_command_that_was_applied_is_not_appended_again() -> None:
 
 
 def test_lazy_apply_takes_an_entry_at_a_time() -> None:
-    core = follower(A, B, term=1, options=Options(lazy_apply=True))
+    core = follower(A, B, term=1, options=RaftOptions(lazy_apply=True))
     core.handle(Received("b", AppendEntries(1, 2, 1, (), 2)))
     assert (core.commit_index, core.last_applied) == (2, 0)
     assert len(of_kind(core.handle(ApplyCommitted()), Apply)) == 1
@@ -250,7 +250,7 @@ def test_without_pipelining_an_answer_is_awaited() -> None:
     assert sizes(effects, "b") == [(1, 1)]
 
 
-def pipelined(window: int = 2) -> Raft:
+def pipelined(window: int = 2) -> RaftCore:
     core = leader(max_in_flight=window, conflict_hints=True)
     core.handle(Received("b", AppendEntriesReply(1, True, 0)))
     return core
@@ -284,14 +284,14 @@ def test_a_pipeline_falls_back_on_a_refusal() -> None:
 def test_a_pipeline_sends_again_what_nobody_answers() -> None:
     core = pipelined()
     core.handle(ClientRequest(b"x"))
-    assert sizes(core.handle(TimedOut(Timer.HEARTBEAT)), "b") == [(1, 0)]
-    assert sizes(core.handle(TimedOut(Timer.HEARTBEAT)), "b") == [(0, 1)]
+    assert sizes(core.handle(TimedOut(RaftTimer.HEARTBEAT)), "b") == [(1, 0)]
+    assert sizes(core.handle(TimedOut(RaftTimer.HEARTBEAT)), "b") == [(0, 1)]
 
 
 def test_a_hint_skips_a_term_at_a_time() -> None:
     """5.3: the follower's entries of terms that the leader's log does not have there."""
     log = [entry(term, "x") for term in (1, 1, 2, 2, 2)]
-    options = Options(conflict_hints=True)
+    options = RaftOptions(conflict_hints=True)
     core = follower(*log, term=2, options=options)
     message = AppendEntries(4, 5, 3, (), 0)
     [(_, reply)] = sends(core.handle(Received("c", message)))
@@ -307,7 +307,7 @@ def test_a_hint_skips_a_term_at_a_time() -> None:
 
 
 def test_a_hint_of_a_short_log_goes_right_to_its_end() -> None:
-    core = follower(A, options=Options(conflict_hints=True), term=1)
+    core = follower(A, options=RaftOptions(conflict_hints=True), term=1)
     [(_, reply)] = sends(core.handle(Received("b", AppendEntries(1, 500, 1, (), 0))))
     assert isinstance(reply, AppendEntriesReply)
     assert reply.conflict == Conflict(500, 1, 1)
@@ -332,7 +332,7 @@ def test_a_server_that_lags_is_told_once_it_has_the_log() -> None:
 
 
 def test_who_is_told_begins_an_election_without_asking_first() -> None:
-    core = follower(A, term=1, options=Options(pre_vote=True, stickiness=True))
+    core = follower(A, term=1, options=RaftOptions(pre_vote=True, stickiness=True))
     effects = core.handle(Received("b", TimeoutNow(1)))
     request = RequestVote(2, 1, 1, transfer=True)
     assert sends(effects) == [("b", request), ("c", request)]

@@ -15,25 +15,25 @@ from quorate.implementations.raft import (
     ClientRequest,
     Clock,
     InstallSnapshotReply,
-    Membership,
-    Options,
-    Raft,
+    MembershipMode,
+    RaftCore,
+    RaftOptions,
+    RaftTimer,
     ReadFailed,
+    ReadMode,
     ReadReady,
     ReadRequest,
-    Reads,
     Received,
     RequestVote,
     TimedOut,
-    Timer,
     TransferLeadership,
 )
 from quorate.tests.implementations.raft.cluster import follower, leader, of_kind, sends
 
-HEARTBEAT = TimedOut(Timer.HEARTBEAT)
+HEARTBEAT = TimedOut(RaftTimer.HEARTBEAT)
 
 
-def reader(reads: Reads = Reads.READ_INDEX, **options: Any) -> Raft:
+def reader(reads: ReadMode = ReadMode.READ_INDEX, **options: Any) -> RaftCore:
     """A leader of five, whose empty entry is committed."""
     core = leader(voters="abcde", reads=reads, **options)
     for peer in "bc":
@@ -42,7 +42,7 @@ def reader(reads: Reads = Reads.READ_INDEX, **options: Any) -> Raft:
     return core
 
 
-def confirm(core: Raft, sender: str, number: int) -> list[Any]:
+def confirm(core: RaftCore, sender: str, number: int) -> list[Any]:
     reply = AppendEntriesReply(1, True, 1, round=number)
     return of_kind(core.handle(Received(sender, reply)), ReadReady)
 
@@ -88,7 +88,7 @@ def test_a_refusal_of_an_old_term_confirms_nothing() -> None:
 
 
 def test_a_read_waits_for_a_commit_of_this_term() -> None:
-    core = leader(reads=Reads.READ_INDEX)
+    core = leader(reads=ReadMode.READ_INDEX)
     [number] = rounds(core.handle(ReadRequest(7)))
     reply = AppendEntriesReply(1, False, 0, round=number)
     assert ReadReady(7) not in core.handle(Received("b", reply))
@@ -96,7 +96,7 @@ def test_a_read_waits_for_a_commit_of_this_term() -> None:
 
 
 def test_a_read_waits_for_what_was_committed_to_be_applied() -> None:
-    core = leader(voters="a", reads=Reads.READ_INDEX, lazy_apply=True)
+    core = leader(voters="a", reads=ReadMode.READ_INDEX, lazy_apply=True)
     core.handle(ClientRequest(b"x"))
     assert not core.handle(ReadRequest(7))
     core.handle(ApplyCommitted())
@@ -104,7 +104,7 @@ def test_a_read_waits_for_what_was_committed_to_be_applied() -> None:
 
 
 def test_the_state_machine_has_the_commands_before_the_read() -> None:
-    core = leader(reads=Reads.READ_INDEX)
+    core = leader(reads=ReadMode.READ_INDEX)
     core.handle(ClientRequest(b"x"))
     [number] = rounds(core.handle(ReadRequest(7)))
     effects = core.handle(Received("b", AppendEntriesReply(1, True, 2, round=number)))
@@ -140,9 +140,9 @@ def test_an_answer_to_a_snapshot_confirms_as_well() -> None:
 # 6.4.1: leases
 
 
-def leased(**options: Any) -> Raft:
+def leased(**options: Any) -> RaftCore:
     """A majority answered the heartbeat of time 1000 at 1050, so the lease ends at 1090."""
-    core = reader(Reads.LEASE, election_timeout=100, clock_drift=10, **options)
+    core = reader(ReadMode.LEASE, election_timeout=100, clock_drift=10, **options)
     core.handle(Clock(1000))
     [number] = rounds(core.handle(HEARTBEAT))
     core.handle(Clock(1050))
@@ -161,7 +161,7 @@ def test_a_lease_runs_from_the_call_and_ends_before_the_followers_promise(
 
 
 def test_a_lease_is_from_a_majority_of_the_members_of_now() -> None:
-    core = leased(membership=Membership.SINGLE)
+    core = leased(membership=MembershipMode.SINGLE)
     core.handle(AddServer("f"))
     assert ReadReady(7) not in core.handle(ReadRequest(7)), "three of six promised"
     [number] = rounds(core.handle(HEARTBEAT))
@@ -183,7 +183,7 @@ def test_a_transfer_ends_the_lease_for_the_rest_of_the_term() -> None:
     core = leased()
     core.handle(TransferLeadership("b"))
     assert ReadReady(7) not in core.handle(ReadRequest(7))
-    core.handle(TimedOut(Timer.TRANSFER))
+    core.handle(TimedOut(RaftTimer.TRANSFER))
     [number] = rounds(core.handle(HEARTBEAT))
     confirm(core, "b", number)
     confirm(core, "c", number)
@@ -191,5 +191,5 @@ def test_a_transfer_ends_the_lease_for_the_rest_of_the_term() -> None:
 
 
 def test_followers_with_leases_are_sticky() -> None:
-    assert Options(reads=Reads.LEASE).sticky
-    assert not Options(reads=Reads.READ_INDEX).sticky
+    assert RaftOptions(reads=ReadMode.LEASE).sticky
+    assert not RaftOptions(reads=ReadMode.READ_INDEX).sticky

@@ -14,16 +14,16 @@ from quorate.implementations.raft import (
     EntriesRecord,
     Message,
     Persist,
-    Raft,
+    RaftCore,
+    RaftRole,
+    RaftTimer,
     Received,
     RequestVote,
     RequestVoteReply,
-    Role,
     Send,
     SetTimer,
     TermRecord,
     TimedOut,
-    Timer,
 )
 from quorate.tests.implementations.raft.cluster import (
     candidate,
@@ -37,10 +37,10 @@ from quorate.tests.implementations.raft.cluster import (
 )
 
 A, B, C = entry(1, "a"), entry(1, "b"), entry(1, "c")
-ELECTION = TimedOut(Timer.ELECTION)
+ELECTION = TimedOut(RaftTimer.ELECTION)
 
 
-def appended(core: Raft, *args: object, sender: str = "b") -> AppendEntriesReply:
+def appended(core: RaftCore, *args: object, sender: str = "b") -> AppendEntriesReply:
     """A server's reply to AppendEntries."""
     message = AppendEntries(*args)  # type: ignore[arg-type]
     [(to, reply)] = sends(core.handle(Received(sender, message)))
@@ -49,7 +49,7 @@ def appended(core: Raft, *args: object, sender: str = "b") -> AppendEntriesReply
     return reply
 
 
-def voted(core: Raft, *args: object, sender: str = "c") -> RequestVoteReply:
+def voted(core: RaftCore, *args: object, sender: str = "c") -> RequestVoteReply:
     message = RequestVote(*args)  # type: ignore[arg-type]
     [(to, reply)] = sends(core.handle(Received(sender, message)))
     assert to == sender
@@ -61,11 +61,11 @@ def voted(core: Raft, *args: object, sender: str = "c") -> RequestVoteReply:
 
 
 def test_state_at_first_boot() -> None:
-    core, effects = Raft.recover("a", "abc", ())
+    core, effects = RaftCore.recover("a", "abc", ())
     assert (core.current_term, core.voted_for, core.log) == (0, None, ())
     assert (core.commit_index, core.last_applied) == (0, 0)
-    assert core.role is Role.FOLLOWER  # 5.2: servers start as followers
-    assert effects == (SetTimer(Timer.ELECTION),)
+    assert core.role is RaftRole.FOLLOWER  # 5.2: servers start as followers
+    assert effects == (SetTimer(RaftTimer.ELECTION),)
 
 
 def test_persistent_state_is_stored_before_responding_to_rpcs() -> None:
@@ -203,10 +203,10 @@ NEWER: list[Message] = [
 @pytest.mark.parametrize("message", NEWER, ids=lambda message: type(message).__name__)
 @pytest.mark.parametrize("make", [follower, candidate, leader])
 def test_all_servers_take_a_newer_term_and_become_followers(make: object, message: Message) -> None:
-    core: Raft = make(term=2)  # type: ignore[operator]
+    core: RaftCore = make(term=2)  # type: ignore[operator]
     effects = core.handle(Received("c", message))
     assert core.current_term == 9
-    assert core.role is Role.FOLLOWER
+    assert core.role is RaftRole.FOLLOWER
     assert TermRecord(9, core.voted_for) in [effect.record for effect in of_kind(effects, Persist)]
 
 
@@ -222,11 +222,11 @@ def test_followers_respond_to_candidates_and_leaders() -> None:
 def test_followers_become_candidates_on_a_time_out() -> None:
     core = follower(term=1)
     core.handle(ELECTION)
-    assert core.role is Role.CANDIDATE
+    assert core.role is RaftRole.CANDIDATE
 
 
 def test_the_election_timer_starts_anew_on_append_entries_of_the_leader_and_on_a_vote() -> None:
-    anew = SetTimer(Timer.ELECTION)
+    anew = SetTimer(RaftTimer.ELECTION)
     core = follower(A, term=1)
     assert anew in core.handle(Received("b", AppendEntries(1, 0, 0, (), 0)))
     assert anew in core.handle(Received("c", RequestVote(2, 1, 1)))
@@ -241,7 +241,7 @@ def test_candidates_start_an_election() -> None:
     core = follower(A, term=1)
     effects = core.handle(ELECTION)
     assert (core.current_term, core.voted_for, core.votes) == (2, "a", ("a",))
-    assert SetTimer(Timer.ELECTION) in effects
+    assert SetTimer(RaftTimer.ELECTION) in effects
     assert sends(effects) == [("b", RequestVote(2, 1, 1)), ("c", RequestVote(2, 1, 1))]
     persisted = effects.index(Persist(TermRecord(2, "a"), forced=True))
     assert persisted < min(effects.index(one) for one in of_kind(effects, Send))
@@ -255,15 +255,15 @@ def test_candidates_with_a_majority_become_leader() -> None:
     core.handle(Received("x", RequestVoteReply(1, True)))  # not a member
     assert core.leader is None
     effects = core.handle(Received("d", RequestVoteReply(1, True)))
-    assert core.role is Role.LEADER
+    assert core.role is RaftRole.LEADER
     assert core.leader == "a"
-    assert {CancelTimer(Timer.ELECTION), SetTimer(Timer.HEARTBEAT)} <= set(effects)
+    assert {CancelTimer(RaftTimer.ELECTION), SetTimer(RaftTimer.HEARTBEAT)} <= set(effects)
 
 
 def test_a_single_server_elects_itself() -> None:
-    core = Raft("a", "a")
+    core = RaftCore("a", "a")
     core.handle(ELECTION)
-    assert core.role is Role.LEADER
+    assert core.role is RaftRole.LEADER
     effects = core.handle(ClientRequest(b"x"))
     assert Apply(1, command("x")) in effects
     persisted = effects.index(of_kind(effects, Persist)[0])
@@ -273,20 +273,20 @@ def test_a_single_server_elects_itself() -> None:
 def test_votes_of_an_old_term_do_not_count() -> None:
     core = candidate(term=2)
     core.handle(Received("b", RequestVoteReply(1, True)))
-    assert core.role is Role.CANDIDATE
+    assert core.role is RaftRole.CANDIDATE
 
 
 def test_candidates_follow_the_leader_of_their_term() -> None:
     core = candidate(term=2)
     appended(core, 2, 0, 0, (), 0)
-    assert core.role is Role.FOLLOWER
+    assert core.role is RaftRole.FOLLOWER
     assert (core.leader, core.voted_for) == ("b", "a")  # the vote stays given
 
 
 def test_candidates_ignore_the_leader_of_an_old_term() -> None:
     core = candidate(term=2)
     assert not appended(core, 1, 0, 0, (), 0).success
-    assert core.role is Role.CANDIDATE
+    assert core.role is RaftRole.CANDIDATE
 
 
 def test_candidates_start_anew_on_a_time_out() -> None:
@@ -305,9 +305,9 @@ def test_leaders_send_empty_append_entries_upon_election_and_when_idle() -> None
     effects = core.handle(Received("b", RequestVoteReply(2, True)))
     heartbeat = AppendEntries(2, 1, 1, (), 0)
     assert sends(effects) == [("b", heartbeat), ("c", heartbeat)]
-    effects = core.handle(TimedOut(Timer.HEARTBEAT))
+    effects = core.handle(TimedOut(RaftTimer.HEARTBEAT))
     assert sends(effects) == [("b", heartbeat), ("c", heartbeat)]
-    assert SetTimer(Timer.HEARTBEAT) in effects
+    assert SetTimer(RaftTimer.HEARTBEAT) in effects
 
 
 def test_leaders_append_commands_and_answer_after_applying() -> None:
@@ -338,7 +338,7 @@ def test_leaders_send_lost_entries_again_though_heartbeats_are_answered() -> Non
     core = leader()
     core.handle(ClientRequest(b"x"))
     core.handle(Received("b", AppendEntriesReply(1, True, 0)))  # to the heartbeat before
-    messages = dict(sends(core.handle(TimedOut(Timer.HEARTBEAT))))
+    messages = dict(sends(core.handle(TimedOut(RaftTimer.HEARTBEAT))))
     assert messages["b"] == AppendEntries(1, 0, 0, (entry(1, "x"),), 0)
 
 

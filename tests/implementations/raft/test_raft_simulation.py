@@ -10,7 +10,7 @@ import pytest
 from quorate.harness.simulation import NO_FAULTS
 from quorate.harness.simulation.steps import RestartStep
 from quorate.implementations import raft
-from quorate.implementations.raft import Flaw, Membership, Options, Reads
+from quorate.implementations.raft import MembershipMode, RaftFlaw, RaftOptions, ReadMode
 from quorate.tests.harness.simulation.deployment import first_failure
 from quorate.tests.implementations.raft.service import FAULTS, Service
 
@@ -18,20 +18,24 @@ from quorate.tests.implementations.raft.service import FAULTS, Service
 CALM: Any = {"check_quorum": True, "stickiness": True, "conflict_hints": True}
 
 VARIANTS = {
-    "figure 2": Options(),
-    "paced": Options(max_batch=1),
-    "pipelined": Options(max_in_flight=4, max_batch=2, conflict_hints=True),
-    "pipelined without hints": Options(max_in_flight=4, max_batch=2),
-    "hints": Options(conflict_hints=True, deduplicate=True),
-    "pre-vote": Options(pre_vote=True),
-    "check quorum": Options(pre_vote=True, check_quorum=True, stickiness=True),
-    "read index": Options(reads=Reads.READ_INDEX, deduplicate=True),
-    "lease": Options(reads=Reads.LEASE, check_quorum=True),
-    "single": Options(membership=Membership.SINGLE, snapshot_chunk=3, **CALM),
-    "single at apply": Options(membership=Membership.SINGLE, configuration_at_apply=True, **CALM),
-    "joint": Options(membership=Membership.JOINT, snapshot_chunk=3, **CALM),
-    "joint at apply": Options(membership=Membership.JOINT, configuration_at_apply=True, **CALM),
-    "everything": Options(
+    "figure 2": RaftOptions(),
+    "paced": RaftOptions(max_batch=1),
+    "pipelined": RaftOptions(max_in_flight=4, max_batch=2, conflict_hints=True),
+    "pipelined without hints": RaftOptions(max_in_flight=4, max_batch=2),
+    "hints": RaftOptions(conflict_hints=True, deduplicate=True),
+    "pre-vote": RaftOptions(pre_vote=True),
+    "check quorum": RaftOptions(pre_vote=True, check_quorum=True, stickiness=True),
+    "read index": RaftOptions(reads=ReadMode.READ_INDEX, deduplicate=True),
+    "lease": RaftOptions(reads=ReadMode.LEASE, check_quorum=True),
+    "single": RaftOptions(membership=MembershipMode.SINGLE, snapshot_chunk=3, **CALM),
+    "single at apply": RaftOptions(
+        membership=MembershipMode.SINGLE, configuration_at_apply=True, **CALM
+    ),
+    "joint": RaftOptions(membership=MembershipMode.JOINT, snapshot_chunk=3, **CALM),
+    "joint at apply": RaftOptions(
+        membership=MembershipMode.JOINT, configuration_at_apply=True, **CALM
+    ),
+    "everything": RaftOptions(
         max_in_flight=3,
         max_batch=2,
         conflict_hints=True,
@@ -39,14 +43,14 @@ VARIANTS = {
         pre_vote=True,
         check_quorum=True,
         stickiness=True,
-        reads=Reads.LEASE,
-        membership=Membership.JOINT,
+        reads=ReadMode.LEASE,
+        membership=MembershipMode.JOINT,
         snapshot_chunk=7,
     ),
 }
 
 
-UNTIMED = [name for name, options in VARIANTS.items() if options.reads is not Reads.LEASE]
+UNTIMED = [name for name, options in VARIANTS.items() if options.reads is not ReadMode.LEASE]
 CHAOS: Any = {"faults": replace(FAULTS, slow=0.25, stale=0.05), "hasty": True, "events": 400}
 
 
@@ -57,9 +61,14 @@ class Clockless(Service):
 
 
 def run(
-    seed: int, options: Options, servers: int, faults: Any = FAULTS, events: int = 600, **more: Any
+    seed: int,
+    options: RaftOptions,
+    servers: int,
+    faults: Any = FAULTS,
+    events: int = 600,
+    **more: Any,
 ) -> Service:
-    spare = 0 if options.membership is Membership.NONE else 2
+    spare = 0 if options.membership is MembershipMode.NONE else 2
     kind, events = (
         (Service, 2 * events) if options.sticky or options.pre_vote else (Clockless, events)
     )
@@ -88,10 +97,10 @@ def test_message_loss_alone_does_not_stall_a_follower(variant: str) -> None:
         run(seed, VARIANTS[variant], 3, replace(NO_FAULTS, loss=0.05), events=150)
 
 
-@pytest.mark.parametrize("membership", [Membership.SINGLE, Membership.JOINT])
-def test_removed_servers_disturb_and_do_no_harm(membership: Membership) -> None:
+@pytest.mark.parametrize("membership", [MembershipMode.SINGLE, MembershipMode.JOINT])
+def test_removed_servers_disturb_and_do_no_harm(membership: MembershipMode) -> None:
     for seed in range(6):
-        run(seed, Options(membership=membership, conflict_hints=True), 4, must_settle=False)
+        run(seed, RaftOptions(membership=membership, conflict_hints=True), 4, must_settle=False)
 
 
 def test_the_runs_reach_every_message_and_reply() -> None:
@@ -110,35 +119,37 @@ def test_same_seed_same_events() -> None:
 
 
 FOUND = [
-    Flaw.VOTE_NOT_PERSISTED,
-    Flaw.TERM_NOT_PERSISTED,
-    Flaw.LEADER_SELF_VOTE_LOST,
-    Flaw.FOLLOWER_CLEARS_VOTE_ON_LEADER_DISCOVERY,
-    Flaw.VOTE_NOT_RECORDED,
-    Flaw.MAJORITY_HALF,
-    Flaw.NO_UPTODATE_CHECK,
-    Flaw.UPTODATE_BY_TERM_ONLY,
-    Flaw.TERM_BUMP_KEEPS_VOTE,
-    Flaw.TRUNCATE_UNCONDITIONALLY,
-    Flaw.NO_PREVLOG_TERM_CHECK,
-    Flaw.COMMIT_NOT_MONOTONIC,
-    Flaw.MATCH_NOT_MONOTONIC,
-    Flaw.ACK_OWN_LAST_INDEX,
-    Flaw.STALE_TERM_APPEND_ACCEPTED,
-    Flaw.NEXT_LE_MATCH,
-    Flaw.NO_CLIENT_DEDUP,
+    RaftFlaw.VOTE_NOT_PERSISTED,
+    RaftFlaw.TERM_NOT_PERSISTED,
+    RaftFlaw.LEADER_SELF_VOTE_LOST,
+    RaftFlaw.FOLLOWER_CLEARS_VOTE_ON_LEADER_DISCOVERY,
+    RaftFlaw.VOTE_NOT_RECORDED,
+    RaftFlaw.MAJORITY_HALF,
+    RaftFlaw.NO_UPTODATE_CHECK,
+    RaftFlaw.UPTODATE_BY_TERM_ONLY,
+    RaftFlaw.TERM_BUMP_KEEPS_VOTE,
+    RaftFlaw.TRUNCATE_UNCONDITIONALLY,
+    RaftFlaw.NO_PREVLOG_TERM_CHECK,
+    RaftFlaw.COMMIT_NOT_MONOTONIC,
+    RaftFlaw.MATCH_NOT_MONOTONIC,
+    RaftFlaw.ACK_OWN_LAST_INDEX,
+    RaftFlaw.STALE_TERM_APPEND_ACCEPTED,
+    RaftFlaw.NEXT_LE_MATCH,
+    RaftFlaw.NO_CLIENT_DEDUP,
 ]
 
 
 @pytest.mark.parametrize("flaw", FOUND, ids=lambda flaw: flaw.value)
-def test_the_simulation_can_fail(flaw: Flaw) -> None:
+def test_the_simulation_can_fail(flaw: RaftFlaw) -> None:
     """Most other flaws need a scripted scenario or an exhaustive search."""
-    options = Options(flaws=frozenset({flaw}), deduplicate=True)
-    servers = 4 if flaw is Flaw.MAJORITY_HALF else 3
+    options = RaftOptions(flaws=frozenset({flaw}), deduplicate=True)
+    servers = 4 if flaw is RaftFlaw.MAJORITY_HALF else 3
     failure = first_failure(lambda seed: run(seed, options, servers, **CHAOS), range(30))
     assert "AssertionError" in failure
 
 
 def test_the_simulation_finds_stale_reads() -> None:
-    options = Options(flaws=frozenset({Flaw.LOCAL_READ_AT_LEADER}), reads=Reads.READ_INDEX)
+    options = RaftOptions(
+        flaws=frozenset({RaftFlaw.LOCAL_READ_AT_LEADER}), reads=ReadMode.READ_INDEX
+    )
     assert "stale read" in first_failure(lambda seed: run(seed, options, 3, **CHAOS), range(30))

@@ -15,15 +15,15 @@ from quorate.implementations.raft import (
     Entry,
     InstallSnapshot,
     InstallSnapshotReply,
-    Options,
     Persist,
-    Raft,
+    RaftCore,
+    RaftOptions,
+    RaftTimer,
     Received,
     Restore,
     Send,
     Snapshot,
     TimedOut,
-    Timer,
 )
 from quorate.tests.implementations.raft.cluster import (
     entry,
@@ -42,7 +42,7 @@ def part(index: int, term: int, data: bytes = b"state") -> Snapshot:
     return Snapshot(index, term, ABC, (), data)
 
 
-def installed(core: Raft, message: InstallSnapshot) -> InstallSnapshotReply:
+def installed(core: RaftCore, message: InstallSnapshot) -> InstallSnapshotReply:
     [(to, reply)] = sends(core.handle(Received("b", message)))
     assert to == "b"
     assert isinstance(reply, InstallSnapshotReply)
@@ -106,7 +106,7 @@ def test_append_entries_that_reach_back_behind_the_snapshot_are_taken() -> None:
 # Sending a snapshot
 
 
-def compacted(*, chunk: int | None = None) -> Raft:
+def compacted(*, chunk: int | None = None) -> RaftCore:
     """Leader `a` with a snapshot of entry 1; `c` has answered, `b` has not."""
     core = leader(snapshot_chunk=chunk)
     core.handle(ClientRequest(b"x"))
@@ -117,7 +117,7 @@ def compacted(*, chunk: int | None = None) -> Raft:
 
 def test_a_leader_sends_the_snapshot_to_who_lacks_what_it_covers() -> None:
     core = compacted()
-    messages = dict(sends(core.handle(TimedOut(Timer.HEARTBEAT))))
+    messages = dict(sends(core.handle(TimedOut(RaftTimer.HEARTBEAT))))
     snapshot = Snapshot(1, 1, ABC, (), b"12345")
     assert messages["b"] == InstallSnapshot(1, snapshot, 0, True)
     assert isinstance(messages["c"], AppendEntries)
@@ -125,7 +125,7 @@ def test_a_leader_sends_the_snapshot_to_who_lacks_what_it_covers() -> None:
 
 def test_a_follower_with_the_snapshot_goes_on_with_the_log() -> None:
     core = compacted()
-    core.handle(TimedOut(Timer.HEARTBEAT))
+    core.handle(TimedOut(RaftTimer.HEARTBEAT))
     core.handle(ClientRequest(b"y"))
     effects = core.handle(Received("b", InstallSnapshotReply(1, 1, 5, True)))
     assert sends(effects) == [("b", AppendEntries(1, 1, 1, (entry(1, "y"),), 1))]
@@ -134,7 +134,7 @@ def test_a_follower_with_the_snapshot_goes_on_with_the_log() -> None:
 
 def test_a_snapshot_goes_in_parts_each_after_the_answer_to_the_one_before() -> None:
     core = compacted(chunk=2)
-    core.handle(TimedOut(Timer.HEARTBEAT))
+    core.handle(TimedOut(RaftTimer.HEARTBEAT))
     found = []
     for offset in (2, 4):
         [(_, message)] = sends(
@@ -150,21 +150,21 @@ def test_a_snapshot_goes_in_parts_each_after_the_answer_to_the_one_before() -> N
 
 def test_a_part_that_is_lost_goes_again_with_the_heartbeat() -> None:
     core = compacted(chunk=2)
-    core.handle(TimedOut(Timer.HEARTBEAT))
+    core.handle(TimedOut(RaftTimer.HEARTBEAT))
     core.handle(Received("b", InstallSnapshotReply(1, 1, 2, False)))
-    message = dict(sends(core.handle(TimedOut(Timer.HEARTBEAT))))["b"]
+    message = dict(sends(core.handle(TimedOut(RaftTimer.HEARTBEAT))))["b"]
     assert isinstance(message, InstallSnapshot)
     assert message.offset == 2
 
 
 def test_a_newer_snapshot_begins_anew() -> None:
     core = compacted(chunk=2)
-    core.handle(TimedOut(Timer.HEARTBEAT))
+    core.handle(TimedOut(RaftTimer.HEARTBEAT))
     core.handle(ClientRequest(b"y"))
     core.handle(Received("c", AppendEntriesReply(1, True, 2)))
     core.handle(Compact(2, b"67890"))
     assert not sends(core.handle(Received("b", InstallSnapshotReply(1, 1, 2, False))))[1:]
-    message = dict(sends(core.handle(TimedOut(Timer.HEARTBEAT))))["b"]
+    message = dict(sends(core.handle(TimedOut(RaftTimer.HEARTBEAT))))["b"]
     assert isinstance(message, InstallSnapshot)
     assert (message.part.last_index, message.offset) == (2, 0)
 
@@ -244,7 +244,7 @@ def test_install_a_snapshot_of_what_is_committed_is_ignored() -> None:
 
 
 def test_install_gives_back_the_sessions() -> None:
-    core = follower(options=Options(deduplicate=True))
+    core = follower(options=RaftOptions(deduplicate=True))
     snapshot = Snapshot(3, 1, ABC, (("client", 7),), b"")
     core.handle(Received("b", InstallSnapshot(1, snapshot, 0, True)))
     assert core.sessions == {"client": 7}

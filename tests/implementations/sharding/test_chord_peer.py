@@ -7,14 +7,14 @@ import pytest
 from quorate.implementations.sharding.chord import ChordMember, ChordPointers
 from quorate.implementations.sharding.chord_peer import (
     Answer,
+    ChordPeer,
+    ChordTimer,
     Found,
     Join,
     Joined,
     JoinFailed,
     Notify,
-    Peer,
     Query,
-    Timer,
 )
 from quorate.runtime.contract import (
     CancelTimer,
@@ -31,7 +31,7 @@ FOUND = Found(frozenset({10, 20, 30}))
 
 
 def peer(*events):
-    core = Peer(20, IDS, 2, "life")
+    core = ChordPeer(20, IDS, 2, "life")
     for event in events:
         core.handle(event)
     return core
@@ -41,9 +41,9 @@ def test_a_newcomer_walks_to_its_place_and_waits_until_its_earlier_life_is_forgo
     core = peer(Join(30))
     for asked, row in (("30", (10, 20)), ("10", (20, 30)), ("10", (30, 10))):
         assert core.handle(Received("10", Query(("other", 1)))) == ()
-        assert core.handle(TimedOut(Timer.QUERY))[0] == Send(asked, Query(core.serial))
+        assert core.handle(TimedOut(ChordTimer.QUERY))[0] == Send(asked, Query(core.serial))
         effects = core.handle(Received(asked, Answer(core.serial, row, 0)))
-        assert SetTimer(Timer.NO_ANSWER) in effects
+        assert SetTimer(ChordTimer.NO_ANSWER) in effects
     assert Joined() in effects
     assert core.member.pointers == ChordPointers((30, 10), 10)
 
@@ -51,7 +51,10 @@ def test_a_newcomer_walks_to_its_place_and_waits_until_its_earlier_life_is_forgo
 def test_a_failed_join_is_reported_and_can_be_repeated():
     core = peer(Join(30))
     late = Received("30", Answer(core.serial, (25, 30), 25))
-    assert core.handle(TimedOut(Timer.NO_ANSWER)) == (CancelTimer(Timer.QUERY), JoinFailed(30))
+    assert core.handle(TimedOut(ChordTimer.NO_ANSWER)) == (
+        CancelTimer(ChordTimer.QUERY),
+        JoinFailed(30),
+    )
     assert core.handle(late) == ()
     core.handle(Join(30))
     assert core.handle(late) == ()
@@ -72,10 +75,10 @@ def test_only_the_awaited_answer_counts(sender, serial, row):
 
 
 def test_only_the_predecessor_renews_its_deadline():
-    core, renewed = peer(FOUND), (SetTimer(Timer.NO_NOTIFICATION),)
+    core, renewed = peer(FOUND), (SetTimer(ChordTimer.NO_NOTIFICATION),)
     assert core.handle(Received("10", Notify())) == renewed
     assert core.handle(Received("5", Notify())) == ()
-    core.handle(TimedOut(Timer.NO_NOTIFICATION))
+    core.handle(TimedOut(ChordTimer.NO_NOTIFICATION))
     assert core.handle(Received("5", Notify())) == renewed
     assert core.handle(Received("0", Notify())) == ()
 
@@ -83,7 +86,7 @@ def test_only_the_predecessor_renews_its_deadline():
 @pytest.mark.parametrize(
     ("before", "event"),
     [
-        *(((), TimedOut(timer)) for timer in Timer),
+        *(((), TimedOut(timer)) for timer in ChordTimer),
         *(((), Found(frozenset(base))) for base in ({10, 20}, {1, 2, 3}, {10, 20, IDS})),
         ((), Join(20)),
         ((), Join(-1)),
@@ -104,9 +107,9 @@ def test_an_impossible_event_changes_nothing(before, event):
 
 
 def test_impossible_settings_are_refused():
-    assert Peer(0, 4, 1, "").length == 1
+    assert ChordPeer(0, 4, 1, "").length == 1
     for me, length in ((4, 1), (0, 0)):
         with pytest.raises(LocalError):
-            Peer(me, 4, length, "")
+            ChordPeer(me, 4, length, "")
     with pytest.raises(LocalError, match="does not precede"):
         ChordMember(3, 4).join(0, ChordPointers((1, 2), 2))

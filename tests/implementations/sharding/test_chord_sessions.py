@@ -4,7 +4,7 @@ import pytest
 
 from quorate.harness import StepRefused
 from quorate.implementations.sharding.adapters.chord_system import SimulatedChord
-from quorate.implementations.sharding.chord_peer import Answer, Join, Notify, Query, Timer
+from quorate.implementations.sharding.chord_peer import Answer, ChordTimer, Join, Notify, Query
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
 
@@ -16,7 +16,7 @@ def ring():
 
 def query(ring, name, *, arrives=True):
     asked = str(ring.sites[name].core.asked)
-    ring.run_out(name, Timer.QUERY)
+    ring.run_out(name, ChordTimer.QUERY)
     ring.pass_on(name, asked, Query)
     if arrives:
         ring.pass_on(asked, name, Answer)
@@ -30,16 +30,16 @@ def test_no_failure_takes_the_base_or_all_of_a_list_under_way(ring):
         ring.feed(str(node), Join(node - 1))
         query(ring, str(node))
     assert ring.unsettled()
-    ring.run_out("2", Timer.NOTIFY)
+    ring.run_out("2", ChordTimer.NOTIFY)
     ring.pass_on("2", "3", Notify)
     for name in "11000":
         query(ring, name)
     query(ring, "0", arrives=False)  # The answer offers 0 the list (1, 2).
-    ring.run_out("0", Timer.NO_ANSWER)  # Postponed, since 1 is a member.
+    ring.run_out("0", ChordTimer.NO_ANSWER)  # Postponed, since 1 is a member.
     ring.fail_if_spare(1)
     with pytest.raises(StepRefused):
         ring.fail_if_spare(2)
-    ring.run_out("0", Timer.NO_ANSWER)
+    ring.run_out("0", ChordTimer.NO_ANSWER)
     ring.fail_if_spare(2)
     assert set(ring.members()) == ring.base
     assert not ring.sites["2"].timers

@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate.implementations.sharding import Give, Put, Shard
+from quorate.implementations.sharding import Give, Put, ShardServer
 from quorate.runtime.contract import LocalError, Received
 from quorate.tests.depth import by_depth
 from quorate.tests.implementations.conforming import check_edges, pair, violation
@@ -17,7 +17,7 @@ def test_five_nodes_in_simulation():
 
 
 def test_only_the_heir_serves_the_data():
-    old, new = Shard("a", "a"), Shard("b", "a")
+    old, new = ShardServer("a", "a"), ShardServer("b", "a")
     old.handle(Put("x", "one"))
     old.handle(Put("y", "two"))
     _, sent, _ = old.handle(Give("b"))

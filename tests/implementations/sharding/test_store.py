@@ -10,12 +10,12 @@ import pytest
 
 from quorate.implementations.sharding import (
     STORE_CODEC,
-    Directory,
     Done,
     Publish,
     Read,
     Redirect,
     Ring,
+    ShardDirectory,
     StoreNode,
     TokenPlacement,
     Unknown,
@@ -51,7 +51,7 @@ class Cluster:
 
     def __init__(self):
         self.logs, self.timers = defaultdict(MemoryLog), defaultdict(set)
-        self.cores, self.flying, self.answers = {"directory": Directory(arcs=1)}, [], []
+        self.cores, self.flying, self.answers = {"directory": ShardDirectory(arcs=1)}, [], []
         for name in "abcd":
             self.restart(name)
         self.move("ab")
@@ -228,7 +228,7 @@ def test_the_queue_has_a_limit(cluster):
 
 
 def test_a_restarted_directory_keeps_its_arcs(cluster):
-    directory = Directory(cluster.records("directory"))
+    directory = ShardDirectory(cluster.records("directory"))
     directory.handle(Publish(replace(Ring.of(["a"]), version=1)))
     assert [view.arcs for view in directory.views] == [1, 1]
 
@@ -247,8 +247,8 @@ def test_tokens_skip_strangers_and_second_tokens():
 @pytest.mark.parametrize(
     ("call", "words"),
     [
-        (lambda: Directory(arcs=0), "power of two"),
-        (lambda: Directory(arcs=3), "power of two"),
+        (lambda: ShardDirectory(arcs=0), "power of two"),
+        (lambda: ShardDirectory(arcs=3), "power of two"),
         (lambda: TokenPlacement({}, arcs=0), "power of two"),
         (lambda: TokenPlacement({}, arcs=3), "power of two"),
         (lambda: TokenPlacement({}, arcs=1, copies=0), "copies"),

@@ -8,12 +8,12 @@ import pytest
 from quorate.harness.simulation import Faults
 from quorate.implementations.sharding import (
     STORE_CODEC,
-    Directory,
     Done,
     Publish,
     Read,
     Redirect,
     Ring,
+    ShardDirectory,
     StoreNode,
     Unknown,
     Write,
@@ -52,7 +52,7 @@ class Cluster(Deployment):
 
     def recover(self, name, log):
         if name == self.names[0]:
-            return Directory(self.load(log), arcs=16), ()
+            return ShardDirectory(self.load(log), arcs=16), ()
         node = StoreNode(name, self.load(log), directory=self.names[0], flaws=self.flawed)
         return node, node.handle(Start())
 

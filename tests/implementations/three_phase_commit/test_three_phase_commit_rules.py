@@ -16,7 +16,6 @@ from quorate.implementations.three_phase_commit import (
     Decision,
     DecisionRequest,
     Effect,
-    Entered,
     Event,
     Following,
     GiveUp,
@@ -31,7 +30,8 @@ from quorate.implementations.three_phase_commit import (
     Send,
     SetTimer,
     SiteDown,
-    State,
+    SiteState,
+    StateRecord,
     StateReport,
     StateRequest,
     TakeOver,
@@ -50,14 +50,14 @@ COMMIT, ABORT = Decision.COMMIT, Decision.ABORT
 SITES = ("P1", "P2", "P3")
 
 
-def entered(state: State) -> Entered:
+def entered(state: SiteState) -> StateRecord:
     """The record of a participant of t."""
-    return Entered("t", state, "C", SITES)
+    return StateRecord("t", state, "C", SITES)
 
 
-def begun(state: State) -> Entered:
+def begun(state: SiteState) -> StateRecord:
     """The record of the coordinator of t."""
-    return Entered("t", state, "C", ("P1", "P2"))
+    return StateRecord("t", state, "C", ("P1", "P2"))
 
 
 def coordinator() -> Coordinator:
@@ -82,7 +82,7 @@ def voter(site: str) -> Participant:
     return core
 
 
-def state_of(core: Coordinator | Participant, name: str = "t") -> State:
+def state_of(core: Coordinator | Participant, name: str = "t") -> SiteState:
     known = core.state(name)
     assert known is not None
     return known.state
@@ -103,7 +103,7 @@ def test_the_coordinator_asks_all_participants_to_vote() -> None:
     effects = Coordinator("C").handle(Begin("t", ("P1", "P2")))
     request = VoteRequest("t", ("P1", "P2"))
     assert effects == (
-        Persist(begun(State.UNCERTAIN)),
+        Persist(begun(SiteState.UNCERTAIN)),
         Send("P1", request),
         Send("P2", request),
         SetTimer("t"),
@@ -114,7 +114,7 @@ def test_a_yes_vote_is_logged_and_binds() -> None:
     core = Participant("P1")
     assert received(core, "C", VoteRequest("t", SITES)) == (AskVote("t"),)
     assert core.handle(VoteCast("t", yes=True)) == (
-        Persist(entered(State.UNCERTAIN)),
+        Persist(entered(SiteState.UNCERTAIN)),
         Send("C", Vote("t", True)),
         SetTimer("t"),
     )
@@ -127,11 +127,11 @@ def test_a_no_vote_decides_abort_at_once() -> None:
     received(core, "C", VoteRequest("t", SITES))
     effects = core.handle(VoteCast("t", yes=False))
     assert effects == (
-        Persist(entered(State.ABORTED)),
+        Persist(entered(SiteState.ABORTED)),
         Send("C", Vote("t", False)),
         Notify("t", ABORT),
     )
-    assert state_of(core) is State.ABORTED
+    assert state_of(core) is SiteState.ABORTED
 
 
 def test_one_no_vote_aborts_the_transaction() -> None:
@@ -184,7 +184,7 @@ def test_a_failure_notice_counts_for_its_site_alone() -> None:
 def test_pre_commit_prepares_and_is_acknowledged() -> None:
     effects = received(voter("P1"), "C", PreCommit("t"))
     assert effects == (
-        Persist(entered(State.PREPARED)),
+        Persist(entered(SiteState.PREPARED)),
         Send("C", Acknowledge("t")),
         SetTimer("t"),
     )
@@ -193,13 +193,13 @@ def test_pre_commit_prepares_and_is_acknowledged() -> None:
 @pytest.mark.parametrize("decision", [COMMIT, ABORT])
 def test_a_decision_is_logged_and_told_to_the_application(decision: Decision) -> None:
     effects = received(voter("P1"), "C", Decide("t", decision))
-    state = State.COMMITTED if decision is COMMIT else State.ABORTED
+    state = SiteState.COMMITTED if decision is COMMIT else SiteState.ABORTED
     assert effects == (Persist(entered(state)), Notify("t", decision), CancelTimer("t"))
 
 
 def test_whoever_has_not_voted_may_abort_alone_and_then_votes_no() -> None:
     core = Participant("P1")
-    record = Persist(Entered("t", State.ABORTED))
+    record = Persist(StateRecord("t", SiteState.ABORTED))
     assert core.handle(GiveUp("t")) == (record, Notify("t", ABORT))
     assert sent(received(core, "C", VoteRequest("t", SITES))) == {("C", Vote("t", False))}
 
@@ -222,7 +222,7 @@ def test_whoever_has_not_voted_may_abort_alone_and_then_votes_no() -> None:
     ],
 )
 def test_the_termination_rule(states: str, ruling: TerminationAction) -> None:
-    assert rule(map(State, states), frozenset()) is ruling
+    assert rule(map(SiteState, states), frozenset()) is ruling
 
 
 @pytest.mark.parametrize(
@@ -234,7 +234,7 @@ def test_the_termination_rule(states: str, ruling: TerminationAction) -> None:
     ],
 )
 def test_what_the_flaws_make_of_the_rule(flaw: str, states: str, ruling: TerminationAction) -> None:
-    assert rule(map(State, states), frozenset({flaw})) is ruling
+    assert rule(map(SiteState, states), frozenset({flaw})) is ruling
 
 
 def test_the_first_in_line_takes_over_and_asks_those_after_it() -> None:
@@ -272,8 +272,8 @@ def test_a_backup_prepares_the_uncertain_before_it_commits() -> None:
     core = voter("P1")
     received(core, "C", PreCommit("t"))
     core.handle(TimedOut("t"))
-    received(core, "P2", StateReport("t", State.UNCERTAIN))
-    effects = received(core, "P3", StateReport("t", State.PREPARED))
+    received(core, "P2", StateReport("t", SiteState.UNCERTAIN))
+    effects = received(core, "P3", StateReport("t", SiteState.PREPARED))
     assert sent(effects) == {("P2", PreCommit("t"))}
     effects = received(core, "P2", Acknowledge("t"))
     assert sent(effects) == {("P2", Decide("t", COMMIT)), ("P3", Decide("t", COMMIT))}
@@ -283,34 +283,34 @@ def test_an_uncertain_backup_prepares_itself_too() -> None:
     core = voter("P2")
     core.handle(TimedOut("t"))
     core.handle(TimedOut("t"))
-    assert Notify("t", COMMIT) in received(core, "P3", StateReport("t", State.PREPARED))
+    assert Notify("t", COMMIT) in received(core, "P3", StateReport("t", SiteState.PREPARED))
     core = voter("P1")
     core.handle(TimedOut("t"))
-    received(core, "P2", StateReport("t", State.PREPARED))
-    effects = received(core, "P3", StateReport("t", State.UNCERTAIN))
-    assert effects[0] == Persist(entered(State.PREPARED))
+    received(core, "P2", StateReport("t", SiteState.PREPARED))
+    effects = received(core, "P3", StateReport("t", SiteState.UNCERTAIN))
+    assert effects[0] == Persist(entered(SiteState.PREPARED))
 
 
 def test_a_backup_does_not_wait_for_the_silent() -> None:
     core = voter("P1")
     core.handle(TimedOut("t"))
-    received(core, "P2", StateReport("t", State.PREPARED))
+    received(core, "P2", StateReport("t", SiteState.PREPARED))
     assert Notify("t", COMMIT) in core.handle(TimedOut("t"))
 
 
 def test_after_answering_a_backup_the_old_coordinator_comes_too_late() -> None:
     core = voter("P2")
     effects = received(core, "P1", StateRequest("t"))
-    assert sent(effects) == {("P1", StateReport("t", State.UNCERTAIN))}
+    assert sent(effects) == {("P1", StateReport("t", SiteState.UNCERTAIN))}
     assert received(core, "C", PreCommit("t")) == ()
-    assert state_of(core) is State.UNCERTAIN
+    assert state_of(core) is SiteState.UNCERTAIN
     assert sent(received(core, "P1", PreCommit("t"))) == {("P1", Acknowledge("t"))}
 
 
 def test_whoever_has_not_voted_aborts_when_it_is_asked() -> None:
     core = Participant("P2")
     effects = received(core, "P1", StateRequest("t"))
-    assert sent(effects) == {("P1", StateReport("t", State.ABORTED))}
+    assert sent(effects) == {("P1", StateReport("t", SiteState.ABORTED))}
     core = Participant("P2")
     received(core, "C", VoteRequest("t", SITES))
     effects = received(core, "P1", DecisionRequest("t"))
@@ -327,12 +327,14 @@ def test_only_the_decided_answer_for_the_decision() -> None:
 # Recovery: Skeen and Stonebraker 1983; BHG 7.5.
 
 
-VOTED = (entered(State.UNCERTAIN),)
-PREPARED = (*VOTED, entered(State.PREPARED))
+VOTED = (entered(SiteState.UNCERTAIN),)
+PREPARED = (*VOTED, entered(SiteState.PREPARED))
 
 
 @pytest.mark.parametrize("records", [VOTED, PREPARED])
-def test_a_participant_that_voted_yes_does_not_recover_alone(records: tuple[Entered, ...]) -> None:
+def test_a_participant_that_voted_yes_does_not_recover_alone(
+    records: tuple[StateRecord, ...],
+) -> None:
     core, effects = Participant.recover("P1", records)
     asked = {(site, DecisionRequest("t")) for site in ("C", "P2", "P3")}
     assert sent(effects) == asked
@@ -351,7 +353,7 @@ def test_a_participant_that_voted_yes_does_not_recover_alone(records: tuple[Ente
     ],
 )
 def test_what_the_flaws_make_of_recovery(
-    flaw: str, records: tuple[Entered, ...], decision: Decision
+    flaw: str, records: tuple[StateRecord, ...], decision: Decision
 ) -> None:
     _, effects = Participant.recover("P1", records, flaws=[flaw])
     assert effects[1:] == (Notify("t", decision),)
@@ -361,28 +363,30 @@ def test_what_the_flaws_make_of_recovery(
     ("states", "voted"), [("w", True), ("wp", True), ("wa", True), ("a", False)]
 )
 def test_a_participant_remembers_whether_it_voted(states: str, voted: bool) -> None:
-    core, _ = Participant.recover("P1", [entered(State(state)) for state in states])
+    core, _ = Participant.recover("P1", [entered(SiteState(state)) for state in states])
     known = core.state("t")
     assert known is not None
     assert known.voted is voted
 
 
 def test_a_decided_participant_recovers_with_its_decision() -> None:
-    core, effects = Participant.recover("P1", (*PREPARED, entered(State.COMMITTED)))
+    core, effects = Participant.recover("P1", (*PREPARED, entered(SiteState.COMMITTED)))
     assert effects == (Notify("t", COMMIT),)
-    report = StateReport("t", State.COMMITTED)
+    report = StateReport("t", SiteState.COMMITTED)
     assert sent(received(core, "P2", StateRequest("t"))) == {("P2", report)}
 
 
 def test_a_coordinator_without_pre_commit_in_its_log_aborts() -> None:
-    core, effects = Coordinator.recover("C", [begun(State.UNCERTAIN)])
-    assert effects[0] == Persist(begun(State.ABORTED))
+    core, effects = Coordinator.recover("C", [begun(SiteState.UNCERTAIN)])
+    assert effects[0] == Persist(begun(SiteState.ABORTED))
     assert Notify("t", ABORT) in effects
-    assert state_of(core) is State.ABORTED
+    assert state_of(core) is SiteState.ABORTED
 
 
 def test_a_coordinator_with_pre_commit_in_its_log_asks() -> None:
-    core, effects = Coordinator.recover("C", [begun(State.UNCERTAIN), begun(State.PREPARED)])
+    core, effects = Coordinator.recover(
+        "C", [begun(SiteState.UNCERTAIN), begun(SiteState.PREPARED)]
+    )
     asked = {("P1", DecisionRequest("t")), ("P2", DecisionRequest("t"))}
     assert sent(effects) == asked
     assert received(core, "P1", Acknowledge("t")) == ()
@@ -393,7 +397,7 @@ def test_a_coordinator_with_pre_commit_in_its_log_asks() -> None:
 
 
 def test_a_decided_coordinator_sends_its_decision_again() -> None:
-    _, effects = Coordinator.recover("C", [begun(State.UNCERTAIN), begun(State.COMMITTED)])
+    _, effects = Coordinator.recover("C", [begun(SiteState.UNCERTAIN), begun(SiteState.COMMITTED)])
     assert ("P2", Decide("t", COMMIT)) in sent(effects)
 
 
@@ -409,7 +413,7 @@ def test_a_site_recovers_from_a_log_on_disk_that_both_roles_share(tmp_path: Path
     taking_part, _ = Participant.recover("P1", records)
     assert leading.state("t") is None
     assert taking_part.state("own") is None
-    assert state_of(taking_part) is State.UNCERTAIN
+    assert state_of(taking_part) is SiteState.UNCERTAIN
     assert Notify("own", ABORT) in effects
 
 
@@ -462,7 +466,7 @@ def test_duplicates_change_nothing_at_the_coordinator() -> None:
     assert votes_yes(core, "P2") == ()
 
 
-def backup(*told: tuple[str, State]) -> Participant:
+def backup(*told: tuple[str, SiteState]) -> Participant:
     """P1, which has taken over, and heard of the states of others."""
     core = voter("P1")
     core.handle(TimedOut("t"))
@@ -474,8 +478,8 @@ def backup(*told: tuple[str, State]) -> Participant:
 @pytest.mark.parametrize(
     ("core", "late"),
     [
-        (backup(("P2", State.UNCERTAIN)), StateReport("t", State.UNCERTAIN)),
-        (backup(("P2", State.PREPARED), ("P3", State.UNCERTAIN)), Acknowledge("t")),
+        (backup(("P2", SiteState.UNCERTAIN)), StateReport("t", SiteState.UNCERTAIN)),
+        (backup(("P2", SiteState.PREPARED), ("P3", SiteState.UNCERTAIN)), Acknowledge("t")),
     ],
 )
 def test_an_answer_that_comes_after_the_decision_changes_nothing(
@@ -491,7 +495,7 @@ def test_a_backup_waits_for_no_site_that_is_down() -> None:
     core = backup()
     assert core.handle(SiteDown("P2")) == (SetTimer("t"),)
     assert Notify("t", ABORT) in core.handle(SiteDown("P3"))
-    core = backup(("P2", State.PREPARED), ("P3", State.UNCERTAIN))
+    core = backup(("P2", SiteState.PREPARED), ("P3", SiteState.UNCERTAIN))
     assert Notify("t", COMMIT) in core.handle(SiteDown("P3"))
 
 
@@ -509,7 +513,7 @@ def settled(decision: Decision) -> Participant:
         (coordinator(), Begin("u", ("P1", "P1")), LocalError),
         (coordinator(), Begin("u", ("P1", "C")), LocalError),
         (coordinator(), TimedOut("u"), LocalError),
-        (Coordinator.recover("C", [begun(State.COMMITTED)])[0], TimedOut("t"), LocalError),
+        (Coordinator.recover("C", [begun(SiteState.COMMITTED)])[0], TimedOut("t"), LocalError),
         (coordinator(), VoteCast("t", yes=True), LocalError),
         (coordinator(), Received("P1", Vote("u", yes=True)), RemoteError),
         (coordinator(), Received("P9", Vote("t", yes=True)), RemoteError),
@@ -522,7 +526,7 @@ def settled(decision: Decision) -> Participant:
         (voter("P2"), TimedOut("u"), LocalError),
         (voter("P2"), Received("C", PreCommit("u")), RemoteError),
         (voter("P2"), Received("C", Decide("u", COMMIT)), RemoteError),
-        (voter("P2"), Received("P1", StateReport("u", State.UNCERTAIN)), RemoteError),
+        (voter("P2"), Received("P1", StateReport("u", SiteState.UNCERTAIN)), RemoteError),
         (voter("P2"), Received("C", VoteRequest("u", ("P1",))), RemoteError),
         (voter("P2"), Received("P9", StateRequest("t")), RemoteError),
         (voter("P2"), Received("P1", Vote("t", yes=True)), RemoteError),
@@ -545,7 +549,7 @@ def test_a_no_after_a_yes_is_refused() -> None:
     votes_yes(core, "P1")
     with pytest.raises(RemoteError, match="after it voted yes"):
         received(core, "P1", Vote("t", yes=False))
-    assert state_of(core) is State.UNCERTAIN
+    assert state_of(core) is SiteState.UNCERTAIN
 
 
 def test_transactions_do_not_touch_each_other() -> None:
@@ -554,9 +558,9 @@ def test_transactions_do_not_touch_each_other() -> None:
     core.handle(VoteCast("u", yes=False))
     received(core, "D", VoteRequest("v", ("P1",)))
     assert [state_of(core, name) for name in ("t", "u", "v")] == [
-        State.UNCERTAIN,
-        State.ABORTED,
-        State.INITIAL,
+        SiteState.UNCERTAIN,
+        SiteState.ABORTED,
+        SiteState.INITIAL,
     ]
     known = core.state("t")
     assert known is not None

@@ -13,20 +13,20 @@ from quorate.implementations.two_phase_commit import (
     DecisionNotice,
     DecisionRequest,
     Ended,
-    Flaw,
     Forget,
     LocalError,
-    Options,
     Received,
     RemoteError,
     Send,
     SetTimer,
     TakeOver,
     TimedOut,
+    TimerKind,
+    TwoPhaseFlaw,
+    TwoPhaseOptions,
     Uncertain,
     Vote,
     VoteReply,
-    Wait,
 )
 
 T = "t"
@@ -36,12 +36,12 @@ ABORT = DecisionNotice(T, Decision.ABORT)
 ASKS = (
     Send("p1", DecisionRequest(T)),
     Send("p2", DecisionRequest(T)),
-    SetTimer(T, Wait.REPORTS),
+    SetTimer(T, TimerKind.REPORTS),
 )
-FLAWED = Options(flaws=frozenset({Flaw.BACKUP_TM_READS_STATE}))
+FLAWED = TwoPhaseOptions(flaws=frozenset({TwoPhaseFlaw.BACKUP_TM_READS_STATE}))
 
 
-def after(*events: BackupEvent, options: Options | None = None) -> BackupCoordinator:
+def after(*events: BackupEvent, options: TwoPhaseOptions | None = None) -> BackupCoordinator:
     core = BackupCoordinator(options)
     assert core.handle(TakeOver(T, BOTH)) == ASKS
     for event in events:

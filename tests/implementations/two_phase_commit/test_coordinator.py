@@ -19,11 +19,9 @@ from quorate.implementations.two_phase_commit import (
     Effect,
     Ended,
     EndRecord,
-    Flaw,
     LocalError,
-    Options,
     Persist,
-    Presumption,
+    PresumedOutcome,
     Proceed,
     ProceedWhenSent,
     Received,
@@ -32,13 +30,15 @@ from quorate.implementations.two_phase_commit import (
     Send,
     SetTimer,
     StartRecord,
-    Termination,
+    TerminationMode,
     TimedOut,
+    TimerKind,
+    TwoPhaseFlaw,
+    TwoPhaseOptions,
     Uncertain,
     Vote,
     VoteReply,
     VoteRequest,
-    Wait,
     YesRecord,
 )
 
@@ -62,7 +62,7 @@ def vote(name: str, value: Vote = Vote.YES, transaction: str = T) -> Received:
     return Received(name, VoteReply(transaction, value))
 
 
-def after(*events: CoordinatorEvent, options: Options | None = None) -> Coordinator:
+def after(*events: CoordinatorEvent, options: TwoPhaseOptions | None = None) -> Coordinator:
     core = Coordinator(options)
     core.handle(Request(T, BOTH))
     for event in events:
@@ -85,7 +85,7 @@ def test_request_forces_the_start_record_then_asks_every_participant() -> None:
         Persist(START, forced=True),
         Send("p1", ASKED),
         Send("p2", ASKED),
-        SetTimer(T, Wait.VOTES),
+        SetTimer(T, TimerKind.VOTES),
     )
 
 
@@ -102,7 +102,7 @@ def test_all_yes_is_commit_forced_before_it_is_sent() -> None:
         Send("p1", COMMIT),
         Send("p2", COMMIT),
         Decided(T, Decision.COMMIT),
-        SetTimer(T, Wait.ACKNOWLEDGEMENTS),
+        SetTimer(T, TimerKind.ACKNOWLEDGEMENTS),
     )
 
 
@@ -113,7 +113,7 @@ def test_one_no_is_abort_and_the_no_voter_is_not_told() -> None:
         Persist(aborted(), forced=True),
         Send("p1", ABORT),
         Decided(T, Decision.ABORT),
-        SetTimer(T, Wait.ACKNOWLEDGEMENTS),
+        SetTimer(T, TimerKind.ACKNOWLEDGEMENTS),
     )
 
 
@@ -138,7 +138,7 @@ def test_time_out_waiting_for_votes_is_abort() -> None:
 
 def test_time_out_waiting_for_acknowledgements_repeats_the_decision() -> None:
     core = after(*ALL_YES, Decide(T), Received("p1", Acknowledgement(T)))
-    again = (Send("p2", COMMIT), SetTimer(T, Wait.ACKNOWLEDGEMENTS))
+    again = (Send("p2", COMMIT), SetTimer(T, TimerKind.ACKNOWLEDGEMENTS))
     assert core.handle(TimedOut(T)) == again
 
 
@@ -175,7 +175,7 @@ def test_recovery_aborts_what_was_started_and_not_decided() -> None:
         Send("p1", ABORT),
         Send("p2", ABORT),
         Decided(T, Decision.ABORT),
-        SetTimer(T, Wait.ACKNOWLEDGEMENTS),
+        SetTimer(T, TimerKind.ACKNOWLEDGEMENTS),
     )
     assert core.transactions[T].decision is Decision.ABORT
 
@@ -187,7 +187,7 @@ def test_recovery_sends_a_decision_again_and_tells_the_application(decision: Dec
         Send("p1", DecisionNotice(T, decision)),
         Send("p2", DecisionNotice(T, decision)),
         Decided(T, decision),
-        SetTimer(T, Wait.ACKNOWLEDGEMENTS),
+        SetTimer(T, TimerKind.ACKNOWLEDGEMENTS),
     )
     assert core.handle(Received("p1", Acknowledgement(T))) == ()
 
@@ -205,7 +205,7 @@ def test_recovery_refuses_the_log_of_a_participant() -> None:
 
 # presumed abort (Mohan et al., section 3)
 
-PRESUMED_ABORT = Options(Presumption.ABORT)
+PRESUMED_ABORT = TwoPhaseOptions(PresumedOutcome.ABORT)
 
 
 def test_presumed_abort_writes_no_start_record() -> None:
@@ -229,7 +229,7 @@ def test_presumed_abort_forces_a_commit_with_the_participants_and_awaits_everybo
     core = after(*ALL_YES, options=PRESUMED_ABORT)
     effects = core.handle(Decide(T))
     assert effects[0] == Persist(committed(), forced=True)
-    assert effects[-1] == SetTimer(T, Wait.ACKNOWLEDGEMENTS)
+    assert effects[-1] == SetTimer(T, TimerKind.ACKNOWLEDGEMENTS)
 
 
 def test_presumed_abort_recovers_the_participants_from_the_commit_record() -> None:
@@ -239,7 +239,7 @@ def test_presumed_abort_recovers_the_participants_from_the_commit_record() -> No
 
 # presumed commit (Mohan et al., section 4)
 
-PRESUMED_COMMIT = Options(Presumption.COMMIT)
+PRESUMED_COMMIT = TwoPhaseOptions(PresumedOutcome.COMMIT)
 
 
 def test_presumed_commit_forces_the_collecting_record_before_asking() -> None:
@@ -281,7 +281,7 @@ def test_presumed_commit_recovers_a_commit_as_forgotten() -> None:
 
 # the forwarding variant (Babaoglu and Toueg 1993)
 
-FORWARDING = Options(termination=Termination.FORWARDING)
+FORWARDING = TwoPhaseOptions(termination=TerminationMode.FORWARDING)
 
 
 def test_forwarding_tells_everybody_before_it_decides() -> None:
@@ -303,7 +303,7 @@ def test_forwarding_asks_after_a_crash_because_somebody_may_have_been_told() -> 
 
 
 def test_forwarding_does_not_presume_abort_of_a_commit_that_it_may_have_told() -> None:
-    options = Options(Presumption.ABORT, Termination.FORWARDING)
+    options = TwoPhaseOptions(PresumedOutcome.ABORT, TerminationMode.FORWARDING)
     core = Coordinator(options)
     events = (Request(T, START.participants), *ALL_YES, Decide(T))
     effects = [effect for event in events for effect in core.handle(event)]
@@ -391,12 +391,14 @@ def test_transactions_do_not_meet() -> None:
 # flaws
 
 
-def flawed(flaw: Flaw, presumption: Presumption = Presumption.NOTHING) -> Options:
-    return Options(presumption, flaws=frozenset({flaw}))
+def flawed(
+    flaw: TwoPhaseFlaw, presumption: PresumedOutcome = PresumedOutcome.NOTHING
+) -> TwoPhaseOptions:
+    return TwoPhaseOptions(presumption, flaws=frozenset({flaw}))
 
 
 def test_flaw_decision_not_forced() -> None:
-    effects = after(*ALL_YES, options=flawed(Flaw.DECISION_NOT_FORCED)).handle(Decide(T))
+    effects = after(*ALL_YES, options=flawed(TwoPhaseFlaw.DECISION_NOT_FORCED)).handle(Decide(T))
     assert effects[:3] == (
         Send("p1", COMMIT),
         Send("p2", COMMIT),
@@ -405,18 +407,18 @@ def test_flaw_decision_not_forced() -> None:
 
 
 def test_flaw_missing_vote() -> None:
-    core = after(options=flawed(Flaw.MISSING_VOTE))
+    core = after(options=flawed(TwoPhaseFlaw.MISSING_VOTE))
     assert core.handle(vote("p1")) == (CancelTimer(T), DecisionReady(T))
     assert Decided(T, Decision.COMMIT) in core.handle(Decide(T))
 
 
 def test_flaw_presumed_abort_forgets_commit() -> None:
-    options = flawed(Flaw.PRESUMED_ABORT_FORGETS_COMMIT, Presumption.ABORT)
+    options = flawed(TwoPhaseFlaw.PRESUMED_ABORT_FORGETS_COMMIT, PresumedOutcome.ABORT)
     core = after(*ALL_YES, Decide(T), options=options)
     assert core.handle(Received("p1", DecisionRequest(T))) == (Send("p1", ABORT),)
 
 
 def test_flaw_presumed_commit_no_collecting_record() -> None:
-    options = flawed(Flaw.PRESUMED_COMMIT_NO_COLLECTING_RECORD, Presumption.COMMIT)
+    options = flawed(TwoPhaseFlaw.PRESUMED_COMMIT_NO_COLLECTING_RECORD, PresumedOutcome.COMMIT)
     effects = Coordinator(options).handle(Request(T, BOTH))
     assert not [effect for effect in effects if isinstance(effect, Persist)]

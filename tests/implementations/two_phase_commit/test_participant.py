@@ -16,14 +16,12 @@ from quorate.implementations.two_phase_commit import (
     Effect,
     Ended,
     Enlist,
-    Flaw,
     Forget,
     LocalError,
-    Options,
     Participant,
     ParticipantEvent,
     Persist,
-    Presumption,
+    PresumedOutcome,
     Proceed,
     ProceedWhenSent,
     Received,
@@ -32,14 +30,16 @@ from quorate.implementations.two_phase_commit import (
     Send,
     SetTimer,
     StartRecord,
-    Termination,
+    TerminationMode,
     TimedOut,
+    TimerKind,
+    TwoPhaseFlaw,
+    TwoPhaseOptions,
     Uncertain,
     Vote,
     VoteReply,
     VoteRequest,
     VoteRequested,
-    Wait,
     YesRecord,
 )
 
@@ -57,7 +57,7 @@ UNCERTAIN: tuple[ParticipantEvent, ...] = (ASKED, YES)
 ASKS_EVERYBODY: tuple[Effect, ...] = (
     Send("c", DecisionRequest(T)),
     Send("p2", DecisionRequest(T)),
-    SetTimer(T, Wait.DECISION),
+    SetTimer(T, TimerKind.DECISION),
 )
 
 
@@ -69,7 +69,7 @@ def deciding(decision: Decision, *, forced: bool = True) -> tuple[Effect, ...]:
     return (Persist(record(decision), forced), CancelTimer(T), Decided(T, decision))
 
 
-def after(*events: ParticipantEvent, options: Options | None = None) -> Participant:
+def after(*events: ParticipantEvent, options: TwoPhaseOptions | None = None) -> Participant:
     core = Participant("p1", options)
     core.handle(Enlist(T, "c"))
     for event in events:
@@ -81,7 +81,7 @@ def after(*events: ParticipantEvent, options: Options | None = None) -> Particip
 
 
 def test_work_waits_for_the_vote_request() -> None:
-    assert Participant("p1").handle(Enlist(T, "c")) == (SetTimer(T, Wait.VOTE_REQUEST),)
+    assert Participant("p1").handle(Enlist(T, "c")) == (SetTimer(T, TimerKind.VOTE_REQUEST),)
 
 
 def test_a_vote_request_asks_the_application() -> None:
@@ -92,7 +92,7 @@ def test_the_yes_record_is_forced_before_yes_is_sent() -> None:
     assert after(ASKED).handle(YES) == (
         Persist(YES_RECORD, forced=True),
         Send("c", VoteReply(T, Vote.YES)),
-        SetTimer(T, Wait.DECISION),
+        SetTimer(T, TimerKind.DECISION),
     )
 
 
@@ -213,35 +213,35 @@ def test_recovery_refuses_the_log_of_a_coordinator() -> None:
 
 @pytest.mark.parametrize(
     ("presumption", "decision"),
-    [(Presumption.ABORT, Decision.ABORT), (Presumption.COMMIT, Decision.COMMIT)],
+    [(PresumedOutcome.ABORT, Decision.ABORT), (PresumedOutcome.COMMIT, Decision.COMMIT)],
 )
 def test_the_presumed_decision_is_neither_forced_nor_acknowledged(
-    presumption: Presumption, decision: Decision
+    presumption: PresumedOutcome, decision: Decision
 ) -> None:
-    core = after(*UNCERTAIN, options=Options(presumption))
+    core = after(*UNCERTAIN, options=TwoPhaseOptions(presumption))
     assert core.handle(FROM_C[decision]) == deciding(decision, forced=False)
 
 
 @pytest.mark.parametrize(
     ("presumption", "decision"),
-    [(Presumption.ABORT, Decision.COMMIT), (Presumption.COMMIT, Decision.ABORT)],
+    [(PresumedOutcome.ABORT, Decision.COMMIT), (PresumedOutcome.COMMIT, Decision.ABORT)],
 )
 def test_the_other_decision_is_forced_and_acknowledged(
-    presumption: Presumption, decision: Decision
+    presumption: PresumedOutcome, decision: Decision
 ) -> None:
-    core = after(*UNCERTAIN, options=Options(presumption))
+    core = after(*UNCERTAIN, options=TwoPhaseOptions(presumption))
     assert core.handle(FROM_C[decision]) == (*deciding(decision), ACKNOWLEDGED)
 
 
 def test_an_abort_without_a_yes_record_is_forced_even_under_presumed_abort() -> None:
     """A crash would forget it, and a copy of the vote request would find us free to vote Yes."""
-    core = after(options=Options(Presumption.ABORT))
+    core = after(options=TwoPhaseOptions(PresumedOutcome.ABORT))
     assert core.handle(TimedOut(T)) == deciding(Decision.ABORT, forced=True)
 
 
 # the forwarding variant (Babaoglu and Toueg 1993)
 
-FORWARDING = Options(termination=Termination.FORWARDING)
+FORWARDING = TwoPhaseOptions(termination=TerminationMode.FORWARDING)
 
 
 def test_forwarding_tells_the_others_before_it_decides() -> None:
@@ -311,7 +311,7 @@ def test_a_forgotten_outcome_is_still_told() -> None:
 
 
 def test_forgetting_forces_a_lazy_decision_record() -> None:
-    core = after(*UNCERTAIN, Received("c", COMMIT), options=Options(Presumption.COMMIT))
+    core = after(*UNCERTAIN, Received("c", COMMIT), options=TwoPhaseOptions(PresumedOutcome.COMMIT))
     assert core.handle(Forget(T)) == (Persist(DecisionRecord(T, Decision.COMMIT), forced=True),)
     assert after(*UNCERTAIN, Received("c", COMMIT)).handle(Forget(T)) == ()
 
@@ -369,38 +369,40 @@ def test_transactions_do_not_meet() -> None:
 # flaws
 
 
-def flawed(flaw: Flaw, termination: Termination = Termination.COOPERATIVE) -> Options:
-    return Options(termination=termination, flaws=frozenset({flaw}))
+def flawed(
+    flaw: TwoPhaseFlaw, termination: TerminationMode = TerminationMode.COOPERATIVE
+) -> TwoPhaseOptions:
+    return TwoPhaseOptions(termination=termination, flaws=frozenset({flaw}))
 
 
 def test_flaw_abort_after_yes() -> None:
-    core = after(*UNCERTAIN, options=flawed(Flaw.ABORT_AFTER_YES))
+    core = after(*UNCERTAIN, options=flawed(TwoPhaseFlaw.ABORT_AFTER_YES))
     assert core.handle(TimedOut(T)) == deciding(Decision.ABORT)
 
 
 def test_flaw_heuristic_commit() -> None:
-    core = after(*UNCERTAIN, options=flawed(Flaw.HEURISTIC_COMMIT))
+    core = after(*UNCERTAIN, options=flawed(TwoPhaseFlaw.HEURISTIC_COMMIT))
     assert core.handle(TimedOut(T)) == deciding(Decision.COMMIT)
 
 
 def test_flaw_peer_ready_means_abort() -> None:
-    core = after(*UNCERTAIN, options=flawed(Flaw.PEER_READY_MEANS_ABORT))
+    core = after(*UNCERTAIN, options=flawed(TwoPhaseFlaw.PEER_READY_MEANS_ABORT))
     assert core.handle(Received("p2", Uncertain(T))) == deciding(Decision.ABORT)
 
 
 def test_flaw_recover_ready_aborts() -> None:
-    options = flawed(Flaw.RECOVER_READY_ABORTS)
+    options = flawed(TwoPhaseFlaw.RECOVER_READY_ABORTS)
     _, effects = Participant.recover("p1", [YES_RECORD], options)
     assert effects == deciding(Decision.ABORT)
 
 
 def test_flaw_yes_not_forced() -> None:
-    core = after(ASKED, options=flawed(Flaw.YES_NOT_FORCED))
+    core = after(ASKED, options=flawed(TwoPhaseFlaw.YES_NOT_FORCED))
     assert core.handle(YES)[0] == Persist(YES_RECORD, forced=False)
 
 
 def test_flaw_deliver_before_forward() -> None:
-    options = flawed(Flaw.DELIVER_BEFORE_FORWARD, Termination.FORWARDING)
+    options = flawed(TwoPhaseFlaw.DELIVER_BEFORE_FORWARD, TerminationMode.FORWARDING)
     core = after(*UNCERTAIN, options=options)
     effects = core.handle(Received("c", COMMIT))
     assert effects == (*deciding(Decision.COMMIT), ACKNOWLEDGED, ProceedWhenSent(T))

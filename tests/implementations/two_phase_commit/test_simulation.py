@@ -11,10 +11,10 @@ from quorate.harness.simulation import NO_FAULTS
 from quorate.implementations import two_phase_commit as core
 from quorate.implementations.two_phase_commit import (
     Decision,
-    Flaw,
-    Options,
-    Presumption,
-    Termination,
+    PresumedOutcome,
+    TerminationMode,
+    TwoPhaseFlaw,
+    TwoPhaseOptions,
     Vote,
 )
 from quorate.implementations.two_phase_commit.coordinator import CoordinatorPhase
@@ -30,7 +30,7 @@ class Commit(Deployment):
     """Three overlapping transactions. The first site coordinates; applications may answer late."""
 
     vocabulary = vocabulary(persist=core.persist)
-    options = Options()
+    options = TwoPhaseOptions()
     events = 100
     no_votes = 0.2
     application_remembers = True
@@ -126,43 +126,45 @@ class Forwarding(Commit):
         )
         self.told -= {(name, key)}
         if may_hear and site.core.transactions[key].phase is ParticipantPhase.UNCERTAIN:
-            self.carry_out(site, (core.SetTimer(key, core.Wait.DECISION),))
+            self.carry_out(site, (core.SetTimer(key, core.TimerKind.DECISION),))
         else:
             super().run_out(name, key)
 
 
 def run(seed, participants, options, faults=ROUGH, **settings):
-    kind = Forwarding if options.termination is Termination.FORWARDING else Commit
+    kind = Forwarding if options.termination is TerminationMode.FORWARDING else Commit
     return kind.run(seed, 1 + participants, faults, options=options, **settings)
 
 
-@pytest.mark.parametrize("presumption", Presumption)
+@pytest.mark.parametrize("presumption", PresumedOutcome)
 @pytest.mark.parametrize(
     ("participants", "termination", "settings"),
     [
-        *((participants, Termination.COOPERATIVE, {}) for participants in (1, 2, 3)),
+        *((participants, TerminationMode.COOPERATIVE, {}) for participants in (1, 2, 3)),
         (
             2,
-            Termination.COOPERATIVE,
+            TerminationMode.COOPERATIVE,
             {"application_remembers": False, "faults": replace(ROUGH, duplicate=0.5, crash=8)},
         ),
-        (3, Termination.FORWARDING, {}),
-        (3, Termination.FORWARDING, CRASH_STOP),
+        (3, TerminationMode.FORWARDING, {}),
+        (3, TerminationMode.FORWARDING, CRASH_STOP),
     ],
 )
 def test_agreement_and_termination(presumption, participants, termination, settings):
     seen = set()
     for seed in SEEDS:
-        outcomes = run(seed, participants, Options(presumption, termination), **settings).outcomes
+        outcomes = run(
+            seed, participants, TwoPhaseOptions(presumption, termination), **settings
+        ).outcomes
         seen |= {decision for one in outcomes.values() for decision in one.values()}
     assert seen == set(Decision)
 
 
-@pytest.mark.parametrize("presumption", Presumption)
-@pytest.mark.parametrize("termination", Termination)
+@pytest.mark.parametrize("presumption", PresumedOutcome)
+@pytest.mark.parametrize("termination", TerminationMode)
 def test_all_yes_and_no_failure_is_commit(presumption, termination):
     for seed in range(30):
-        done = run(seed, 3, Options(presumption, termination), NO_FAULTS, no_votes=0)
+        done = run(seed, 3, TwoPhaseOptions(presumption, termination), NO_FAULTS, no_votes=0)
         assert [*done.outcomes.values()] == 3 * [dict.fromkeys(done.names, Decision.COMMIT)]
 
 
@@ -171,16 +173,20 @@ def test_same_seed_same_events():
 
 
 VARIANTS = {
-    Flaw.PRESUMED_ABORT_FORGETS_COMMIT: Options(Presumption.ABORT),
-    Flaw.PRESUMED_COMMIT_NO_COLLECTING_RECORD: Options(Presumption.COMMIT),
-    Flaw.DELIVER_BEFORE_FORWARD: Options(termination=Termination.FORWARDING),
+    TwoPhaseFlaw.PRESUMED_ABORT_FORGETS_COMMIT: TwoPhaseOptions(PresumedOutcome.ABORT),
+    TwoPhaseFlaw.PRESUMED_COMMIT_NO_COLLECTING_RECORD: TwoPhaseOptions(PresumedOutcome.COMMIT),
+    TwoPhaseFlaw.DELIVER_BEFORE_FORWARD: TwoPhaseOptions(termination=TerminationMode.FORWARDING),
 }
-NOT_DRIVEN = {Flaw.BACKUP_TM_READS_STATE, Flaw.FORGET_DROPS_OUTCOME, Flaw.FORGET_NOT_FORCED}
+NOT_DRIVEN = {
+    TwoPhaseFlaw.BACKUP_TM_READS_STATE,
+    TwoPhaseFlaw.FORGET_DROPS_OUTCOME,
+    TwoPhaseFlaw.FORGET_NOT_FORCED,
+}
 
 
-@pytest.mark.parametrize("flaw", [flaw for flaw in Flaw if flaw not in NOT_DRIVEN])
+@pytest.mark.parametrize("flaw", [flaw for flaw in TwoPhaseFlaw if flaw not in NOT_DRIVEN])
 def test_the_simulation_finds_every_flaw(flaw):
-    options = replace(VARIANTS.get(flaw, Options()), flaws=frozenset({flaw}))
-    settings = CRASH_STOP if flaw is Flaw.DELIVER_BEFORE_FORWARD else {}
+    options = replace(VARIANTS.get(flaw, TwoPhaseOptions()), flaws=frozenset({flaw}))
+    settings = CRASH_STOP if flaw is TwoPhaseFlaw.DELIVER_BEFORE_FORWARD else {}
     reason = first_failure(lambda seed: run(seed, 2, options, **settings), range(400))
     assert reason.startswith(("AssertionError: AC", "RemoteError"))

@@ -104,8 +104,8 @@ class Compacting(ZabSession):
             state = json.dumps([(one.zxid.epoch, one.zxid.counter, one.value) for one in done])
             super().feed(name, core.Compact(m.Snapshot(done[-1].zxid, state)))
             if self.replica(name).writes:
-                self.sites[name].timers.discard(core.Timer.DISK)
-                super().feed(name, TimedOut(core.Timer.DISK))
+                self.sites[name].timers.discard(core.ZabTimer.DISK)
+                super().feed(name, TimedOut(core.ZabTimer.DISK))
 
     def carry_out_one(self, site, effect):
         if isinstance(effect, core.Restore):

@@ -9,14 +9,14 @@ import pytest
 
 from quorate.implementations import zab as core
 from quorate.implementations.zab import messages as m
-from quorate.implementations.zab.disk import AcceptedEpoch, CurrentEpoch, DurableState, Started
+from quorate.implementations.zab.disk import AcceptedEpoch, CurrentEpoch, DurableState, StartRecord
 from quorate.implementations.zab.election import Leading, Notification, Vote
 from quorate.implementations.zab.link import Frame, ReliableLink
 from quorate.runtime.contract import LocalError, Received, RemoteError, Send, TimedOut
 from quorate.runtime.storage import MemoryLog, SqliteLog
 
-OPTIONS = core.Options(("a", "b", "c"))
-DISK, TICK = TimedOut(core.Timer.DISK), TimedOut(core.Timer.TICK)
+OPTIONS = core.ZabOptions(("a", "b", "c"))
+DISK, TICK = TimedOut(core.ZabTimer.DISK), TimedOut(core.ZabTimer.TICK)
 FIRST, SECOND = (m.Transaction(m.Zxid(1, n), f"set x {n}") for n in (1, 2))
 SNAPSHOT = m.Snapshot(FIRST.zxid, "x is 1")
 
@@ -29,7 +29,7 @@ def sent(machine, *events):
 def leader(options=OPTIONS):
     """It has two transactions of epoch 1, and has proposed epoch 2 to b."""
     records = [AcceptedEpoch(1), CurrentEpoch(1), FIRST, SECOND]
-    replica = core.Replica("a", options, records, FIRST.zxid)
+    replica = core.ZabReplica("a", options, records, FIRST.zxid)
     sent(replica, core.Elected("a"), core.Connected("b"), Received("b", m.CEpoch(1)))
     return replica
 
@@ -45,26 +45,26 @@ def busy():
 
 
 def follower():
-    replica = core.Replica("a", OPTIONS)
+    replica = core.ZabReplica("a", OPTIONS)
     sync = m.NewLeader(1, m.Change(None, (FIRST,)))
     sent(replica, core.Elected("b"), Received("b", m.NewEpoch(1)), Received("b", sync))
     return replica
 
 
 def promised():
-    replica = core.Replica("a", OPTIONS)
+    replica = core.ZabReplica("a", OPTIONS)
     sent(replica, core.Elected("b"), Received("b", m.NewEpoch(1)))
     return replica
 
 
 def looking():
-    return core.Server.recover("a", OPTIONS)[0]
+    return core.ZabServer.recover("a", OPTIONS)[0]
 
 
 def elected():
     server = looking()
     vote = Notification(1, Vote(0, m.ZERO, "a"))
-    sent(server, Received("b", vote), TimedOut(core.Timer.ELECTION))
+    sent(server, Received("b", vote), TimedOut(core.ZabTimer.ELECTION))
     return server
 
 
@@ -137,7 +137,7 @@ def test_a_leader_takes_the_snapshot_of_a_later_history():
 
 
 def test_a_snapshot_of_a_transaction_that_was_never_saved_is_dropped():
-    replica = core.Replica("a", OPTIONS, applied=FIRST.zxid)
+    replica = core.ZabReplica("a", OPTIONS, applied=FIRST.zxid)
     assert (replica.handle(core.Compact(SNAPSHOT)), replica.memory) == ([], [])
 
 
@@ -145,7 +145,7 @@ def test_a_snapshot_of_a_transaction_that_was_never_saved_is_dropped():
 @pytest.mark.parametrize("write", [SNAPSHOT, m.Change(m.ZERO, (SECOND,), SNAPSHOT)])
 def test_a_crash_before_the_old_records_are_gone_loses_nothing(write, kept):
     log, disk = MemoryLog(), DurableState(())
-    records = Started(4), AcceptedEpoch(3), CurrentEpoch(2), FIRST, SECOND
+    records = StartRecord(4), AcceptedEpoch(3), CurrentEpoch(2), FIRST, SECOND
     core.persist(map(disk.write, records), log)
     for _ in range(3):
         for effect in disk.save(write):
@@ -175,7 +175,7 @@ def test_a_proposal_is_open_until_it_is_committed_and_saved(order):
 
 @pytest.mark.parametrize(("most", "count", "stays"), [(1, 6, True), (1, 7, False), (None, 7, True)])
 def test_a_follower_with_a_slow_disk_leaves(most, count, stays):
-    server, _ = core.Server.recover("a", replace(OPTIONS, max_outstanding=most))
+    server, _ = core.ZabServer.recover("a", replace(OPTIONS, max_outstanding=most))
     sync = m.NewEpoch(2), m.NewLeader(2, m.Change(None, (FIRST,)))
     proposals = (m.Propose(m.Transaction(m.Zxid(2, n + 1), "x")) for n in range(count))
     sent(server, Received("b", Leading()), Received("b", Frame((1, 1), (1, 1), 0, sync, 0)))
@@ -188,7 +188,7 @@ def test_a_follower_with_a_slow_disk_leaves(most, count, stays):
     "wrong", [{"members": ("a", "a")}, {"patience": 1}, {"max_outstanding": 0}]
 )
 def test_impossible_options_are_refused(wrong):
-    least = core.Options(("a",), patience=2, max_outstanding=1)
+    least = core.ZabOptions(("a",), patience=2, max_outstanding=1)
     with pytest.raises(LocalError):
         replace(least, **wrong)
 
@@ -196,10 +196,10 @@ def test_impossible_options_are_refused(wrong):
 def test_a_repeated_promise_does_not_count():
     replica = leader()
     replica.handle(Received("b", m.AckEpoch(False, 0, m.ZERO, ())))
-    assert replica.phase is core.Phase.PROMISED
+    assert replica.phase is core.ZabPhase.PROMISED
 
 
-@pytest.mark.parametrize("kind", [core.Replica, core.Election])
+@pytest.mark.parametrize("kind", [core.ZabReplica, core.ZabElection])
 def test_a_stranger_cannot_start(kind):
     with pytest.raises(LocalError, match="not one of"):
         kind("stranger", OPTIONS)
@@ -207,7 +207,7 @@ def test_a_stranger_cannot_start(kind):
 
 @pytest.mark.parametrize(("epoch", "fresh"), [(1, []), (2, [False]), (3, [True])])
 def test_a_follower_keeps_its_promise(epoch, fresh):
-    replica = core.Replica("a", OPTIONS, [AcceptedEpoch(2)])
+    replica = core.ZabReplica("a", OPTIONS, [AcceptedEpoch(2)])
     replica.handle(core.Elected("b"))
     assert [one.fresh for one in sent(replica, Received("b", m.NewEpoch(epoch)))] == fresh
 
@@ -226,7 +226,7 @@ def test_a_leader_without_a_quorum_waits_as_long_in_each_attempt():
         assert server.replica.leads
         vote = Notification(attempt, Vote(0, m.ZERO, "a"))
         assert sent(server, TICK) == [vote, vote]
-        sent(server, Received("b", vote), TimedOut(core.Timer.ELECTION))
+        sent(server, Received("b", vote), TimedOut(core.ZabTimer.ELECTION))
 
 
 def test_a_follower_leaves_a_silent_leader_and_dials_under_a_new_number():

@@ -24,11 +24,11 @@ class Ensemble(Deployment):
     window = None
 
     def recover(self, name, log):
-        options = core.Options(
+        options = core.ZabOptions(
             self.names, diff=self.diff, flaws=self.flawed, max_outstanding=self.window
         )
         applied = last_zxid(self.done[name] if self.done else ())
-        return core.Server.recover(name, options, self.load(log), applied)
+        return core.ZabServer.recover(name, options, self.load(log), applied)
 
     def start(self):
         self.done, self.order, self.epochs = {name: [] for name in self.names}, {}, set()
@@ -113,8 +113,8 @@ def test_same_seed_same_events():
 @pytest.mark.parametrize(
     ("flaw", "reasons"),
     [
-        (core.Flaw.DISCONTINUOUS_COMMITTED_LOG, ("order",)),
-        (core.Flaw.PROPOSE_ONLY_TO_SYNCED, ("order", "rejected")),
+        (core.ZabFlaw.DISCONTINUOUS_COMMITTED_LOG, ("order",)),
+        (core.ZabFlaw.PROPOSE_ONLY_TO_SYNCED, ("order", "rejected")),
     ],
 )
 def test_the_simulation_finds_flaws(flaw, reasons):

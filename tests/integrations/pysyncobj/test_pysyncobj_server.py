@@ -20,7 +20,7 @@ from quorate.integrations.pysyncobj.server import (
     Received,
     Replicate,
     Send,
-    Server,
+    SyncObjServer,
 )
 
 # The library leaves files open for the garbage collector.
@@ -36,16 +36,16 @@ def _collected() -> Iterator[None]:
     gc.collect()
 
 
-def server(name: str = "a") -> Server:
+def server(name: str = "a") -> SyncObjServer:
     """A server that is connected to the others."""
-    made = Server(name, NAMES, {})
+    made = SyncObjServer(name, NAMES, {})
     for peer in NAMES:
         if peer != name:
             assert made.handle(Connected(peer)) == ()
     return made
 
 
-def leader() -> Server:
+def leader() -> SyncObjServer:
     """A server that the others have elected."""
     made = server()
     made.handle(ElectionTimeout())
@@ -124,7 +124,7 @@ def test_a_copy_goes_its_own_way() -> None:
 
 @pytest.mark.parametrize(("batch", "sizes"), [(0, [5]), (2, [2, 2, 1]), (3, [3, 2])])
 def test_a_message_holds_so_many_commands(batch: int, sizes: list[int]) -> None:
-    one = Server("a", ("a", "b"), {}, batch)
+    one = SyncObjServer("a", ("a", "b"), {}, batch)
     one.handle(Connected("b"))
     one.handle(ElectionTimeout())
     one.handle(Received("b", {"type": "response_vote", "term": 1}))

@@ -12,7 +12,7 @@ from quorate.cli.catalog import registry
 from quorate.cli.catalog.manifest import InstanceEntry
 from quorate.language import action, instantiate, require
 from quorate.language.base.failures import ActionDisabled
-from quorate.models.leader_election.ring import Message, Process, RingLeaderElection
+from quorate.models.leader_election.ring import Message, RingLeaderElection, RingProcess
 
 MODEL = registry.find("ring-leader-election")
 COUNTED = [entry for entry in MODEL.instances if entry.distinct is not None]
@@ -45,7 +45,7 @@ def test_the_formula_agrees(entry: InstanceEntry) -> None:
     assert states_by_formula(size) == entry.distinct
 
 
-def ring(*numbers: int) -> tuple[RingLeaderElection, list[Process]]:
+def ring(*numbers: int) -> tuple[RingLeaderElection, list[RingProcess]]:
     """A ring of processes with these numbers."""
     spec = RingLeaderElection(processes=len(numbers), numbers=max(numbers) + 1)
     processes = list(spec.processes)
@@ -82,7 +82,7 @@ class Hasty(RingLeaderElection):
     """Processes begin before they are numbered."""
 
     @action
-    def start_election(self, process: Process, successor: Process) -> None:
+    def start_election(self, process: RingProcess, successor: RingProcess) -> None:
         """Send what is there."""
         require(self.is_next(process, successor))
         self.messages.add(Message(self.number[process], successor))
@@ -92,7 +92,7 @@ class Alone(RingLeaderElection):
     """Only one process may begin, whatever its number."""
 
     @action
-    def start_election(self, process: Process, successor: Process) -> None:
+    def start_election(self, process: RingProcess, successor: RingProcess) -> None:
         """Send if nobody has."""
         require(len(self.messages) == 0)
         super().start_election(process, successor)

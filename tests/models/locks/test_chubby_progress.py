@@ -9,7 +9,7 @@ from quorate.invariants.chubby import served
 from quorate.language import deliver, instantiate, request, require, timeout, weak_fairness
 from quorate.language.tla.module import TlcChecks, write_module
 from quorate.models.locks.chubby import Chubby
-from quorate.models.locks.service import Client
+from quorate.models.locks.service import LockClient
 
 SIZES = {"clients": 2, "max_messages": 8, "lease": 1, "drift": 0, "lock_delay": 1, "writing": False}
 
@@ -18,21 +18,21 @@ class Calm(Chubby):
     """Clients never give up or repeat a request, and call only while the network is empty."""
 
     @timeout
-    def keep_alive(self, client: Client) -> None:
+    def keep_alive(self, client: LockClient) -> None:
         require(not self.network and self.promised[client] == 0)
         super().keep_alive(client)
 
     @request
-    def acquire(self, client: Client) -> None:
+    def acquire(self, client: LockClient) -> None:
         require(not self.network and self.token[client] == 0)
         super().acquire(client)
 
     @timeout
-    def acquire_again(self, client: Client) -> None:
+    def acquire_again(self, client: LockClient) -> None:
         require(False)
 
     @timeout
-    def end_grace(self, client: Client) -> None:
+    def end_grace(self, client: LockClient) -> None:
         require(False)
 
     # Weaker than Chubby's assumption, which is a strong condition for each of 28 messages.

@@ -11,7 +11,7 @@ from quorate.checkers.specs.explorer import explore
 from quorate.cli.catalog import registry
 from quorate.language import deliver, instantiate, request, require
 from quorate.language.base.failures import ActionDisabled
-from quorate.models.locks.service import Client, Lease, LockService, Release, Write
+from quorate.models.locks.service import Lease, LockClient, LockService, Release, Write
 
 MODEL = registry.find("lock-service")
 
@@ -106,7 +106,7 @@ class Forging(LockService):
     """Clients show the token of their choice: the newest."""
 
     @request
-    def write(self, client: Client) -> None:
+    def write(self, client: LockClient) -> None:
         """Write without a lock."""
         require(self.newest > 0)
         self.messages.add(Write(self.newest, client))

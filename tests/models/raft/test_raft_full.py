@@ -10,8 +10,8 @@ import pytest
 from quorate.language import Node
 from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.full import RaftFull
-from quorate.models.raft.membership import Membership
-from quorate.models.raft.reads import Call, Confirmation, Reads
+from quorate.models.raft.membership import MembershipMode
+from quorate.models.raft.reads import Call, Confirmation, ReadMode
 from quorate.models.raft.snapshots import InstallSnapshot, InstallSnapshotReply
 from quorate.models.raft.spec import AppendEntries, AppendEntriesReply, Role
 from quorate.support.errors import UsageError
@@ -63,7 +63,7 @@ def answer(spec: RaftFull) -> InstallSnapshotReply:
 
 
 SESSIONS = {"values": 1, "max_executions": 2}
-MEMBERS = {"values": 3, "membership": Membership.SINGLE_SERVER}
+MEMBERS = {"values": 3, "membership": MembershipMode.SINGLE_SERVER}
 
 
 @pytest.mark.parametrize("forgets", [False, True], ids=["correct", "flawed"])
@@ -154,7 +154,7 @@ def test_a_server_that_comes_back_wiped_has_no_snapshot() -> None:
 
 
 def test_messages_to_a_stopped_server_take_no_room_in_any_network() -> None:
-    reads = {"reads": Reads.READ_INDEX, "max_calls": 4, "max_reads": 2}
+    reads = {"reads": ReadMode.READ_INDEX, "max_calls": 4, "max_reads": 2}
     spec, (a, b, c) = cluster(**reads, pre_vote=True, max_pre_votes=4, crash_stop=True)
     spec.client_request(a, next(iter(spec.values)))
     spec.send_entries(a, b)
@@ -174,7 +174,7 @@ def test_messages_to_a_stopped_server_take_no_room_in_any_network() -> None:
 
 
 def test_a_promise_keeps_its_leader_from_pre_votes_as_long_as_it_lasts() -> None:
-    lease = {"reads": Reads.LEASE, "election_timeout": 2, "clock_drift": 1, "max_time": 5}
+    lease = {"reads": ReadMode.LEASE, "election_timeout": 2, "clock_drift": 1, "max_time": 5}
     spec, (_, b, _) = cluster(**lease, max_calls=4, pre_vote=True, max_pre_votes=4)
     spec.follow(b)
     assert spec.has_leader(b)

@@ -8,7 +8,7 @@ import pytest
 
 from quorate.language import Node
 from quorate.language.base.failures import ActionDisabled
-from quorate.models.raft.membership import Membership, RaftMembership
+from quorate.models.raft.membership import MembershipMode, RaftMembership
 from quorate.models.raft.spec import Role
 from quorate.tests.models.raft.steps import campaign, replicate
 
@@ -16,10 +16,10 @@ from quorate.tests.models.raft.steps import campaign, replicate
 def cluster(servers: int = 3, **given: Any) -> tuple[RaftMembership, list[Node], list[Any]]:
     """A cluster before its first election, of all servers; and its values."""
     bounds: dict[str, Any] = {"max_term": 4, "max_log": 6, "max_messages": 12}
-    bounds = bounds | {"membership": Membership.SINGLE_SERVER} | given
+    bounds = bounds | {"membership": MembershipMode.SINGLE_SERVER} | given
     spec = RaftMembership(servers=servers, values=4, **bounds)
     everybody = list(spec.servers)
-    if spec.membership is not Membership.NONE:
+    if spec.membership is not MembershipMode.NONE:
         spec.first = [set(everybody[: servers - spec.newcomers])]
     return spec, everybody, list(spec.values)
 
@@ -56,7 +56,7 @@ def test_a_change_waits_for_an_entry_of_the_term() -> None:
     campaign(spec, a, b)
     with pytest.raises(ActionDisabled):
         spec.remove_server(a, c, one)
-    joint, (d, e, f), (_, two, three, _) = cluster(membership=Membership.JOINT)
+    joint, (d, e, f), (_, two, three, _) = cluster(membership=MembershipMode.JOINT)
     campaign(joint, d, e)
     joint.reconfigure(d, {e, f}, two, three)
     assert joint.configuration(d) == [{d, e, f}, {e, f}]
@@ -110,7 +110,7 @@ def test_a_server_outside_its_configuration_may_be_needed_as_leader() -> None:
 def test_a_joint_configuration_needs_both_majorities_and_leads_to_the_new_one() -> None:
     """4.3."""
     spec, (a, b, c, d), (_, joint, new, _) = leading(
-        servers=4, newcomers=1, membership=Membership.JOINT
+        servers=4, newcomers=1, membership=MembershipMode.JOINT
     )
     spec.reconfigure(a, {c, d}, joint, new)
     replicate(spec, a, b)

@@ -8,7 +8,7 @@ from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
 from quorate.language import UsageError
 from quorate.language.base.failures import ActionDisabled
-from quorate.models.raft.reads import RaftReads, Reads
+from quorate.models.raft.reads import RaftReads, ReadMode
 from quorate.traces import Setting
 
 LAYERS = (
@@ -94,7 +94,7 @@ def test_an_option_that_is_on_and_could_do_nothing_is_refused(
 def test_time_passes_for_leases_only() -> None:
     """Off, or with ReadIndex, `max_time` costs no state: no clock is looked at."""
     lease = {"max_calls": 1, "max_reads": 1, "election_timeout": 2, "max_time": 2}
-    RaftReads(servers=2, values=1, reads=Reads.LEASE, **lease).tick(None)
-    for reads in (Reads.NONE, Reads.READ_INDEX):
+    RaftReads(servers=2, values=1, reads=ReadMode.LEASE, **lease).tick(None)
+    for reads in (ReadMode.NONE, ReadMode.READ_INDEX):
         with pytest.raises(ActionDisabled):
             RaftReads(servers=2, values=1, reads=reads, **lease).tick(None)

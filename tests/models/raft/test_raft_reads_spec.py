@@ -9,16 +9,16 @@ import pytest
 from quorate.invariants.linearizability import linearizable_reads
 from quorate.language import Node
 from quorate.language.base.failures import ActionDisabled
-from quorate.models.raft.reads import Answer, Call, Confirmation, RaftReads, Reads
+from quorate.models.raft.reads import Answer, Call, Confirmation, RaftReads, ReadMode
 from quorate.models.raft.spec import RequestVote, Role
 from quorate.tests.models.raft.steps import elect
 
 
-def cluster(reads: Reads = Reads.READ_INDEX, **given: Any) -> tuple[RaftReads, list[Node]]:
+def cluster(reads: ReadMode = ReadMode.READ_INDEX, **given: Any) -> tuple[RaftReads, list[Node]]:
     """A cluster before its first election, with room for everything."""
     bounds = {"max_term": 4, "max_log": 3, "max_messages": 12, "max_calls": 8, "max_reads": 4}
     lease = {"election_timeout": 3, "clock_drift": 1, "max_time": 8}
-    times = lease if reads is Reads.LEASE else {}
+    times = lease if reads is ReadMode.LEASE else {}
     spec = RaftReads(servers=3, values=1, reads=reads, **{**bounds, **times, **given})
     return spec, list(spec.servers)
 
@@ -104,7 +104,7 @@ def test_an_old_answer_with_a_number_that_is_used_again_makes_a_stale_read() -> 
 
 
 def test_a_lease_lasts_an_election_timeout_from_the_call_less_the_drift() -> None:
-    spec, (a, b, _) = cluster(Reads.LEASE)
+    spec, (a, b, _) = cluster(ReadMode.LEASE)
     elect(spec, a, b)
     spec.client_request(a, next(iter(spec.values)))
     spec.send_entries(a, b)
@@ -122,7 +122,7 @@ def test_a_lease_lasts_an_election_timeout_from_the_call_less_the_drift() -> Non
 
 
 def test_a_promise_blocks_votes_and_campaigns_even_after_a_restart() -> None:
-    spec, (a, b, c) = cluster(Reads.LEASE, max_crashes=1)
+    spec, (a, b, c) = cluster(ReadMode.LEASE, max_crashes=1)
     elect(spec, a, b)
     spec.send_heartbeat(a, b)
     hear(spec, b)
@@ -142,7 +142,7 @@ def test_a_promise_blocks_votes_and_campaigns_even_after_a_restart() -> None:
 
 
 def test_a_slow_clock_keeps_a_promise_longer() -> None:
-    spec, (a, b, _) = cluster(Reads.LEASE)
+    spec, (a, b, _) = cluster(ReadMode.LEASE)
     elect(spec, a, b)
     spec.send_heartbeat(a, b)
     hear(spec, b)

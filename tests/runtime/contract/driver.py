@@ -35,7 +35,7 @@ class Driver:
     def open(self, name):
         kind, nodes, options = self.system.sites[name]
         self.journals[name] = kind.interface.journal(self.logs[name])
-        setup = c.Setup(name, nodes, options, now=self.now, nonce=self.random.getrandbits(63))
+        setup = c.NodeSetup(name, nodes, options, now=self.now, nonce=self.random.getrandbits(63))
         return kind.open(setup, self.journals[name].load())
 
     def start(self, name):
@@ -61,7 +61,7 @@ class Driver:
             elif isinstance(effect, c.Reply | c.Refusal):
                 assert effect.id not in self.answers
                 self.answers[effect.id] = effect
-            elif isinstance(effect, c.Continue):
+            elif isinstance(effect, c.FollowUpEffect):
                 later.append(effect.event)
             elif type(effect) in self.system.application:
                 later.append(self.system.application[type(effect)](effect))
@@ -93,7 +93,7 @@ class Driver:
             answer = self.answers[number]
             if isinstance(answer, c.Reply):
                 return answer.result
-            assert answer.reason in (c.Reason.NOT_LEADER, c.Reason.BUSY), answer
+            assert answer.reason in (c.RefusalReason.NOT_LEADER, c.RefusalReason.BUSY), answer
             name = answer.leader or name
             self.run(100)
         raise AssertionError(answer)
@@ -128,7 +128,7 @@ FILE = gfs.Read("r", "f", 0, 0, 9)
 
 SYSTEMS = {
     "raft": System(
-        each(raft.Raft, reads="read_index", membership="single"),
+        each(raft.RaftCore, reads="read_index", membership="single"),
         [("a", raft.ClientRequest(b"\xff"), raft.Apply(2, raft.Command(b"\xff")))],
         [
             ("a", raft.ReadRequest(7), raft.ReadReady(7)),
@@ -136,7 +136,7 @@ SYSTEMS = {
         ],
     ),
     "multi-paxos": System(
-        each(multi_paxos.Replica),
+        each(multi_paxos.PaxosReplica),
         [("a", multi_paxos.Submit(COMMAND), multi_paxos.Execute(1, COMMAND))],
         [
             ("b", multi_paxos.Submit(NEXT), multi_paxos.Execute(2, NEXT)),
@@ -144,17 +144,17 @@ SYSTEMS = {
         ],
     ),
     "zab": System(
-        each(zab.Server),
+        each(zab.ZabServer),
         [("a", zab.Broadcast("x"), zab.Deliver(zab.Transaction(zab.Zxid(1, 1), "x")))],
         [("a", zab.Broadcast("y"), zab.Deliver(zab.Transaction(zab.Zxid(2, 1), "y")))],
     ),
     "zab-replica": System(
-        each(zab.Replica, "a", ("a",)),
+        each(zab.ZabReplica, "a", ("a",)),
         [("a", zab.Elected("a"), None), ("a", zab.Broadcast("x"), ANY)],
         reports={"a": {"epoch": 1}},
     ),
     "zab-election": System(
-        each(zab.Election, "a", ("a",)), [("a", zab.Look(0, zab.Zxid(0, 0)), zab.Elected("a"))]
+        each(zab.ZabElection, "a", ("a",)), [("a", zab.Look(0, zab.Zxid(0, 0)), zab.Elected("a"))]
     ),
     "paxos": System(
         each(paxos.Acceptor, learners=["l"])
@@ -182,8 +182,8 @@ SYSTEMS = {
         application={three.AskVote: lambda one: three.VoteCast(one.transaction, False)},
     ),
     "chubby": System(
-        each(locks.Replica, **SMALL)
-        | each(locks.Client, "k", **SMALL)
+        each(locks.LockReplica, **SMALL)
+        | each(locks.LockClient, "k", **SMALL)
         | each(locks.FileServer, "f"),
         [
             ("k", locks.Connect(1), locks.Status.SAFE),
@@ -194,24 +194,24 @@ SYSTEMS = {
         forgetful=("k",),
     ),
     "chubby-master": System(
-        each(locks.Master, "m", **SMALL) | each(locks.Client, "k", ("m",), **SMALL),
+        each(locks.LockMaster, "m", **SMALL) | each(locks.LockClient, "k", ("m",), **SMALL),
         *(
             [("k", locks.Connect(nonce), ANY), ("k", locks.Lock("x"), locks.Acquired("x", nonce))]
             for nonce in (1, 2)
         ),
     ),
     "lock-service": System(
-        each(service.Service, "s") | each(service.Holder, "ab", ("s",)),
+        each(service.LeaseServer, "s") | each(service.LeaseHolder, "ab", ("s",)),
         [("a", locks.Lock("lock"), locks.Acquired("lock", 1))],
         [("b", locks.Lock("lock"), locks.Acquired("lock", 2))],
     ),
     "distributed-lock": System(
-        each(distributed.Host),
+        each(distributed.LockHost),
         [("a", distributed.Grant("b", 1), None)],
         reports={"b": {"held": True}},
     ),
     "store": System(
-        each(sharding.StoreNode) | each(sharding.Directory, ["directory"], arcs=8),
+        each(sharding.StoreNode) | each(sharding.ShardDirectory, ["directory"], arcs=8),
         [
             ("directory", sharding.Publish(RING), None),
             ("a", sharding.Write("1", "k", "v"), sharding.Done("1", "v")),
@@ -219,12 +219,12 @@ SYSTEMS = {
         [(name, sharding.Read(name, "k"), sharding.Done(name, "v")) for name in ABC],
     ),
     "shard": System(
-        each(sharding.Shard),
+        each(sharding.ShardServer),
         [("a", sharding.Put("k", "v"), sharding.Written("k")), ("a", sharding.Give("b"), None)],
         [("b", sharding.Get("k"), "v")],
     ),
     "chord": System(
-        each(chord_peer.Peer, "123", ids=8, length=1),
+        each(chord_peer.ChordPeer, "123", ids=8, length=1),
         [
             *((name, chord_peer.Found(frozenset({1, 2})), chord_peer.Joined()) for name in "12"),
             ("3", chord_peer.Join(1), chord_peer.Joined()),
@@ -234,34 +234,34 @@ SYSTEMS = {
     ),
     "gfs": System(
         each(gfs.Chunkserver, **SMALL)
-        | each(gfs.Master, ["master"], **SMALL)
-        | each(gfs.Backup, ["backup"], **SMALL)
-        | each(gfs.Client, "k", **SMALL),
+        | each(gfs.GfsMaster, ["master"], **SMALL)
+        | each(gfs.GfsLogBackup, ["backup"], **SMALL)
+        | each(gfs.GfsClient, "k", **SMALL),
         [("k", gfs.Append("w", "f", b"\0\xff"), gfs.Appended("w", 0, 0))],
         [("k", FILE, gfs.WasRead("r", b"\0\xff"))],
     ),
     "gossip": System(
-        each(gossip.Replica),
+        each(gossip.CounterReplica),
         [("a", gossip.Add(2), 2)],
         [("b", gossip.Add(-5), -3)],
         {"c": {"value": -3}},
     ),
     "shared-counter": System(
-        each(shared.Server, "s") | each(shared.Client, "ab", ("s",)),
+        each(shared.CounterServer, "s") | each(shared.CounterClient, "ab", ("s",)),
         [("a", shared.Add(2), shared.Written("a", 1, 2))],
         [("b", shared.Add(3), shared.Written("b", 1, 5))],
     ),
-    "ring": System(each(ring.Process), reports={"a": {"leader": "c"}}),
-    "bully": System(each(bully.Elector), reports={"a": {"leader": "c", "members": [*ABC]}}),
+    "ring": System(each(ring.RingElector), reports={"a": {"leader": "c"}}),
+    "bully": System(each(bully.BullyElector), reports={"a": {"leader": "c", "members": [*ABC]}}),
     "heartbeats": System(each(heartbeats.HeartbeatElector), reports={"a": {"leader": "c"}}),
     "scheduler": System(
-        each(batch.Scheduler, ["master"], **JOB) | each(batch.Executor, "w"),
+        each(batch.BatchScheduler, ["master"], **JOB) | each(batch.BatchExecutor, "w"),
         [("master", jobs.Joined("w"), None)],
         reports={"master": {"done": True}},
         application=RUN,
     ),
     "batch": System(
-        each(batch.Master, ["master"], **JOB) | each(batch.Worker, "w"),
+        each(batch.BatchMaster, ["master"], **JOB) | each(batch.BatchWorker, "w"),
         [("master", jobs.Assign(batch.Task(0, 0), "w"), None)],
         reports={"master": {"completed": 1}},
         application=RUN,

@@ -30,20 +30,20 @@ def test_a_follower_names_the_leader_and_a_deposed_one_does_not_know(name, reque
     follower = "a" if leader != "a" else "b"
     driver.feed(follower, c.Call("here", request_))
     refusal = driver.answers["here"]
-    assert (refusal.reason, refusal.leader) == (c.Reason.NOT_LEADER, leader)
+    assert (refusal.reason, refusal.leader) == (c.RefusalReason.NOT_LEADER, leader)
     driver.feed(leader, c.Call("lost", request_))
     driver.cut = {leader}
     driver.run(1000)
     driver.cut = set()
     driver.call(follower, request_)  # Raft gives this one the same index.
     driver.run(1000)
-    assert driver.answers["lost"].reason is c.Reason.UNKNOWN
+    assert driver.answers["lost"].reason is c.RefusalReason.UNKNOWN
 
 
 def test_without_a_leader_a_command_is_not_taken():
     driver = Driver(SYSTEMS["multi-paxos"])
     driver.feed("a", c.Call(1, multi_paxos.Submit(COMMAND)))
-    assert driver.answers[1] == c.Refusal(1, c.Reason.NOT_LEADER, "no leader is known")
+    assert driver.answers[1] == c.Refusal(1, c.RefusalReason.NOT_LEADER, "no leader is known")
 
 
 def test_a_cancelled_call_gets_no_answer_and_its_twin_does():
@@ -81,33 +81,49 @@ def test_a_list_may_stand_for_a_tuple():
 
 @pytest.mark.parametrize("lock", ["\ud800", 42])
 def test_a_call_is_refused_with_the_field_s_name(lock):
-    (refusal,) = locks.Client("m", locks.Options()).handle(c.Call(1, locks.Lock(lock)))
+    (refusal,) = locks.LockClient("m", locks.LockOptions()).handle(c.Call(1, locks.Lock(lock)))
     assert "Lock.lock: " in refusal.message
 
 
 @pytest.mark.parametrize(
     ("options", "flaws", "words"),
     [
-        ({"reads": "fast"}, (), r"reads: expected Reads \(none, read_index, lease\), got 'fast'"),
+        (
+            {"reads": "fast"},
+            (),
+            r"reads: expected ReadMode \(none, read_index, lease\), got 'fast'",
+        ),
         ({"max_batch": 0}, (), "at least 1"),
-        ({}, {"typo"}, "flaws: item 0: expected Flaw"),
+        ({}, {"typo"}, "flaws: item 0: expected RaftFlaw"),
     ],
 )
 def test_a_wrong_setup_is_a_local_error(options, flaws, words):
     with pytest.raises(c.LocalError, match=words):
-        raft.Raft.open(c.Setup("a", ("a",), options, frozenset(flaws)))
+        raft.RaftCore.open(c.NodeSetup("a", ("a",), options, frozenset(flaws)))
 
 
 @pytest.mark.parametrize(
     ("journal", "good", "bad"),
     [
-        (database.CODEC.journal, database.Change(), database.Change((database.LockState(42),))),
-        (database.CODEC.journal, database.Change(), database.Change(last_session=True)),
-        (database.CODEC.journal, database.Change(), "no record"),
-        (raft.Journal, None, raft.TermRecord(-1, None)),
-        (raft.Journal, None, raft.EntriesRecord(1, (raft.Entry(1, raft.Command(b"", 7)),))),
-        (three.Coordinator.interface.journal, None, three.Entered("t", three.State.INITIAL)),
-        (three.Coordinator.interface.journal, None, three.Entered("t", three.State.ABORTED, 1)),
+        (
+            database.CODEC.journal,
+            database.LockChange(),
+            database.LockChange((database.LockState(42),)),
+        ),
+        (database.CODEC.journal, database.LockChange(), database.LockChange(last_session=True)),
+        (database.CODEC.journal, database.LockChange(), "no record"),
+        (raft.RaftJournal, None, raft.TermRecord(-1, None)),
+        (raft.RaftJournal, None, raft.EntriesRecord(1, (raft.Entry(1, raft.Command(b"", 7)),))),
+        (
+            three.Coordinator.interface.journal,
+            None,
+            three.StateRecord("t", three.SiteState.INITIAL),
+        ),
+        (
+            three.Coordinator.interface.journal,
+            None,
+            three.StateRecord("t", three.SiteState.ABORTED, 1),
+        ),
     ],
 )
 def test_a_codec_writes_nothing_that_it_could_not_read(journal, good, bad):

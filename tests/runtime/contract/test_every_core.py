@@ -104,7 +104,7 @@ def test_the_systems_have_every_core():
                 continue
             for kind in vars(import_module(f"{package}.{module.name}")).values():
                 mine = isinstance(kind, type) and kind.__module__ == f"{package}.{module.name}"
-                if mine and hasattr(kind, "handle") and not issubclass(kind, c.Flawed):
+                if mine and hasattr(kind, "handle") and not issubclass(kind, c.FlawedVariant):
                     found.add(f"{path.parent.name}.{module.name}.{kind.__name__}")
     assert found - {"raft.rules.RaftRules", "paxos.role.PaxosRole"} == set(SITES)
 
@@ -164,7 +164,7 @@ def test_an_unknown_option_is_refused(site):
     system, name = SITES[site]
     kind, nodes, options = SYSTEMS[system].sites[name]
     with pytest.raises(c.LocalError, match="no option 'typo'"):
-        kind.open(c.Setup(name, nodes, {**options, "typo": 1}))
+        kind.open(c.NodeSetup(name, nodes, {**options, "typo": 1}))
 
 
 @every_core
@@ -199,7 +199,7 @@ def test_an_ill_typed_request_is_refused_and_changes_nothing(site):
         with pytest.raises(c.LocalError):
             core.handle(request)
         (refusal,) = core.handle(c.Call(7, request))
-        assert (refusal.id, refusal.reason) == (7, c.Reason.INVALID)
+        assert (refusal.id, refusal.reason) == (7, c.RefusalReason.INVALID)
     with pytest.raises(c.LocalError):
         core.handle(c.TimedOut(object()))
     assert pickle.dumps(core) == before
@@ -227,7 +227,7 @@ def test_no_well_typed_event_ruins_a_core_or_its_log(site):
     senders = [*SYSTEMS[system].sites, "stranger"]
     events = [c.Received(random.choice(senders), one) for one in examples(kind.interface.messages)]
     # Zab's replica gets its connections from the driver, which must use no other.
-    refusal = c.ProtocolError if kind is zab.Replica else c.RemoteError
+    refusal = c.ProtocolError if kind is zab.ZabReplica else c.RemoteError
     saved = pickle.dumps(driver.cores[name])
     for event in [*events, *(c.Call(-1, one) for one in examples(kind.interface.requests))]:
         core, log = pickle.loads(saved), driver.logs[name].copy()
@@ -240,4 +240,4 @@ def test_no_well_typed_event_ruins_a_core_or_its_log(site):
         for effect in kind.interface.journal(log).write(effects):
             if isinstance(effect, c.Send):
                 kind.interface.codec.encode(effect.message)
-        kind.open(c.Setup(name, nodes, options), kind.interface.journal(log).load())
+        kind.open(c.NodeSetup(name, nodes, options), kind.interface.journal(log).load())

@@ -6,8 +6,8 @@ from dataclasses import dataclass
 
 import pytest
 
-from quorate.implementations.two_phase_commit import Flaw, Options
-from quorate.runtime.contract import Flawed, LocalError, switch_to_flawed
+from quorate.implementations.two_phase_commit import TwoPhaseFlaw, TwoPhaseOptions
+from quorate.runtime.contract import FlawedVariant, LocalError, switch_to_flawed
 
 
 class Tally:
@@ -19,7 +19,7 @@ class Tally:
         return 3
 
 
-class FlawedTally(Tally, Flawed, of=Tally):
+class FlawedTally(Tally, FlawedVariant, of=Tally):
     def quorum(self):
         return 2 if self.has("half") else super().quorum()
 
@@ -39,7 +39,7 @@ class Layer(Weighted):
     pass
 
 
-class FlawedLayer(Layer, Flawed, of=Layer):
+class FlawedLayer(Layer, FlawedVariant, of=Layer):
     def quorum(self):
         return super().quorum() - self.has("short")
 
@@ -77,9 +77,9 @@ def test_flaws_are_never_ignored():
 
 def test_flawed_options_consist_of_their_fields():
     @dataclass(frozen=True, slots=True)
-    class Slotted(Options):
+    class Slotted(TwoPhaseOptions):
         pass
 
-    flaw = next(iter(Flaw))
-    options = Options(flaws=frozenset({flaw}))
-    assert Flawed.has(copy.copy(Slotted(**vars(options))), flaw)
+    flaw = next(iter(TwoPhaseFlaw))
+    options = TwoPhaseOptions(flaws=frozenset({flaw}))
+    assert FlawedVariant.has(copy.copy(Slotted(**vars(options))), flaw)

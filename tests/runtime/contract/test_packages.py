@@ -18,8 +18,8 @@ from quorate.runtime import contract
 @pytest.mark.parametrize(
     ("package", "fields"),
     [
-        (paxos, {"instance": "t", "wait": paxos.Wait.CHOICE}),
-        (two_phase_commit, {"transaction": "t", "wait": two_phase_commit.Wait.VOTES}),
+        (paxos, {"instance": "t", "wait": paxos.TimerKind.CHOICE}),
+        (two_phase_commit, {"transaction": "t", "wait": two_phase_commit.TimerKind.VOTES}),
         (three_phase_commit, {"transaction": "t"}),
     ],
 )
@@ -30,10 +30,16 @@ def test_a_timer_has_both_names_for_its_key(package, fields):
     assert isinstance(effect, package.Effect)
 
 
-@pytest.mark.parametrize("package", [paxos, two_phase_commit])
-def test_options_without_their_flaws_are_the_plain_ones(package):
-    flawed = package.Options(flaws=frozenset(package.Flaw))
-    assert replace(flawed, flaws=frozenset()) == package.Options()
+@pytest.mark.parametrize(
+    ("options", "flaws"),
+    [
+        (paxos.PaxosOptions, paxos.PaxosFlaw),
+        (two_phase_commit.TwoPhaseOptions, two_phase_commit.TwoPhaseFlaw),
+    ],
+)
+def test_options_without_their_flaws_are_the_plain_ones(options, flaws):
+    flawed = options(flaws=frozenset(flaws))
+    assert replace(flawed, flaws=frozenset()) == options()
 
 
 def test_mutation_covers_core_and_adapter_but_not_flaws_or_the_contract():

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from quorate.runtime.contract import BaseCore, Interface, JsonCodec, Persist, Received, Send
+from quorate.runtime.contract import BaseCore, CoreInterface, JsonCodec, Persist, Received, Send
 
 
 @dataclass(frozen=True)
@@ -12,7 +12,9 @@ class Note:
 
 
 class Notes(BaseCore):
-    interface = Interface(messages=Note, requests=Note, journal=JsonCodec({"note": Note}).journal)
+    interface = CoreInterface(
+        messages=Note, requests=Note, journal=JsonCodec({"note": Note}).journal
+    )
 
     @classmethod
     def _open(cls, setup, records):

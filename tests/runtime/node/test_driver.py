@@ -5,12 +5,12 @@ import asyncio
 import pytest
 
 from quorate.runtime.contract import Start
-from quorate.runtime.node.config import Address, ConfigError, NodeConfig, Settings
-from quorate.runtime.node.node import Node
+from quorate.runtime.node.config import ConfigError, HostPort, NodeConfig, NodeSettings
+from quorate.runtime.node.node import NodeRuntime
 from quorate.runtime.storage import SqliteLog, StorageError, file
 from quorate.tests.runtime.node.notes import Note, Notes
 
-HERE = Address("127.0.0.1", 0)
+HERE = HostPort("127.0.0.1", 0)
 
 
 def drive(folder, scenario, name="n1", peers=("n2",)):
@@ -18,7 +18,7 @@ def drive(folder, scenario, name="n1", peers=("n2",)):
 
     async def run():
         config = NodeConfig("notes", name, folder, HERE, HERE, dict.fromkeys(peers, HERE))
-        node, left = Node(config, Settings(), {}), []
+        node, left = NodeRuntime(config, NodeSettings(), {}), []
         node.driver.send = lambda *_: left.append("message")
         try:
             scenario(node, node.host(Notes), left)

@@ -9,7 +9,7 @@ import pytest
 
 from quorate.integrations.postgres.stress import TOTAL, TransferWorkload
 from quorate.runtime.postgres.records import CommitStage, LogIdentity, TransactionName
-from quorate.runtime.postgres.resolve import Resolution, TransactionLog, judge
+from quorate.runtime.postgres.resolve import InDoubtOutcome, TransactionLog, judge
 from quorate.tests.cli.conftest import quorate
 
 __all__ = ["quorate"]
@@ -62,11 +62,11 @@ def test_an_outcome_is_given_exactly_if_all_worlds_that_fit_the_logs_have_it(giv
 
 def test_the_empty_log_of_a_replaced_node_says_nothing():
     new = TransactionLog(LogIdentity("dddddddd", "nc", "", "", ""), {})
-    assert judge(NAME, {"dddddddd": new, **logs_of((MISSING, P, P))})[0] is Resolution.IN_DOUBT
+    assert judge(NAME, {"dddddddd": new, **logs_of((MISSING, P, P))})[0] is InDoubtOutcome.IN_DOUBT
 
 
 def test_logs_that_disagree_decide_nothing():
-    assert judge(NAME, logs_of((C, P, A)))[0] is Resolution.CONTRADICTION
+    assert judge(NAME, logs_of((C, P, A)))[0] is InDoubtOutcome.CONTRADICTION
 
 
 @pytest.mark.parametrize("words", [["--database", "password=secret x"], ["--data", "nowhere"]])

@@ -5,7 +5,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from quorate.runtime.storage import Log, MemoryLog, SqliteLog
+from quorate.runtime.storage import MemoryLog, SqliteLog, StorageLog
 
 WRITER = """
 import os, signal, sys
@@ -24,7 +24,7 @@ def killed_after(script: str, folder: Path) -> SqliteLog:
     return SqliteLog(path)
 
 
-def crashed(log: MemoryLog | SqliteLog, folder: Path) -> Log:
+def crashed(log: MemoryLog | SqliteLog, folder: Path) -> StorageLog:
     """Crash a log in memory, or copy the files of the open `log.sqlite` in a folder."""
     if isinstance(log, MemoryLog):
         log.crash()

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from quorate.runtime.storage import Log, MemoryLog, SqliteLog, StorageError
+from quorate.runtime.storage import MemoryLog, SqliteLog, StorageError, StorageLog
 
 
 def numbered(log: SqliteLog, size: int, force_every: int) -> tuple[int, int]:
@@ -91,7 +91,7 @@ def test_a_full_disk_loses_nothing_that_was_forced(
     assert numbers(small_disk / "log") == list(range(len(found) + 1))
 
 
-STEPS: tuple[Callable[[Log], None], ...] = (
+STEPS: tuple[Callable[[StorageLog], None], ...] = (
     lambda log: log.append("a", b"1", forced=False),
     lambda log: log.append("b", b"2", forced=False),
     lambda log: log.append("a", b"3", forced=True),

@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from quorate.runtime.storage import Log, MemoryLog, SqliteLog, StorageError
+from quorate.runtime.storage import MemoryLog, SqliteLog, StorageError, StorageLog
 from quorate.tests.runtime.storage.crashes import killed_after
 
 
 @pytest.fixture(params=["memory", "sqlite"])
-def log(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Log]:
+def log(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[StorageLog]:
     if request.param == "memory":
         yield MemoryLog()
     else:
@@ -21,14 +21,14 @@ def log(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Log]:
             yield opened
 
 
-def test_entries_come_back_in_order_whether_forced_or_not(log: Log) -> None:
+def test_entries_come_back_in_order_whether_forced_or_not(log: StorageLog) -> None:
     log.append("t1", b"yes", forced=True)
     log.append("t2", b"yes", forced=False)
     log.append("t1", b"commit", forced=False)
     assert log.entries() == (("t1", b"yes"), ("t2", b"yes"), ("t1", b"commit"))
 
 
-def test_discard_drops_every_entry_of_the_key_and_no_other(log: Log) -> None:
+def test_discard_drops_every_entry_of_the_key_and_no_other(log: StorageLog) -> None:
     log.append("t1", b"start", forced=False)
     log.append("t2", b"start", forced=False)
     log.append("t1", b"commit", forced=True)

@@ -15,7 +15,7 @@ import pytest
 
 from quorate.implementations import multi_paxos, paxos, raft, three_phase_commit, two_phase_commit
 from quorate.implementations.three_phase_commit import quorum_messages as quorum_commit
-from quorate.runtime.storage import Log, MemoryLog, SqliteLog
+from quorate.runtime.storage import MemoryLog, SqliteLog, StorageLog
 
 KEPT = Path(__file__).parent / "version-1.sqlite"
 
@@ -30,9 +30,9 @@ ENTRIES = (
 BALLOT = paxos.Ballot(7, "p")
 COMMAND = multi_paxos.Command("client", 2, "setzte größer")
 
-RECORDS: dict[str, tuple[Callable[[Log], Sequence[object]], tuple[object, ...]]] = {
+RECORDS: dict[str, tuple[Callable[[StorageLog], Sequence[object]], tuple[object, ...]]] = {
     "raft": (
-        lambda log: raft.Journal(log).load(),
+        lambda log: raft.RaftJournal(log).load(),
         (
             raft.TermRecord(2, None),
             raft.TermRecord(2, "b", 1),
@@ -73,7 +73,9 @@ RECORDS: dict[str, tuple[Callable[[Log], Sequence[object]], tuple[object, ...]]]
     "three-phase-commit": (
         three_phase_commit.load,
         tuple(
-            three_phase_commit.Entered("t", three_phase_commit.State(state), "c", ("p", "q"))
+            three_phase_commit.StateRecord(
+                "t", three_phase_commit.SiteState(state), "c", ("p", "q")
+            )
             for state in "wpca"
         ),
     ),

@@ -15,7 +15,7 @@ from quorate.checkers.code.stress.loopback import (
 )
 from quorate.checkers.code.stress.templates import PerNodeTextTemplate
 from quorate.cli.catalog.targets import built_in_targets, find_target
-from quorate.implementations.raft.options import Flaw
+from quorate.implementations.raft.options import RaftFlaw
 from quorate.tests.docs.test_pages import DOCS
 
 # The command opens no socket, so nothing would be sent even if a guard failed.
@@ -132,4 +132,4 @@ def test_a_node_reaches_the_others_through_proxies():
 
 def test_the_guide_says_what_became_of_each_flaw_of_raft():
     tables = (DOCS / "stress.md").read_text().partition("## Known flaws")[2].partition("###")[0]
-    assert [one.value for one in Flaw if tables.count(f"`{one.value}`") != 1] == []
+    assert [one.value for one in RaftFlaw if tables.count(f"`{one.value}`") != 1] == []

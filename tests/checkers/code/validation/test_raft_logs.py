@@ -15,7 +15,7 @@ import pytest
 from quorate.checkers.code.validation import EventOrder, Validation, Verdict, read_log, validate
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
-from quorate.implementations.raft import Flaw
+from quorate.implementations.raft import RaftFlaw
 from quorate.language.instance import Instance
 from quorate.tests.depth import sample, when_deep
 from quorate.tests.implementations.raft.logged import event_log
@@ -31,7 +31,7 @@ def instance() -> Instance:
 
 
 @cache
-def log(seed: int, *flaws: Flaw) -> tuple[str, ...]:
+def log(seed: int, *flaws: RaftFlaw) -> tuple[str, ...]:
     return tuple(event_log(seed, EVENTS, *flaws))
 
 
@@ -58,36 +58,36 @@ def test_the_logs_of_the_servers_may_be_joined_in_any_order() -> None:
 @pytest.mark.parametrize(
     ("flaw", "seed", "action", "difference"),
     [
-        (Flaw.VOTE_NOT_RECORDED, 1, "receive_request_vote", "voted_for"),
-        (Flaw.ACK_BEFORE_FSYNC, 3, "restart_node", "log"),
-        (Flaw.ACK_OWN_LAST_INDEX, 1, "receive_append_entries", "network"),
+        (RaftFlaw.VOTE_NOT_RECORDED, 1, "receive_request_vote", "voted_for"),
+        (RaftFlaw.ACK_BEFORE_FSYNC, 3, "restart_node", "log"),
+        (RaftFlaw.ACK_OWN_LAST_INDEX, 1, "receive_append_entries", "network"),
         *when_deep(
             (
-                Flaw.FOLLOWER_CLEARS_VOTE_ON_LEADER_DISCOVERY,
+                RaftFlaw.FOLLOWER_CLEARS_VOTE_ON_LEADER_DISCOVERY,
                 1,
                 "receive_append_entries",
                 "voted_for",
             ),
-            (Flaw.TERM_BUMP_KEEPS_VOTE, 4, "receive_append_entries_reply", "voted_for"),
-            (Flaw.LEADER_SELF_VOTE_LOST, 3, "restart_node", "voted_for"),
-            (Flaw.TRUNCATE_UNCONDITIONALLY, 1, "receive_append_entries", "log"),
-            (Flaw.COMMIT_ANY_TERM, 2, "receive_append_entries_reply", "commit_index"),
-            (Flaw.COMMIT_NOT_MONOTONIC, 1, "receive_append_entries", "commit_index"),
+            (RaftFlaw.TERM_BUMP_KEEPS_VOTE, 4, "receive_append_entries_reply", "voted_for"),
+            (RaftFlaw.LEADER_SELF_VOTE_LOST, 3, "restart_node", "voted_for"),
+            (RaftFlaw.TRUNCATE_UNCONDITIONALLY, 1, "receive_append_entries", "log"),
+            (RaftFlaw.COMMIT_ANY_TERM, 2, "receive_append_entries_reply", "commit_index"),
+            (RaftFlaw.COMMIT_NOT_MONOTONIC, 1, "receive_append_entries", "commit_index"),
             (
-                Flaw.COMMIT_SCAN_BREAKS_ON_OLD_TERM,
+                RaftFlaw.COMMIT_SCAN_BREAKS_ON_OLD_TERM,
                 1,
                 "receive_append_entries_reply",
                 "commit_index",
             ),
-            (Flaw.MATCH_NOT_MONOTONIC, 1, "receive_append_entries_reply", "match_index"),
-            (Flaw.NACK_ADVANCES_MATCH, 1, "receive_append_entries", "network"),
-            (Flaw.STALE_TERM_APPEND_ACCEPTED, 4, "receive_append_entries", "commit_index"),
+            (RaftFlaw.MATCH_NOT_MONOTONIC, 1, "receive_append_entries_reply", "match_index"),
+            (RaftFlaw.NACK_ADVANCES_MATCH, 1, "receive_append_entries", "network"),
+            (RaftFlaw.STALE_TERM_APPEND_ACCEPTED, 4, "receive_append_entries", "commit_index"),
         ),
     ],
-    ids=lambda value: value.value if isinstance(value, Flaw) else "",
+    ids=lambda value: value.value if isinstance(value, RaftFlaw) else "",
 )
 def test_a_flaw_is_found_where_it_first_shows(
-    flaw: Flaw, seed: int, action: str, difference: str
+    flaw: RaftFlaw, seed: int, action: str, difference: str
 ) -> None:
     correct, flawed = log(seed), log(seed, flaw)
     first = next(n for n, pair in enumerate(zip(correct, flawed, strict=True)) if len({*pair}) > 1)
