@@ -56,7 +56,8 @@ class GfsClient(BaseCore[object]):
             case Append(request) | Read(request) if request in self.calls:
                 raise LocalError(f"request {request!r} is still open")
             case Append(request, _, data):
-                if not 0 < len(data) <= (most := self.options.chunk_size):
+                most = self.options.chunk_size
+                if not 0 < len(data) <= most:
                     raise LocalError(f"{len(data)} bytes: allowed is 1 to {most}")
                 return self._locate(self.calls.setdefault(request, _PendingCall(event, 0)))
             case Read(request, _, index, offset, size) if min(index, offset, size) >= 0:

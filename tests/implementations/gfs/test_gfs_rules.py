@@ -236,3 +236,8 @@ def test_no_clock_is_slow_in_a_simulation():
     session = DriftFreeSession({"servers": 2}, ())
     session.pass_time(session.names)
     assert [session.sites[name].core.now for name in session.names] == [1, 1]
+
+
+def test_an_empty_record_is_refused():
+    with pytest.raises(LocalError, match="0 bytes: allowed is 1 to"):
+        gfs.GfsClient(gfs.GfsOptions()).handle(gfs.Append("a", "file", b""))
