@@ -14,15 +14,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ...traces.trace import Outcome
-from .manifest import (
-    CODE_EXPECTED,
-    EXPECTED,
-    FAMILIES,
-    RATE_TABLES,
-    ImplementationEntry,
-    InstanceEntry,
-    ManifestSpecEntry,
-)
+from . import manifest
 
 Schema = dict[str, Any]
 
@@ -36,11 +28,11 @@ _PLAIN: dict[type, Schema] = {
     int: {"type": "integer", "minimum": 0},
 }
 _NARROWED: dict[tuple[type, str], Schema] = {
-    (InstanceEntry, "expected"): {"enum": list(EXPECTED)},
-    (InstanceEntry, "replay"): {"enum": [one.value for one in Outcome]},
-    (InstanceEntry, "empty"): _REASONS,
-    (ImplementationEntry, "expected"): {"enum": list(CODE_EXPECTED)},
-    (ImplementationEntry, "mistakes"): _REASONS,
+    (manifest.InstanceEntry, "expected"): {"enum": list(manifest.EXPECTED)},
+    (manifest.InstanceEntry, "replay"): {"enum": [one.value for one in Outcome]},
+    (manifest.InstanceEntry, "empty"): _REASONS,
+    (manifest.ImplementationEntry, "expected"): {"enum": list(manifest.CODE_EXPECTED)},
+    (manifest.ImplementationEntry, "mistakes"): _REASONS,
 }
 """Keys whose entry's `validate` allows less than their type."""
 _BY_FLAW = {
@@ -93,13 +85,13 @@ _RATES = {
 
 def schema() -> Schema:
     """The schema. Rules that relate two keys, or a key and the spec, are left to the parser."""
-    keys = {"model": _entry(ManifestSpecEntry)}
-    for name, kind in FAMILIES.items():
+    keys = {"model": _entry(manifest.ManifestSpecEntry)}
+    for name, kind in manifest.FAMILIES.items():
         entry = _entry(kind)
         keys[name] = _told(entry["description"], {"type": "array", "items": entry})
     for name, about in _BY_FLAW.items():
         keys[name] = _told(about, {"type": "object"} | _REASONS)
-    keys |= {name: _RATES[name] for name in RATE_TABLES}
+    keys |= {name: _RATES[name] for name in manifest.RATE_TABLES}
     head = {"$schema": "http://json-schema.org/draft-07/schema#", "title": "Quorate manifest"}
     about = "The instances of a model, their expected results, and its implementations."
     return head | _told(about, _closed(keys, ["model"]))

@@ -9,18 +9,7 @@ from typing import Annotated, Any
 
 import typer
 
-from ...checkers.code.validation import (
-    EventMismatch,
-    EventOrder,
-    Validation,
-    ValidationLimits,
-    Verdict,
-    log_lines,
-    read_events,
-    shown_state,
-    survey,
-    validate,
-)
+from ...checkers.code import validation
 from ...harness.log_map import LogMap
 from ...language.instance import Instance
 from ...support.errors import UsageError
@@ -75,8 +64,8 @@ class LogCheckOptions:
 
     log_map: str | None = None
     unlogged: tuple[str, ...] = ()
-    order: EventOrder | None = None
-    limits: ValidationLimits = field(default_factory=ValidationLimits)
+    order: validation.EventOrder | None = None
+    limits: validation.ValidationLimits = field(default_factory=validation.ValidationLimits)
 
 
 @dataclass(frozen=True)
@@ -86,7 +75,7 @@ class LogCheckReport:
     log: str
     model: Model
     instance: Instance
-    found: Validation
+    found: validation.Validation
     seconds: float
     omissions: tuple[Omission, ...] = ()
 
@@ -98,7 +87,7 @@ class LogCheckReport:
 
 def interrupted(log: str, model: str, json: str | None, **_: Any) -> None:
     """Write the JSON object of a validation that was interrupted."""
-    about = {"log": log, "model": model, "verdict": Verdict.INCONCLUSIVE.value}
+    about = {"log": log, "model": model, "verdict": validation.Verdict.INCONCLUSIVE.value}
     JsonOutput(json).write(about | {"limit": "interrupted"}, [INTERRUPTION])
 
 
@@ -126,7 +115,9 @@ def command(
 ) -> CommandResult[LogCheckReport]:
     """Check that an implementation's log corresponds to a run of the spec."""
     found, settings = select_layer(find(model), instance, set_, flaw)
-    limits = ValidationLimits(max_states, max_unlogged, window=window, seconds=time_limit)
+    limits = validation.ValidationLimits(
+        max_states, max_unlogged, window=window, seconds=time_limit
+    )
     options = LogCheckOptions(map_, tuple(unlogged or ()), order_named(order), limits)
     return validate_log(log, found, settings, options=options, json=json)
 
@@ -144,20 +135,22 @@ def validate_log(
         usual = {**(usual if model is named else {}), **larger}
     if options.unlogged:
         log_map = replace(log_map, unlogged=options.unlogged)
-    with log_lines(log) as lines, stdout_is_ours(), collected() as omitted:
-        objects, wanted = survey(lines, name, log_map, settings.given.parameters)
+    with validation.log_lines(log) as lines, stdout_is_ours(), collected() as omitted:
+        objects, wanted = validation.survey(lines, name, log_map, settings.given.parameters)
         wanted = {n: v for n, v in wanted.items() if model is named or n in model.parameters}
         instance = build(model, usual | wanted, settings.flaws, followed=True)
         doubts = require_same(model, instance)
         begin = time.perf_counter()
-        events = read_events(objects, name, instance, log_map)
+        events = validation.read_events(objects, name, instance, log_map)
         if not events:
             raise UsageError(f"{log}: no line is an event of {model.name}")
-        found = validate(instance, events, log_map, order=options.order, limits=options.limits)
+        found = validation.validate(
+            instance, events, log_map, order=options.order, limits=options.limits
+        )
     seconds = time.perf_counter() - begin
     omissions = (
         *located(model, found.omissions),
-        *(as_limits(omitted) if found.verdict is Verdict.INVALID else omitted),
+        *(as_limits(omitted) if found.verdict is validation.Verdict.INVALID else omitted),
         *doubts,
         *finite_runs_note(instance.ir),
     )
@@ -169,9 +162,9 @@ def validate_log(
 def _result(report: LogCheckReport) -> CommandResult[LogCheckReport]:
     found, event = report.found, _next_event(report)
     word, reason = {
-        Verdict.VALID: ("valid", "the log is a run of the spec"),
-        Verdict.INVALID: ("not valid", event and f"the spec cannot follow {event}"),
-        Verdict.INCONCLUSIVE: ("inconclusive", found.limit),
+        validation.Verdict.VALID: ("valid", "the log is a run of the spec"),
+        validation.Verdict.INVALID: ("not valid", event and f"the spec cannot follow {event}"),
+        validation.Verdict.INCONCLUSIVE: ("inconclusive", found.limit),
     }[found.verdict]
     events = counted(found.events, "event is the log of a run", "events are the log of a run")
     omissions = *report.omissions, *OmissionKind.STOPPED.each(filter(None, [found.limit]))
@@ -194,11 +187,11 @@ def _judge(model: Model, log_map: str) -> Model:
     return model
 
 
-def order_named(name: str | None) -> EventOrder | None:
+def order_named(name: str | None) -> validation.EventOrder | None:
     """The order of that name. Raises UsageError."""
     if name is None:
         return None
-    known = {order.value: order for order in EventOrder}
+    known = {order.value: order for order in validation.EventOrder}
     if name not in known:
         raise unknown("order", name, known)
     return known[name]
@@ -227,7 +220,7 @@ def document(report: LogCheckReport) -> dict[str, Any]:
     }
 
 
-def _reason(reason: EventMismatch) -> dict[str, Any]:
+def _reason(reason: validation.EventMismatch) -> dict[str, Any]:
     guards = [
         {"guard": one.text, "place": one.place, "values": dict(one.values)} for one in reason.guards
     ]
@@ -236,7 +229,7 @@ def _reason(reason: EventMismatch) -> dict[str, Any]:
 
 def _states(report: LogCheckReport) -> list[dict[str, str]]:
     names = [variable.name for variable in report.instance.ir.variables]
-    return [shown_state(names, state) for state in report.found.states[:STATES]]
+    return [validation.shown_state(names, state) for state in report.found.states[:STATES]]
 
 
 def _details(report: LogCheckReport, covered: str) -> Iterator[Line]:

@@ -6,16 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Any
 
-from ...runtime.contract import (
-    DamagedRecordError,
-    Discard,
-    MessageCodec,
-    Persist,
-    RecordCodec,
-    RecordLog,
-    RemoteError,
-    Send,
-)
+from ...runtime import contract
 from .events import Damaged, SendData
 from .messages import Clone, Collect, HasVersion, Mutation, Replica
 
@@ -23,21 +14,21 @@ Record = Clone | HasVersion | Mutation | Damaged | Collect
 _VERSION = "1:"
 
 
-class _ChunkCodec(RecordCodec[Record]):
+class _ChunkCodec(contract.RecordCodec[Record]):
     """The key is the handle, after the version of this format."""
 
-    form = MessageCodec(Record)
+    form = contract.MessageCodec(Record)
 
     def to_entry(self, record: Record) -> tuple[str, bytes]:
         return _VERSION + record.handle, self.form.encode(record)
 
     def from_entry(self, key: str, entry: bytes) -> Record:
         if not key.startswith(_VERSION):
-            raise DamagedRecordError(f"the key {key!r} is not of this format")
+            raise contract.DamagedRecordError(f"the key {key!r} is not of this format")
         try:
             record: Record = self.form.decode(entry)
-        except RemoteError as error:
-            raise DamagedRecordError(f"not a record of chunk {key}: {error}") from error
+        except contract.RemoteError as error:
+            raise contract.DamagedRecordError(f"not a record of chunk {key}: {error}") from error
         return record
 
 
@@ -47,14 +38,14 @@ _CODEC = _ChunkCodec()
 class ChunkLog:
     """A chunkserver's `contract.CoreJournal`. It also turns `SendData` into `Send`."""
 
-    def __init__(self, log: RecordLog) -> None:
+    def __init__(self, log: contract.RecordLog) -> None:
         """Read the log. Raises DamagedRecordError."""
         self._log = log
         self._replicas: dict[str, Replica] = {}
         self._data: dict[str, bytearray] = {}
         for record in _CODEC.load(log):
             if record.handle not in self._replicas and not isinstance(record, Clone | Collect):
-                raise DamagedRecordError(f"chunk {record.handle} changes before it exists")
+                raise contract.DamagedRecordError(f"chunk {record.handle} changes before it exists")
             self._apply(record)
 
     def load(self) -> tuple[Replica, ...]:
@@ -70,13 +61,13 @@ class ChunkLog:
             if isinstance(effect, SendData):
                 if effect.handle in self._data:  # A driver may ask after a later `Collect`.
                     data = self._data[effect.handle][effect.offset : effect.offset + effect.size]
-                    yield Send(effect.to, replace(effect.message, data=bytes(data)))
+                    yield contract.Send(effect.to, replace(effect.message, data=bytes(data)))
                 continue
             yield effect
-            if isinstance(effect, Persist):
+            if isinstance(effect, contract.Persist):
                 self._apply(effect.record)
                 if isinstance(effect.record, Collect):
-                    yield Discard((_VERSION + effect.record.handle,))
+                    yield contract.Discard((_VERSION + effect.record.handle,))
 
     def _apply(self, record: Record) -> None:
         replicas, handle = self._replicas, record.handle

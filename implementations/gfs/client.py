@@ -6,18 +6,7 @@ from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
-from ...runtime.contract import (
-    BaseCore,
-    CancelTimer,
-    Clock,
-    CoreInterface,
-    LocalError,
-    NodeSetup,
-    Received,
-    Send,
-    SetTimer,
-    TimedOut,
-)
+from ...runtime import contract
 from .events import Append, Appended, Read, WasRead
 from .messages import Fetch, Fetched, Locate, Located, Message, Push, Pushed, ToClient
 from .operation_log import handle_of
@@ -32,10 +21,10 @@ class _PendingCall:
     locating: bool = True
 
 
-class GfsClient(BaseCore[object]):
+class GfsClient(contract.BaseCore[object]):
     """A client's core. It caches no locations, so a read sees all appends that ended before it."""
 
-    interface = CoreInterface(
+    interface = contract.CoreInterface(
         messages=Message, receives=ToClient, requests=Append | Read, timers=str, clock=True
     )
 
@@ -48,28 +37,30 @@ class GfsClient(BaseCore[object]):
         return {"open": len(self.calls)}
 
     @classmethod
-    def _open(cls, setup: NodeSetup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+    def _open(
+        cls, setup: contract.NodeSetup, records: Sequence[Any]
+    ) -> tuple[Self, Sequence[object]]:
         return cls(setup.fill(GfsOptions)), ()
 
     def _handle(self, event: object) -> list[object]:
         match event:
             case Append(request) | Read(request) if request in self.calls:
-                raise LocalError(f"request {request!r} is still open")
+                raise contract.LocalError(f"request {request!r} is still open")
             case Append(request, _, data):
                 most = self.options.chunk_size
                 if not 0 < len(data) <= most:
-                    raise LocalError(f"{len(data)} bytes: allowed is 1 to {most}")
+                    raise contract.LocalError(f"{len(data)} bytes: allowed is 1 to {most}")
                 return self._locate(self.calls.setdefault(request, _PendingCall(event, 0)))
             case Read(request, _, index, offset, size) if min(index, offset, size) >= 0:
                 return self._locate(self.calls.setdefault(request, _PendingCall(event, index)))
-            case TimedOut(str(request)) if request in self.calls:
+            case contract.TimedOut(str(request)) if request in self.calls:
                 return self._locate(self.calls[request])
-            case Received(_, Located() | Pushed() | Fetched() as answer):
+            case contract.Received(_, Located() | Pushed() | Fetched() as answer):
                 call = self.calls.get(answer.request)
                 return self._answered(call, answer) if call else []
-            case Clock():
+            case contract.Clock():
                 return []
-        raise LocalError(f"a client cannot handle {event!r}")
+        raise contract.LocalError(f"a client cannot handle {event!r}")
 
     def _awaits(self, request: Append | Read, effects: Sequence[object]) -> Hashable | None:
         return request.request
@@ -79,12 +70,12 @@ class GfsClient(BaseCore[object]):
 
     def _abandon(self, key: Hashable) -> list[object]:
         del self.calls[str(key)]
-        return [CancelTimer(key)]
+        return [contract.CancelTimer(key)]
 
     def _locate(self, call: _PendingCall) -> list[object]:
         asked, call.locating = call.asked, True
         locate = Locate(asked.request, asked.path, call.index, isinstance(asked, Append))
-        return [Send(self.options.master, locate), SetTimer(asked.request)]
+        return [contract.Send(self.options.master, locate), contract.SetTimer(asked.request)]
 
     def _answered(self, call: _PendingCall, answer: Located | Pushed | Fetched) -> list[object]:
         asked, request = call.asked, answer.request
@@ -95,8 +86,10 @@ class GfsClient(BaseCore[object]):
                 server = servers[call.tries % len(servers)]
                 call.index, call.tries, call.locating = index, call.tries + 1, False
                 if isinstance(asked, Append):
-                    return [Send(server, Push(request, handle, asked.data))]
-                return [Send(server, Fetch(request, handle, version, asked.offset, asked.size))]
+                    return [contract.Send(server, Push(request, handle, asked.data))]
+                return [
+                    contract.Send(server, Fetch(request, handle, version, asked.offset, asked.size))
+                ]
             case Pushed(_, handle, offset) if handle == handle_of(asked.path, call.index):
                 if offset is not None:
                     return self._finish(Appended(request, call.index, offset))
@@ -108,4 +101,4 @@ class GfsClient(BaseCore[object]):
 
     def _finish(self, result: Appended | WasRead) -> list[object]:
         del self.calls[result.request]
-        return [CancelTimer(result.request), result]
+        return [contract.CancelTimer(result.request), result]

@@ -7,18 +7,7 @@ from dataclasses import replace
 from hashlib import sha256
 from typing import Any, Self
 
-from ...runtime.contract import (
-    BaseCore,
-    Clock,
-    CoreInterface,
-    Discard,
-    JsonCodec,
-    LocalError,
-    NodeSetup,
-    Persist,
-    Received,
-    Send,
-)
+from ...runtime import contract
 from .messages import Entry, Logged
 from .options import GfsOptions
 
@@ -32,7 +21,7 @@ def _key(entry: Entry) -> str:
     return f"{handle_of(entry.path, entry.index)}.{entry.issued}.{entry.version}"
 
 
-CODEC = JsonCodec({"chunk": Entry}, _key)
+CODEC = contract.JsonCodec({"chunk": Entry}, _key)
 
 
 class OperationLog:
@@ -47,16 +36,16 @@ class OperationLog:
         old = self.entries.get(handle)
         if old is None:
             self.entries[handle] = entry
-            return [Persist(entry)]
+            return [contract.Persist(entry)]
         issued, version = max(old.issued, entry.issued), max(old.version, entry.version)
         new = self.entries[handle] = replace(old, issued=issued, version=version)
-        return [] if new == old else [Persist(new), Discard((_key(old),))]
+        return [] if new == old else [contract.Persist(new), contract.Discard((_key(old),))]
 
 
-class GfsLogBackup(OperationLog, BaseCore[object]):
+class GfsLogBackup(OperationLog, contract.BaseCore[object]):
     """The core that keeps the log on a second machine. A master can start from a copy of it."""
 
-    interface = CoreInterface(
+    interface = contract.CoreInterface(
         messages=Entry | Logged, receives=Entry, clock=True, journal=CODEC.journal
     )
 
@@ -65,14 +54,16 @@ class GfsLogBackup(OperationLog, BaseCore[object]):
         return {"chunks": len(self.entries)}
 
     @classmethod
-    def _open(cls, setup: NodeSetup, records: Sequence[Entry]) -> tuple[Self, Sequence[object]]:
+    def _open(
+        cls, setup: contract.NodeSetup, records: Sequence[Entry]
+    ) -> tuple[Self, Sequence[object]]:
         setup.fill(GfsOptions)  # It needs none, but all sites get the same.
         return cls(records), ()
 
     def _handle(self, event: object) -> list[object]:
         match event:
-            case Received(sender, Entry() as entry):
-                return [*self.write(entry), Send(sender, Logged(entry))]
-            case Clock():
+            case contract.Received(sender, Entry() as entry):
+                return [*self.write(entry), contract.Send(sender, Logged(entry))]
+            case contract.Clock():
                 return []
-        raise LocalError(f"a backup cannot handle {event!r}")
+        raise contract.LocalError(f"a backup cannot handle {event!r}")

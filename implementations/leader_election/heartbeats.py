@@ -6,17 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
-from ...runtime.contract import (
-    BaseCore,
-    CoreInterface,
-    LocalError,
-    NodeSetup,
-    Received,
-    Send,
-    SetTimer,
-    Start,
-    TimedOut,
-)
+from ...runtime import contract
 from .bully import CODEC, BullyElector, IncarnationRecord, Message, Suspected, Trusted, Watch
 
 BEAT = "beat"
@@ -27,10 +17,10 @@ class Heartbeat:
     """Message: the sender is running."""
 
 
-class HeartbeatElector(BaseCore[object]):
+class HeartbeatElector(contract.BaseCore[object]):
     """An elector that needs only `Start`, messages and timers. Its detector can err."""
 
-    interface = CoreInterface(
+    interface = contract.CoreInterface(
         messages=Message | Heartbeat,
         requests=Suspected | Trusted,
         timers=str,
@@ -41,7 +31,7 @@ class HeartbeatElector(BaseCore[object]):
     def __init__(self, elector: BullyElector, patience: int = 3) -> None:
         """A peer is suspected after more than `patience` beats without one of its own."""
         if patience < 1:
-            raise LocalError(f"patience={patience}: it must be at least 1")
+            raise contract.LocalError(f"patience={patience}: it must be at least 1")
         self.elector, self._patience = elector, patience
         self._silence = dict.fromkeys((*elector.lower, *elector.higher), 0)
 
@@ -51,27 +41,27 @@ class HeartbeatElector(BaseCore[object]):
 
     @classmethod
     def _open(
-        cls, setup: NodeSetup, records: Sequence[IncarnationRecord]
+        cls, setup: contract.NodeSetup, records: Sequence[IncarnationRecord]
     ) -> tuple[Self, Sequence[object]]:
         elector = BullyElector(setup.name, setup.nodes, records, setup.flaws)
         return cls(elector, setup.get("patience", int, 3)), ()
 
     def _start(self) -> Sequence[object]:
-        return *self._tell(Start()), *self._beat()
+        return *self._tell(contract.Start()), *self._beat()
 
     def _handle(self, event: Any) -> tuple[object, ...]:
         match event:
-            case TimedOut(timer) if timer == BEAT:
+            case contract.TimedOut(timer) if timer == BEAT:
                 return self._beat()
-            case Received(sender, Heartbeat()) if sender in self._silence:
+            case contract.Received(sender, Heartbeat()) if sender in self._silence:
                 self._silence[sender] = 0
                 return self._tell(Trusted(sender))
         return self._tell(event)
 
     def _beat(self) -> tuple[object, ...]:
-        effects: list[object] = [SetTimer(BEAT)]
+        effects: list[object] = [contract.SetTimer(BEAT)]
         for peer in self._silence:
-            effects.append(Send(peer, Heartbeat()))
+            effects.append(contract.Send(peer, Heartbeat()))
             self._silence[peer] += 1
             if self._silence[peer] > self._patience:
                 effects += self._tell(Suspected(peer))

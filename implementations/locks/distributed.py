@@ -6,21 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Self
 
-from ...runtime.contract import (
-    BaseCore,
-    CancelTimer,
-    CoreInterface,
-    JsonCodec,
-    LocalError,
-    NodeSetup,
-    Persist,
-    Received,
-    RemoteError,
-    Send,
-    SetTimer,
-    TimedOut,
-    switch_to_flawed,
-)
+from ...runtime import contract
 
 RETRY = "retry"
 
@@ -56,13 +42,13 @@ class HostRecord:
     pending: Grant | None = None
 
 
-CODEC = JsonCodec({"state": HostRecord})
+CODEC = contract.JsonCodec({"state": HostRecord})
 
 
-class LockHost(BaseCore[object]):
+class LockHost(contract.BaseCore[object]):
     """One host. The lock is unavailable while its holder is down."""
 
-    interface = CoreInterface(
+    interface = contract.CoreInterface(
         messages=Transfer | Locked, requests=Grant, timers=str, journal=CODEC.journal
     )
 
@@ -70,14 +56,14 @@ class LockHost(BaseCore[object]):
         self, name: str, first: str, records: Iterable[HostRecord] = (), flaws: Iterable[str] = ()
     ) -> None:
         """All hosts name the same `first` holder. The driver then carries out `resume()`."""
-        switch_to_flawed(self, flaws)
+        contract.switch_to_flawed(self, flaws)
         self.name = name
         *_, self.state = HostRecord(held=name == first), *records
 
     def resume(self) -> list[object]:
         """Repeat the pending transfer, or announce that the host has the lock."""
         if grant := self.state.pending:
-            return [Send(grant.to, Transfer(grant.epoch)), SetTimer(RETRY)]
+            return [contract.Send(grant.to, Transfer(grant.epoch)), contract.SetTimer(RETRY)]
         return [Locked(self.state.epoch)] if self.state.held else []
 
     def report(self) -> dict[str, Any]:
@@ -86,7 +72,7 @@ class LockHost(BaseCore[object]):
 
     @classmethod
     def _open(
-        cls, setup: NodeSetup, records: Sequence[HostRecord]
+        cls, setup: contract.NodeSetup, records: Sequence[HostRecord]
     ) -> tuple[Self, Sequence[object]]:
         return cls(setup.name, setup.server, records, setup.flaws), ()
 
@@ -97,25 +83,25 @@ class LockHost(BaseCore[object]):
         match event:
             case Grant(to, epoch) if self.state.held and to != self.name and self._may_grant(epoch):
                 return [self._save(self._after(event)), *self.resume()]
-            case TimedOut() if self.state.pending:
+            case contract.TimedOut() if self.state.pending:
                 return self.resume()
-            case Received(sender, Transfer(epoch)):
-                reply = Send(sender, Locked(epoch))
+            case contract.Received(sender, Transfer(epoch)):
+                reply = contract.Send(sender, Locked(epoch))
                 if not self._is_fresh(epoch):
                     return [reply]
                 saved = self._save(HostRecord(True, epoch))
-                return [saved, CancelTimer(RETRY), reply, Locked(epoch)]
-            case Received(sender, Locked(epoch)):
+                return [saved, contract.CancelTimer(RETRY), reply, Locked(epoch)]
+            case contract.Received(sender, Locked(epoch)):
                 if self.state.pending != Grant(sender, epoch):
                     return []
-                return [self._save(replace(self.state, pending=None)), CancelTimer(RETRY)]
-            case Received(sender, message):
-                raise RemoteError(f"{sender} sent {message!r}, which is not for a host")
-        raise LocalError(f"{self.name} cannot handle {event!r} in {self.state}")
+                return [self._save(replace(self.state, pending=None)), contract.CancelTimer(RETRY)]
+            case contract.Received(sender, message):
+                raise contract.RemoteError(f"{sender} sent {message!r}, which is not for a host")
+        raise contract.LocalError(f"{self.name} cannot handle {event!r} in {self.state}")
 
-    def _save(self, state: HostRecord) -> Persist[HostRecord]:
+    def _save(self, state: HostRecord) -> contract.Persist[HostRecord]:
         self.state = state
-        return Persist(state)
+        return contract.Persist(state)
 
     def _after(self, grant: Grant) -> HostRecord:
         return HostRecord(False, self.state.epoch, grant)

@@ -7,19 +7,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
-from ...runtime.contract import (
-    BaseCore,
-    CoreInterface,
-    Discard,
-    JsonCodec,
-    LocalError,
-    NodeSetup,
-    Persist,
-    Received,
-    RemoteError,
-    Send,
-    switch_to_flawed,
-)
+from ...runtime import contract
 
 
 @dataclass(frozen=True)
@@ -55,13 +43,13 @@ def _key(file: FileRecord) -> str:
     return json.dumps((file.write.lock, file.write.token, file.write.number))
 
 
-CODEC = JsonCodec({"file": FileRecord}, _key)
+CODEC = contract.JsonCodec({"file": FileRecord}, _key)
 
 
-class FileServer(BaseCore[object]):
+class FileServer(contract.BaseCore[object]):
     """One file for each lock. Without `sequencers` it stands for a server that ignores tokens."""
 
-    interface = CoreInterface(messages=Write | Written, journal=CODEC.journal)
+    interface = contract.CoreInterface(messages=Write | Written, journal=CODEC.journal)
 
     def __init__(
         self,
@@ -71,7 +59,7 @@ class FileServer(BaseCore[object]):
         flaws: Iterable[str] = (),
     ) -> None:
         """Start from the stored records."""
-        switch_to_flawed(self, flaws)
+        contract.switch_to_flawed(self, flaws)
         self.sequencers = sequencers
         self.files = {file.write.lock: file for file in records}
 
@@ -85,25 +73,25 @@ class FileServer(BaseCore[object]):
 
     @classmethod
     def _open(
-        cls, setup: NodeSetup, records: Sequence[FileRecord]
+        cls, setup: contract.NodeSetup, records: Sequence[FileRecord]
     ) -> tuple[Self, Sequence[object]]:
         return cls(records, sequencers=setup.get("sequencers", bool, True), flaws=setup.flaws), ()
 
     def _handle(self, event: object) -> list[object]:
         match event:
-            case Received(sender, Write(lock, token, number) as write):
+            case contract.Received(sender, Write(lock, token, number) as write):
                 new, old = FileRecord(sender, write), self.files.get(lock)
                 if old and self.sequencers and self._is_stale(new, old):
-                    return [Send(sender, Written(lock, token, number, accepted=False))]
+                    return [contract.Send(sender, Written(lock, token, number, accepted=False))]
                 self.files[lock] = new
-                stored: list[object] = [Persist(new)]
+                stored: list[object] = [contract.Persist(new)]
                 # A driver that calls the constructor need not know `Discard`.
                 if old and self._from_setup and _key(old) != _key(new):
-                    stored.append(Discard((_key(old),)))
-                return [*stored, Send(sender, Written(lock, token, number, accepted=True))]
-            case Received(sender, message):
-                raise RemoteError(f"{sender} sent {message!r}, which is no write")
-        raise LocalError(f"a file server cannot handle {event!r}")
+                    stored.append(contract.Discard((_key(old),)))
+                return [*stored, contract.Send(sender, Written(lock, token, number, accepted=True))]
+            case contract.Received(sender, message):
+                raise contract.RemoteError(f"{sender} sent {message!r}, which is no write")
+        raise contract.LocalError(f"a file server cannot handle {event!r}")
 
     def _is_stale(self, new: FileRecord, old: FileRecord) -> bool:
         if (new.writer, new.write.token) == (old.writer, old.write.token):

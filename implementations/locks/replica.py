@@ -6,19 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Self
 
-from ...runtime.contract import (
-    BaseCore,
-    CancelTimer,
-    Clock,
-    CoreInterface,
-    LocalError,
-    NodeSetup,
-    Persist,
-    Received,
-    Send,
-    SetTimer,
-    TimedOut,
-)
+from ...runtime import contract
 from .. import raft
 from .clock import advanced
 from .database import CODEC, LockDatabase, LockSession
@@ -40,7 +28,7 @@ class _DeferredReplies:
     confirmed: bool = False
 
 
-class LockReplica(BaseCore[object]):
+class LockReplica(contract.BaseCore[object]):
     """Drive it like a Raft server: with `RaftJournal`, and `RaftTimer` beside a master's timers.
 
     1. A leader becomes master once it has applied all entries of earlier terms.
@@ -49,7 +37,7 @@ class LockReplica(BaseCore[object]):
        master starts after that request, and its extension of the lease covers the client's trust.
     """
 
-    interface = CoreInterface(
+    interface = contract.CoreInterface(
         messages=raft.Message | Request | Answer,
         receives=raft.Message | Request,
         timers=raft.RaftTimer | LockSession | LockDelayTimer,
@@ -91,7 +79,7 @@ class LockReplica(BaseCore[object]):
         replica = cls(server, options, now, snapshot_every)
         return replica, replica._follow(effects)
 
-    def duration(self, timer: SetTimer[Any]) -> tuple[int, int]:
+    def duration(self, timer: contract.SetTimer[Any]) -> tuple[int, int]:
         """Raft's times for its timers."""
         if isinstance(timer.timer, raft.RaftTimer):
             return self.raft.duration(timer)
@@ -103,7 +91,7 @@ class LockReplica(BaseCore[object]):
 
     @classmethod
     def _open(
-        cls, setup: NodeSetup, records: Sequence[raft.Record]
+        cls, setup: contract.NodeSetup, records: Sequence[raft.Record]
     ) -> tuple[Self, Sequence[object]]:
         return cls.recover(
             setup.name,
@@ -117,26 +105,26 @@ class LockReplica(BaseCore[object]):
 
     def _handle(self, event: object) -> list[object]:
         match event:
-            case Clock(now):
+            case contract.Clock(now):
                 self.now = advanced(self.now, now)
                 return self._tell_raft(event) + self._tell_master(event)
-            case Received(_, message) if isinstance(message, Request):
+            case contract.Received(_, message) if isinstance(message, Request):
                 return self._tell_master(event)
-            case TimedOut(LockSession() | LockDelayTimer()):
+            case contract.TimedOut(LockSession() | LockDelayTimer()):
                 return self._tell_master(event)
-            case Received() | TimedOut():
+            case contract.Received() | contract.TimedOut():
                 return self._tell_raft(event)
-        raise LocalError(f"a replica cannot handle {event!r}")
+        raise contract.LocalError(f"a replica cannot handle {event!r}")
 
     def _tell_master(self, event: object) -> list[object]:
         """Other replicas stay silent: a client without an answer asks all."""
         effects: list[object] = []
         sends: list[object] = []
         for effect in self.master.handle(event) if self.master else ():
-            if isinstance(effect, Persist):
+            if isinstance(effect, contract.Persist):
                 effects += self._tell_raft(raft.ClientRequest(CODEC.encode(effect.record)))
             else:
-                (sends if isinstance(effect, Send) else effects).append(effect)
+                (sends if isinstance(effect, contract.Send) else effects).append(effect)
         return effects + self._confirm(sends) if sends else effects
 
     def _confirm(self, sends: list[object]) -> list[object]:
@@ -170,7 +158,7 @@ class LockReplica(BaseCore[object]):
             return []
         timers = self.master.deadlines if self.master else {}
         self._term, self.master, self._replies = term, None, {}
-        return [*map(CancelTimer, timers), *(() if term is None else self._confirm([]))]
+        return [*map(contract.CancelTimer, timers), *(() if term is None else self._confirm([]))]
 
     def _reply(self) -> list[object]:
         effects: list[object] = []

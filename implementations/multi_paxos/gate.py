@@ -8,23 +8,9 @@ from typing import assert_never
 
 from ...runtime.contract import LocalError, Received, RemoteError, TimedOut
 from ..paxos.messages import Ballot, is_above
+from . import messages
 from .events import Checkpoint, Event, PaxosTimer, Submit, TakeOver
 from .ledger import PaxosLedger
-from .messages import (
-    Accept,
-    Accepted,
-    Behind,
-    Chosen,
-    Command,
-    Forward,
-    Heartbeat,
-    Message,
-    Prepare,
-    Promise,
-    Refused,
-    Snapshot,
-    Value,
-)
 
 
 @dataclass(frozen=True)
@@ -62,40 +48,40 @@ class EventValidator:
             case _:
                 assert_never(event)
 
-    def _check_message(self, event: Received[Message], ledger: PaxosLedger) -> None:
+    def _check_message(self, event: Received[messages.Message], ledger: PaxosLedger) -> None:
         sender = event.sender
         if sender not in self.members or sender == self.name:
             raise RemoteError(f"{sender!r} is not another member")
         match event.message:
-            case Prepare(ballot, first):
+            case messages.Prepare(ballot, first):
                 _check_slots(sender, (first,))
                 _check_owner(sender, ballot)
-            case Accept(ballot, slot, value):
+            case messages.Accept(ballot, slot, value):
                 _check_slots(sender, (slot,))
                 _check_owner(sender, ballot)
                 vote = ledger.votes.get(slot)
                 if vote is not None and vote.ballot == ballot and vote.value != value:
                     raise RemoteError(f"{sender!r} proposes two values for slot {slot} in {ballot}")
-            case Heartbeat(ballot):
+            case messages.Heartbeat(ballot):
                 _check_owner(sender, ballot)
-            case Promise(ballot, votes):
+            case messages.Promise(ballot, votes):
                 _check_slots(sender, (slot for slot, _ in votes))
                 self._check_vote(sender, ballot, ledger)
-            case Accepted(ballot):
+            case messages.Accepted(ballot):
                 self._check_vote(sender, ballot, ledger)
-            case Refused(ballot, max_bal):
+            case messages.Refused(ballot, max_bal):
                 self._check_answer(sender, ballot, ledger)
                 if max_bal <= ballot:
                     raise RemoteError(f"{sender!r} refuses {ballot} for {max_bal}, not above it")
-            case Chosen(slot, value):
+            case messages.Chosen(slot, value):
                 _check_slots(sender, (slot,))
                 _check_choice(sender, slot, value, ledger)
-            case Forward(command):
+            case messages.Forward(command):
                 if command.sequence < 1:
                     raise RemoteError(f"{sender!r} forwards {command}: sequences start at 1")
-            case Snapshot(slot):
+            case messages.Snapshot(slot):
                 _check_slots(sender, (slot,))
-            case Behind(prefix):
+            case messages.Behind(prefix):
                 _check_slots(sender, (prefix + 1,))
             case _:
                 assert_never(event.message)
@@ -131,9 +117,9 @@ def _check_slots(sender: str, slots: Iterable[int]) -> None:
         raise RemoteError(f"{sender!r} names a slot below 1")
 
 
-def _check_choice(sender: str, slot: int, value: Value, ledger: PaxosLedger) -> None:
+def _check_choice(sender: str, slot: int, value: messages.Value, ledger: PaxosLedger) -> None:
     known = ledger.chosen.get(slot)
     if known is not None and known != value:
         raise RemoteError(f"{sender!r} says {value} is chosen in slot {slot}, others say {known}")
-    if isinstance(value, Command) and value.sequence < 1:
+    if isinstance(value, messages.Command) and value.sequence < 1:
         raise RemoteError(f"{sender!r} says {value} is chosen: sequences start at 1")

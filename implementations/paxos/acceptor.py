@@ -15,21 +15,9 @@ from ...runtime.contract import (
     RemoteError,
     Send,
 )
+from . import messages
 from .effects import Effect
 from .events import AcceptorEvent
-from .messages import (
-    Accept,
-    Accepted,
-    Ballot,
-    Chosen,
-    Inquiry,
-    Message,
-    Prepare,
-    Promise,
-    Refused,
-    Vote,
-    is_above,
-)
 from .options import PaxosOptions
 from .records import CODEC, AcceptorRecord, BallotRecord, Record
 from .role import PaxosRole
@@ -42,9 +30,9 @@ class AcceptorInstance:
     Invariant: there is no vote above `max_bal`.
     """
 
-    max_bal: Ballot | None = None
+    max_bal: messages.Ballot | None = None
     """The highest number of a request that it has answered; it takes part in none below."""
-    vote: Vote | None = None
+    vote: messages.Vote | None = None
     """Its latest vote: maxVBal and maxVal."""
 
 
@@ -57,7 +45,7 @@ class Acceptor(PaxosRole[AcceptorInstance, AcceptorEvent]):
     Votes are sent to `learners`: all of them, or the distinguished ones (section 2.3).
     """
 
-    interface = CoreInterface(messages=Message, journal=CODEC.journal)
+    interface = CoreInterface(messages=messages.Message, journal=CODEC.journal)
 
     def __init__(
         self, name: str, learners: Iterable[str], options: PaxosOptions | None = None
@@ -105,67 +93,71 @@ class Acceptor(PaxosRole[AcceptorInstance, AcceptorEvent]):
         record = AcceptorRecord(name, after.max_bal, after.vote)
         return after, (Persist(record, forced=True), *effects)
 
-    def _receive(self, state: AcceptorInstance, event: Received[Message]) -> _Step:
+    def _receive(self, state: AcceptorInstance, event: Received[messages.Message]) -> _Step:
         match event.message:
-            case Prepare():
+            case messages.Prepare():
                 return self._phase_1b(state, event.sender, event.message)
-            case Accept():
+            case messages.Accept():
                 return self._phase_2b(state, event.sender, event.message)
-            case Inquiry(instance):
+            case messages.Inquiry(instance):
                 if state.vote is None:
                     return state, ()
                 vote = state.vote
-                return state, (Send(event.sender, Accepted(instance, vote.ballot, vote.value)),)
-            case Promise() | Accepted() | Refused() | Chosen():
+                return state, (
+                    Send(event.sender, messages.Accepted(instance, vote.ballot, vote.value)),
+                )
+            case messages.Promise() | messages.Accepted() | messages.Refused() | messages.Chosen():
                 kind = type(event.message).__name__
                 raise RemoteError(f"{event.sender!r} sends {kind} to an acceptor")
             case _:
                 assert_never(event.message)
 
-    def _phase_1b(self, state: AcceptorInstance, sender: str, message: Prepare) -> _Step:
+    def _phase_1b(self, state: AcceptorInstance, sender: str, message: messages.Prepare) -> _Step:
         """Section 2.2, phase 1 (b)."""
         self._expect_owner(sender, message.ballot)
         again = self._options.promises_again and message.ballot == state.max_bal
-        if not again and not is_above(message.ballot, state.max_bal):
+        if not again and not messages.is_above(message.ballot, state.max_bal):
             return state, self._refusal(state, sender, message)
-        promise = Send(sender, Promise(message.instance, message.ballot, state.vote))
+        promise = Send(sender, messages.Promise(message.instance, message.ballot, state.vote))
         return self._promise(state, message.ballot), (promise,)
 
-    def _promise(self, state: AcceptorInstance, ballot: Ballot) -> AcceptorInstance:
+    def _promise(self, state: AcceptorInstance, ballot: messages.Ballot) -> AcceptorInstance:
         """Remember the highest prepare request answered."""
         return replace(state, max_bal=ballot)
 
-    def _phase_2b(self, state: AcceptorInstance, sender: str, message: Accept) -> _Step:
+    def _phase_2b(self, state: AcceptorInstance, sender: str, message: messages.Accept) -> _Step:
         """Section 2.2, phase 2 (b)."""
         self._expect_owner(sender, message.ballot)
-        vote = Vote(message.ballot, message.value)
+        vote = messages.Vote(message.ballot, message.value)
         if not self._may_vote(state, message.ballot):
             return state, self._refusal(state, sender, message)
         self._expect_one_value(sender, vote, state.vote)
-        told = Accepted(message.instance, vote.ballot, vote.value)
+        told = messages.Accepted(message.instance, vote.ballot, vote.value)
         return self._vote(state, vote), tuple(Send(learner, told) for learner in self._learners)
 
-    def _may_vote(self, state: AcceptorInstance, ballot: Ballot) -> bool:
+    def _may_vote(self, state: AcceptorInstance, ballot: messages.Ballot) -> bool:
         """P1a: accept a proposal unless a higher ballot has been promised."""
         return state.max_bal is None or ballot >= state.max_bal
 
-    def _vote(self, state: AcceptorInstance, vote: Vote) -> AcceptorInstance:
+    def _vote(self, state: AcceptorInstance, vote: messages.Vote) -> AcceptorInstance:
         """A vote replaces the previous one, and is also a promise."""
         return replace(state, max_bal=vote.ballot, vote=vote)
 
-    def _expect_one_value(self, sender: str, vote: Vote, last: Vote | None) -> None:
+    def _expect_one_value(
+        self, sender: str, vote: messages.Vote, last: messages.Vote | None
+    ) -> None:
         if last is not None and last.ballot == vote.ballot and last != vote:
             raise RemoteError(f"{sender!r} proposes two values in {vote.ballot}")
 
     def _refusal(
-        self, state: AcceptorInstance, sender: str, request: Prepare | Accept
+        self, state: AcceptorInstance, sender: str, request: messages.Prepare | messages.Accept
     ) -> tuple[Effect, ...]:
         """Refuse a request below the promised ballot; ignore one equal to it."""
         max_bal = state.max_bal
         if not self._options.refusals or max_bal is None or max_bal <= request.ballot:
             return ()
-        return (Send(sender, Refused(request.instance, request.ballot, max_bal)),)
+        return (Send(sender, messages.Refused(request.instance, request.ballot, max_bal)),)
 
-    def _expect_owner(self, sender: str, ballot: Ballot) -> None:
+    def _expect_owner(self, sender: str, ballot: messages.Ballot) -> None:
         if ballot.proposer != sender:
             raise RemoteError(f"{sender!r} uses {ballot}, a number of {ballot.proposer!r}")

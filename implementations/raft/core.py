@@ -5,28 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
 from typing import Any, Self
 
-from ...runtime.contract import (
-    BaseCore,
-    CoreInterface,
-    NodeSetup,
-    NotLeaderError,
-    SetTimer,
-    UnknownOutcomeError,
-    switch_to_flawed,
-)
+from ...runtime import contract
+from . import events
 from .configuration import Configuration
 from .effects import Accepted, AlreadyApplied, Apply, Effect, ReadFailed, ReadReady
-from .events import (
-    AddServer,
-    CatchUp,
-    ClientRequest,
-    Event,
-    RaftTimer,
-    ReadRequest,
-    Reconfigure,
-    RemoveServer,
-    Request,
-)
 from .journal import RaftJournal
 from .log import RaftLog
 from .messages import Entry, Message, Snapshot
@@ -38,7 +20,7 @@ from .server import RaftRole
 _MEMBERS, _LEARNER = "members", "learner"
 
 
-class RaftCore(BaseCore[Effect]):
+class RaftCore(contract.BaseCore[Effect]):
     """One server's core. `handle` either does the whole step or raises and does nothing.
 
     A `Call` is answered with `Apply` or `AlreadyApplied` for a command, `ReadReady` for a read, and
@@ -46,8 +28,12 @@ class RaftCore(BaseCore[Effect]):
     None when its round is over.
     """
 
-    interface = CoreInterface(
-        messages=Message, requests=Request, timers=RaftTimer, clock=True, journal=RaftJournal
+    interface = contract.CoreInterface(
+        messages=Message,
+        requests=events.Request,
+        timers=events.RaftTimer,
+        clock=True,
+        journal=RaftJournal,
     )
 
     def __init__(
@@ -59,7 +45,7 @@ class RaftCore(BaseCore[Effect]):
         that joins later. The driver must start the election timer; `recover` returns that effect.
         """
         self._server = RaftRules(name, options or RaftOptions(), Configuration.of(voters))
-        switch_to_flawed(self._server, self._server.options.flaws)
+        contract.switch_to_flawed(self._server, self._server.options.flaws)
         self._called_in = 0
         """The term of the open calls."""
 
@@ -81,12 +67,12 @@ class RaftCore(BaseCore[Effect]):
         core = cls(name, voters, options)
         return core, core._server.recover(records, now)
 
-    def duration(self, timer: SetTimer[Any]) -> tuple[int, int]:
+    def duration(self, timer: contract.SetTimer[Any]) -> tuple[int, int]:
         """The times that `RaftTimer` asks for, from `RaftOptions.election_timeout`."""
         least = self._server.options.election_timeout
-        if timer.timer is RaftTimer.HEARTBEAT:
+        if timer.timer is events.RaftTimer.HEARTBEAT:
             return (max(least // 5, 1),) * 2
-        return least, least * (2 if timer.timer is RaftTimer.ELECTION else 1)
+        return least, least * (2 if timer.timer is events.RaftTimer.ELECTION else 1)
 
     def report(self) -> dict[str, Any]:
         """Role, leader, term, progress and voters."""
@@ -100,30 +86,32 @@ class RaftCore(BaseCore[Effect]):
         }
 
     @classmethod
-    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[Effect]]:
+    def _open(
+        cls, setup: contract.NodeSetup, records: Sequence[Record]
+    ) -> tuple[Self, Sequence[Effect]]:
         return cls.recover(setup.name, setup.nodes, records, setup.fill(RaftOptions), now=setup.now)
 
     def _start(self) -> tuple[Effect, ...]:
         needless = self._from_setup or self.role is RaftRole.LEADER
-        return () if needless else (SetTimer(RaftTimer.ELECTION),)
+        return () if needless else (contract.SetTimer(events.RaftTimer.ELECTION),)
 
-    def _handle(self, event: Event) -> tuple[Effect, ...]:
+    def _handle(self, event: events.Event) -> tuple[Effect, ...]:
         return self._server.handle(event)
 
     # Calls
 
-    def _awaits(self, request: Request, effects: Sequence[Effect]) -> Hashable | None:
+    def _awaits(self, request: events.Request, effects: Sequence[Effect]) -> Hashable | None:
         self._called_in = self.current_term
         match request:
-            case ClientRequest(_, client, sequence):
+            case events.ClientRequest(_, client, sequence):
                 if client is not None and self._server.options.deduplicate:
                     return client, sequence
                 return next(one.index for one in effects if isinstance(one, Accepted))
-            case ReadRequest():
+            case events.ReadRequest():
                 return request
-            case CatchUp():
+            case events.CatchUp():
                 return _LEARNER
-            case AddServer() | RemoveServer() | Reconfigure():
+            case events.AddServer() | events.RemoveServer() | events.Reconfigure():
                 return _MEMBERS
         return None
 
@@ -137,9 +125,9 @@ class RaftCore(BaseCore[Effect]):
         if isinstance(effect, AlreadyApplied):
             return (effect.client, effect.sequence), effect
         if isinstance(effect, ReadReady):
-            return ReadRequest(effect.number), effect
+            return events.ReadRequest(effect.number), effect
         if isinstance(effect, ReadFailed):
-            return ReadRequest(effect.number), NotLeaderError(self.leader)
+            return events.ReadRequest(effect.number), contract.NotLeaderError(self.leader)
         return None
 
     def _outcomes(self, keys: Collection[Hashable]) -> Iterable[tuple[Hashable, object]]:
@@ -149,7 +137,9 @@ class RaftCore(BaseCore[Effect]):
             if not latest.is_joint and latest == server.configuration_at(self.last_applied):
                 yield _MEMBERS, latest
         if server.role is not RaftRole.LEADER:
-            yield from ((key, UnknownOutcomeError("the leader has stepped down")) for key in keys)
+            yield from (
+                (key, contract.UnknownOutcomeError("the leader has stepped down")) for key in keys
+            )
         elif _LEARNER in keys and server.learner is None:
             yield _LEARNER, None
 

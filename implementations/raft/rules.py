@@ -6,39 +6,14 @@ from collections.abc import Iterable
 from typing import assert_never
 
 from ...runtime.contract import Clock, DamagedRecordError, LocalError, Received, TimedOut
+from . import events, messages
 from .effects import Accepted, AlreadyApplied, Effect
 from .errors import NotLeaderError
-from .events import (
-    AddServer,
-    ApplyCommitted,
-    CatchUp,
-    ClientRequest,
-    Compact,
-    Event,
-    Heartbeat,
-    RaftTimer,
-    ReadRequest,
-    Reconfigure,
-    RemoveServer,
-    Replicate,
-    TransferLeadership,
-)
 from .handlers.checks import MessageChecks
 from .handlers.election import ElectionRules
 from .handlers.membership import MembershipChanges
 from .handlers.snapshots import CompactionRules
 from .log import RaftLog
-from .messages import (
-    AppendEntries,
-    AppendEntriesReply,
-    Command,
-    InstallSnapshot,
-    InstallSnapshotReply,
-    Message,
-    RequestVote,
-    RequestVoteReply,
-    TimeoutNow,
-)
 from .options import ReadMode
 from .records import CheckpointRecord, EntriesRecord, Record, TermRecord, completed
 from .server import RaftRole
@@ -47,7 +22,7 @@ from .server import RaftRole
 class RaftRules(ElectionRules, CompactionRules, MembershipChanges, MessageChecks):
     """A server with all its rules. Each base class covers one part of the protocol."""
 
-    def handle(self, event: Event) -> tuple[Effect, ...]:
+    def handle(self, event: events.Event) -> tuple[Effect, ...]:
         """Process one event; see `RaftCore.handle`."""
         match event:
             case Received(sender, message):
@@ -61,11 +36,11 @@ class RaftRules(ElectionRules, CompactionRules, MembershipChanges, MessageChecks
                 self.now = now
                 if not self.reads:
                     return ()  # Only leases depend on time.
-            case ApplyCommitted():
+            case events.ApplyCommitted():
                 if not self.options.lazy_apply or not self.can_apply():
                     raise LocalError("nothing waits for being applied")
                 self.apply_next()
-            case Compact(index, data):
+            case events.Compact(index, data):
                 self.compact(index, data)
             case _:
                 self._lead(event)
@@ -74,23 +49,23 @@ class RaftRules(ElectionRules, CompactionRules, MembershipChanges, MessageChecks
 
     def _lead(
         self,
-        event: ClientRequest
-        | ReadRequest
-        | Replicate
-        | Heartbeat
-        | CatchUp
-        | AddServer
-        | RemoveServer
-        | Reconfigure
-        | TransferLeadership,
+        event: events.ClientRequest
+        | events.ReadRequest
+        | events.Replicate
+        | events.Heartbeat
+        | events.CatchUp
+        | events.AddServer
+        | events.RemoveServer
+        | events.Reconfigure
+        | events.TransferLeadership,
     ) -> None:
         """Handle a request that only a leader accepts."""
         if self.role is not RaftRole.LEADER:
             raise NotLeaderError(self.leader)
         match event:
-            case ClientRequest():
+            case events.ClientRequest():
                 self._client_request(event)
-            case ReadRequest(number):
+            case events.ReadRequest(number):
                 if self.options.reads is ReadMode.NONE:
                     raise LocalError("reads are off: send a command")
                 self.read(number)
@@ -98,21 +73,21 @@ class RaftRules(ElectionRules, CompactionRules, MembershipChanges, MessageChecks
                     self.send_heartbeats(skips_silent=self.options.reads_skip_silent)
                 else:
                     self.begin_round()
-            case Replicate(to):
+            case events.Replicate(to):
                 self.send_on_request(to, entries=True)
-            case Heartbeat(to):
+            case events.Heartbeat(to):
                 self.send_on_request(to, entries=False)
-            case CatchUp(name):
+            case events.CatchUp(name):
                 self.catch_up(name)
-            case AddServer() | RemoveServer() | Reconfigure():
+            case events.AddServer() | events.RemoveServer() | events.Reconfigure():
                 self.refuse_while_transferring()
                 self.append(self.requested_configuration(event))
-            case TransferLeadership(to):
+            case events.TransferLeadership(to):
                 self.transfer_leadership(to)
             case _:
                 assert_never(event)
 
-    def _client_request(self, event: ClientRequest) -> None:
+    def _client_request(self, event: events.ClientRequest) -> None:
         """Append the command (5.3), unless it has been applied already (8)."""
         if event.sequence < 0:
             raise LocalError(f"sequence numbers begin at 0, {event.sequence} does not exist")
@@ -121,38 +96,38 @@ class RaftRules(ElectionRules, CompactionRules, MembershipChanges, MessageChecks
             assert event.client is not None
             self.effects.append(AlreadyApplied(event.client, event.sequence))
             return
-        index = self.append(Command(event.data, event.client, event.sequence))
+        index = self.append(messages.Command(event.data, event.client, event.sequence))
         self.effects.append(Accepted(index, self.current_term))
 
-    def _receive(self, sender: str, message: Message) -> None:
+    def _receive(self, sender: str, message: messages.Message) -> None:
         match message:
-            case RequestVote():
+            case messages.RequestVote():
                 self.on_request_vote(sender, message)
-            case RequestVoteReply():
+            case messages.RequestVoteReply():
                 self.on_request_vote_reply(sender, message)
-            case AppendEntries():
+            case messages.AppendEntries():
                 self.on_append_entries(sender, message)
-            case AppendEntriesReply():
+            case messages.AppendEntriesReply():
                 self.on_append_entries_reply(sender, message)
-            case InstallSnapshot():
+            case messages.InstallSnapshot():
                 self.on_install_snapshot(sender, message)
-            case InstallSnapshotReply():
+            case messages.InstallSnapshotReply():
                 self.on_install_snapshot_reply(sender, message)
-            case TimeoutNow():
+            case messages.TimeoutNow():
                 self.on_timeout_now(message)
             case _:
                 assert_never(message)
 
-    def _time_out(self, timer: RaftTimer) -> None:
+    def _time_out(self, timer: events.RaftTimer) -> None:
         leads = self.role is RaftRole.LEADER
         match timer:
-            case RaftTimer.ELECTION if not leads:
+            case events.RaftTimer.ELECTION if not leads:
                 self.on_election_timeout()
-            case RaftTimer.HEARTBEAT if leads:
+            case events.RaftTimer.HEARTBEAT if leads:
                 self.on_heartbeat_timeout()
-            case RaftTimer.QUORUM if leads and self.options.check_quorum:
+            case events.RaftTimer.QUORUM if leads and self.options.check_quorum:
                 self.check_quorum()
-            case RaftTimer.TRANSFER if leads and self.transferee is not None:
+            case events.RaftTimer.TRANSFER if leads and self.transferee is not None:
                 self.transferee = None
             case _:
                 raise LocalError(f"the timer {timer.value} is not set")
@@ -192,7 +167,7 @@ class RaftRules(ElectionRules, CompactionRules, MembershipChanges, MessageChecks
             self.commit_index = max(self.commit_index, self.known_committed())
         if not self.options.lazy_apply:
             self.apply_all()
-        self.set_timer(RaftTimer.ELECTION)
+        self.set_timer(events.RaftTimer.ELECTION)
         return self.end_step()
 
     def check_recovered_terms(self) -> None:

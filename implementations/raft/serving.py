@@ -16,17 +16,9 @@ from ...runtime.node.node import NodeRuntime
 from ...runtime.node.request import HttpError, HttpRequest
 from ...runtime.node.service import route
 from ...runtime.node.store import OperationBatch, OperationKind, StoreOperation
+from . import events
 from .core import RaftCore
 from .effects import Apply, Restore
-from .events import (
-    AddServer,
-    CatchUp,
-    ClientRequest,
-    Compact,
-    ReadRequest,
-    RemoveServer,
-    TransferLeadership,
-)
 from .messages import AppendEntries, Command
 from .served_events import RaftStepLogger
 
@@ -97,7 +89,7 @@ class RaftStore(KeyValue):
             self.hosted.clock_step = 25  # Without leases, time only decides on pre-votes.
         self._followers: list[str] = []
         self._numbers = count(1)
-        self._saved: Compact | None = None
+        self._saved: events.Compact | None = None
         self._changing = asyncio.Lock()
         # After a restart, committing these entries again may need the nodes that they name.
         commands = (one.payload for one in self.core.log if isinstance(one.payload, Command))
@@ -115,18 +107,18 @@ class RaftStore(KeyValue):
 
     def propose(self, command: bytes, done: Done) -> None:
         """See `KeyValue`."""
-        self.hosted.call(ClientRequest(command), done)
+        self.hosted.call(events.ClientRequest(command), done)
 
     def confirm(self, done: Done) -> None:
         """See `KeyValue`."""
-        self.hosted.call(ReadRequest(next(self._numbers)), done)
+        self.hosted.call(events.ReadRequest(next(self._numbers)), done)
 
     def _on_effect(self, effect: object) -> None:
         if isinstance(effect, Apply):
             self.apply(effect.command.data)
             if (data := self.snapshot_if_due()) is not None:
                 self._compact(waits=False)
-                self._saved = Compact(effect.index, data)
+                self._saved = events.Compact(effect.index, data)
             elif self._saved is not None:
                 self._compact(waits=True)
         elif isinstance(effect, Restore):
@@ -175,7 +167,7 @@ class RaftStore(KeyValue):
         known = self.core.match_index
         reachable = filter(self.node.peers.is_up, known)
         if successor := max(reachable, key=known.__getitem__, default=""):
-            self.hosted.call(TransferLeadership(successor), lambda _: None)
+            self.hosted.call(events.TransferLeadership(successor), lambda _: None)
             deadline = monotonic() + self.node.config.timeout
             while self.leader in (None, self.node.name) and monotonic() < deadline:
                 await asyncio.sleep(0.01)
@@ -185,7 +177,7 @@ class RaftStore(KeyValue):
     @route("GET", "/members")
     async def members(self, _: HttpRequest) -> object:
         """List the voters."""
-        await self.hosted.ask(ReadRequest(next(self._numbers)))
+        await self.hosted.ask(events.ReadRequest(next(self._numbers)))
         return self._members()
 
     @route("POST", "/members")
@@ -193,15 +185,15 @@ class RaftStore(KeyValue):
         """Add the `node` that listens for peers at `address`."""
         new = request.read(_MemberBody)
         async with self._changing:
-            await self.hosted.ask(ReadRequest(next(self._numbers)))
+            await self.hosted.ask(events.ReadRequest(next(self._numbers)))
             if new.node in self.core.configuration.members or new.node in self.core.removed:
                 raise HttpError(409, f"{new.node} is or was a member, and names are not reused")
             try:
                 await self._reach(new)
                 address = StoreOperation(OperationKind.SET_ADDRESS, new.node, new.address.encode())
-                await self.hosted.ask(ClientRequest(self.batch([address]).encode()))
+                await self.hosted.ask(events.ClientRequest(self.batch([address]).encode()))
                 await self._catch_up(new.node)
-                await self.hosted.ask(AddServer(new.node))
+                await self.hosted.ask(events.AddServer(new.node))
             finally:
                 if new.node not in {*self.core.configuration.members, *self.node.config.peers}:
                     self.node.dial(new.node, None)
@@ -211,8 +203,8 @@ class RaftStore(KeyValue):
     async def remove_member(self, _: HttpRequest, name: str) -> object:
         """Remove a node, which can then be stopped."""
         async with self._changing:
-            await self.hosted.ask(ReadRequest(next(self._numbers)))
-            await self.hosted.ask(RemoveServer(name))
+            await self.hosted.ask(events.ReadRequest(next(self._numbers)))
+            await self.hosted.ask(events.RemoveServer(name))
         return self._members()
 
     async def _reach(self, new: _MemberBody) -> None:
@@ -231,7 +223,7 @@ class RaftStore(KeyValue):
         """Replicate in rounds until one is short: a voter that lags can hold commits up (4.2.1)."""
         while True:
             began = monotonic()
-            await self.hosted.ask(CatchUp(name))
+            await self.hosted.ask(events.CatchUp(name))
             if monotonic() - began < self.node.config.timeout:
                 return
 

@@ -6,21 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
-from ...runtime.contract import (
-    BaseCore,
-    CancelTimer,
-    CoreInterface,
-    JsonCodec,
-    LocalError,
-    NodeSetup,
-    NotLeaderError,
-    Persist,
-    Received,
-    Send,
-    SetTimer,
-    TimedOut,
-    switch_to_flawed,
-)
+from ...runtime import contract
 
 
 @dataclass(frozen=True)
@@ -68,14 +54,14 @@ class Written:
 
 
 Record = Put | Give | Transfer | Taken
-CODEC = JsonCodec[Record]({"put": Put, "give": Give, "transfer": Transfer, "taken": Taken})
+CODEC = contract.JsonCodec[Record]({"put": Put, "give": Give, "transfer": Transfer, "taken": Taken})
 _RETRY = "retry"
 
 
-class ShardServer(BaseCore[object]):
+class ShardServer(contract.BaseCore[object]):
     """Serves a range while it owns it, and hands it over on request."""
 
-    interface = CoreInterface(
+    interface = contract.CoreInterface(
         messages=Transfer | Taken, requests=Put | Get | Give, timers=str, journal=CODEC.journal
     )
 
@@ -83,7 +69,7 @@ class ShardServer(BaseCore[object]):
         self, name: str, first_owner: str, records: Iterable[Record] = (), flaws: Iterable[str] = ()
     ) -> None:
         """Rebuild the node from its log. All nodes must name the same `first_owner`, always."""
-        switch_to_flawed(self, frozenset(flaws))
+        contract.switch_to_flawed(self, frozenset(flaws))
         self.name, self.owns, self.epoch = name, name == first_owner, 0
         self.data: dict[str, str] = {}
         self.heir: str | None = None
@@ -92,12 +78,12 @@ class ShardServer(BaseCore[object]):
 
     def resume(self) -> tuple[object, ...]:
         """Return the effects of a restart."""
-        return () if self.heir is None else (SetTimer(_RETRY),)
+        return () if self.heir is None else (contract.SetTimer(_RETRY),)
 
     def get(self, key: str) -> str | None:
         """Read a key. Raises LocalError unless this node serves the range."""
         if not self._serves():
-            raise LocalError(f"{self.name} does not own the range")
+            raise contract.LocalError(f"{self.name} does not own the range")
         return self.data.get(key)
 
     def report(self) -> dict[str, Any]:
@@ -106,7 +92,9 @@ class ShardServer(BaseCore[object]):
         return {"role": role, "epoch": self.epoch, "keys": len(self.data)}
 
     @classmethod
-    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+    def _open(
+        cls, setup: contract.NodeSetup, records: Sequence[Record]
+    ) -> tuple[Self, Sequence[object]]:
         return cls(setup.name, setup.server, records, setup.flaws), ()
 
     def _start(self) -> Sequence[object]:
@@ -120,28 +108,28 @@ class ShardServer(BaseCore[object]):
                 return ()
             case Give(to) if self.owns and to != self.name:
                 return self._apply(event), *self._offer(to)
-            case TimedOut() if self.heir is not None:
+            case contract.TimedOut() if self.heir is not None:
                 return self._offer(self.heir)
-            case Received(sender, Transfer() as transfer):
-                answer = Send(sender, Taken(transfer.epoch))
+            case contract.Received(sender, Transfer() as transfer):
+                answer = contract.Send(sender, Taken(transfer.epoch))
                 if self._is_new(transfer):
-                    return self._apply(transfer), CancelTimer(_RETRY), answer
+                    return self._apply(transfer), contract.CancelTimer(_RETRY), answer
                 return (answer,)
-            case Received(sender, Taken() as taken):
+            case contract.Received(sender, Taken() as taken):
                 if (sender, taken.epoch) == (self.heir, self.epoch):
-                    return self._apply(taken), CancelTimer(_RETRY)
+                    return self._apply(taken), contract.CancelTimer(_RETRY)
                 return ()
             case Put() | Get():
-                raise NotLeaderError(self.heir)
+                raise contract.NotLeaderError(self.heir)
         role = "the owner" if self.owns else "not the owner"
-        raise LocalError(f"{self.name}, {role}, cannot take {event!r}")
+        raise contract.LocalError(f"{self.name}, {role}, cannot take {event!r}")
 
     def _result(self, request: object, effects: Sequence[object]) -> object:
         if isinstance(request, Get):
             return self.get(request.key)
         return effects[-1] if isinstance(request, Put) else None
 
-    def _apply(self, record: Record) -> Persist[Record]:
+    def _apply(self, record: Record) -> contract.Persist[Record]:
         match record:
             case Put(key, value):
                 self.data[key] = value
@@ -151,10 +139,12 @@ class ShardServer(BaseCore[object]):
                 self.owns, self.epoch, self.heir, self.data = True, epoch, None, dict(data)
             case Taken():
                 self.heir, self.data = None, {}
-        return Persist(record)
+        return contract.Persist(record)
 
     def _offer(self, to: str) -> tuple[object, ...]:
-        return Send(to, Transfer(self.epoch, tuple(sorted(self.data.items())))), SetTimer(_RETRY)
+        return contract.Send(
+            to, Transfer(self.epoch, tuple(sorted(self.data.items())))
+        ), contract.SetTimer(_RETRY)
 
     def _serves(self) -> bool:
         return self.owns

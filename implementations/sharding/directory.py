@@ -5,22 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any, Self
 
-from ...runtime.contract import (
-    BaseCore,
-    CoreInterface,
-    LocalError,
-    NodeSetup,
-    Persist,
-    Received,
-    Send,
-)
+from ...runtime import contract
 from .store_messages import STORE_CODEC, Poll, Publish, Record, View
 
 
-class ShardDirectory(BaseCore[object]):
+class ShardDirectory(contract.BaseCore[object]):
     """Logs each version of the ring, and gives it to the nodes and clients that ask."""
 
-    interface = CoreInterface(
+    interface = contract.CoreInterface(
         messages=Poll | View, receives=Poll, requests=Publish, journal=STORE_CODEC.journal
     )
 
@@ -37,18 +29,22 @@ class ShardDirectory(BaseCore[object]):
         return {"version": len(self.views) - 1, "nodes": nodes}
 
     @classmethod
-    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+    def _open(
+        cls, setup: contract.NodeSetup, records: Sequence[Record]
+    ) -> tuple[Self, Sequence[object]]:
         return cls(records, arcs=setup.get("arcs", int, 4096)), ()
 
     def _handle(self, event: object) -> list[object]:
         match event:
             case Publish(ring):
                 if ring.version != len(self.views):
-                    raise LocalError(f"the next version is {len(self.views)}, not {ring.version}")
+                    raise contract.LocalError(
+                        f"the next version is {len(self.views)}, not {ring.version}"
+                    )
                 if objection := View(ring, self._arcs).objection():
-                    raise LocalError(objection)
+                    raise contract.LocalError(objection)
                 self.views.append(View(ring, self._arcs))
-                return [Persist(self.views[-1])]
-            case Received(sender, Poll(version)):
-                return [Send(sender, view) for view in self.views[version : version + 1]]
-        raise LocalError(f"the directory cannot take {event!r}")
+                return [contract.Persist(self.views[-1])]
+            case contract.Received(sender, Poll(version)):
+                return [contract.Send(sender, view) for view in self.views[version : version + 1]]
+        raise contract.LocalError(f"the directory cannot take {event!r}")

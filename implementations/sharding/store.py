@@ -5,68 +5,42 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable, Sequence
 from typing import Any, Self
 
-from ...runtime.contract import (
-    BaseCore,
-    BusyError,
-    CoreInterface,
-    LocalError,
-    NodeSetup,
-    NotLeaderError,
-    Persist,
-    Received,
-    RemoteError,
-    Send,
-    SetTimer,
-    TimedOut,
-    UnknownOutcomeError,
-)
+from ...runtime import contract
+from . import store_messages
 from .replica import ShardReplica
-from .store_messages import (
-    STORE_CODEC,
-    ArcMessage,
-    Done,
-    Poll,
-    Read,
-    Record,
-    Redirect,
-    ShardMessage,
-    Unknown,
-    View,
-    Write,
-)
 
 POLL = "poll"
 
 
-class StoreNode(BaseCore[object]):
+class StoreNode(contract.BaseCore[object]):
     """Follows the directory's views, and passes each event to the replica of its arc.
 
     A `Call` is answered with `Done`. No two open requests may have the same `request`.
     """
 
-    interface = CoreInterface(
-        messages=ArcMessage | View | Poll,
-        receives=ArcMessage | View,
-        requests=Read | Write,
+    interface = contract.CoreInterface(
+        messages=store_messages.ArcMessage | store_messages.View | store_messages.Poll,
+        receives=store_messages.ArcMessage | store_messages.View,
+        requests=store_messages.Read | store_messages.Write,
         timers=int | str,
-        journal=STORE_CODEC.journal,
+        journal=store_messages.STORE_CODEC.journal,
     )
 
     def __init__(
         self,
         name: str,
-        records: Iterable[Record] = (),
+        records: Iterable[store_messages.Record] = (),
         *,
         directory: str = "directory",
         flaws: Iterable[str] = (),
     ) -> None:
         """Rebuild the node from its log. Its first event must be `Start`."""
         self.name, self._directory, self._flaws = name, directory, tuple(flaws)
-        self.views: list[View] = []
+        self.views: list[store_messages.View] = []
         self.replicas: list[ShardReplica] = []
         self._started = False
         for record in records:
-            if isinstance(record, View):
+            if isinstance(record, store_messages.View):
                 self._enter(record)
             else:
                 self.replicas[record.arc].copy.apply(record)
@@ -81,68 +55,74 @@ class StoreNode(BaseCore[object]):
         }
 
     @classmethod
-    def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
+    def _open(
+        cls, setup: contract.NodeSetup, records: Sequence[store_messages.Record]
+    ) -> tuple[Self, Sequence[object]]:
         directory = setup.get("directory", str, "directory")
         return cls(setup.name, records, directory=directory, flaws=setup.flaws), ()
 
     def _start(self) -> list[object]:
         if self._started:
-            raise LocalError(f"{self.name} needs Start once, as its first event")
+            raise contract.LocalError(f"{self.name} needs Start once, as its first event")
         self._started = True
         return [effect for one in self.replicas for effect in one.recover()] + self._poll()
 
     def _handle(self, event: object) -> list[object]:
         # Before it has resumed, a primary would take its last round for complete.
         if not self._started:
-            raise LocalError(f"{self.name} needs Start once, as its first event")
+            raise contract.LocalError(f"{self.name} needs Start once, as its first event")
         match event:
-            case Read(_, key) | Write(_, key):
+            case store_messages.Read(_, key) | store_messages.Write(_, key):
                 if not self.views:
-                    raise BusyError(f"{self.name} has no view of the ring yet")
+                    raise contract.BusyError(f"{self.name} has no view of the ring yet")
                 return self.replicas[self.views[-1].arc_of(key)].request(event)
-            case Received(_, View() as view):
+            case contract.Received(_, store_messages.View() as view):
                 return self._learn(view)
-            case Received(sender, ShardMessage() as message):
+            case contract.Received(sender, store_messages.ShardMessage() as message):
                 return self._receive(sender, message)
-            case TimedOut(timer) if timer == POLL:
+            case contract.TimedOut(timer) if timer == POLL:
                 return self._poll()
-            case TimedOut(int(arc)) if arc in range(len(self.replicas)):
+            case contract.TimedOut(int(arc)) if arc in range(len(self.replicas)):
                 return self.replicas[arc].send_open()
-        raise LocalError(f"{self.name} cannot take {event!r}")
+        raise contract.LocalError(f"{self.name} cannot take {event!r}")
 
-    def _awaits(self, request: Read | Write, effects: Sequence[object]) -> Hashable | None:
+    def _awaits(
+        self, request: store_messages.Read | store_messages.Write, effects: Sequence[object]
+    ) -> Hashable | None:
         return request.request
 
     def _answers(self, effect: object) -> tuple[Hashable, object] | None:
         match effect:
-            case Done(request):
+            case store_messages.Done(request):
                 return request, effect
-            case Redirect(request, primary):
-                return request, NotLeaderError(primary)
-            case Unknown(request):
-                return request, UnknownOutcomeError("the key's holders have changed")
+            case store_messages.Redirect(request, primary):
+                return request, contract.NotLeaderError(primary)
+            case store_messages.Unknown(request):
+                return request, contract.UnknownOutcomeError("the key's holders have changed")
         return None
 
     def is_settled(self, version: int) -> bool:
         """True if the node knows this version of the ring, and waits for no other node."""
         return version < len(self.views) and not any(one.unanswered() for one in self.replicas)
 
-    def _receive(self, sender: str, message: ShardMessage) -> list[object]:
+    def _receive(self, sender: str, message: store_messages.ShardMessage) -> list[object]:
         if not self.views:
             return []
         if message.arc not in range(len(self.replicas)):
-            raise RemoteError(f"{sender} names arc {message.arc}, of {len(self.replicas)}")
+            raise contract.RemoteError(f"{sender} names arc {message.arc}, of {len(self.replicas)}")
         return self.replicas[message.arc].receive(sender, message)
 
-    def _learn(self, view: View) -> list[object]:
+    def _learn(self, view: store_messages.View) -> list[object]:
         if view.ring.version != len(self.views):
             return []
         if view.objection() or (self.views and view.arcs != self.views[0].arcs):
-            raise RemoteError(view.objection() or f"the store has {self.views[0].arcs} arcs")
+            raise contract.RemoteError(
+                view.objection() or f"the store has {self.views[0].arcs} arcs"
+            )
         resumed = [effect for one in self._enter(view) for effect in one.resume()]
-        return [Persist(view), *resumed, *self._poll()]
+        return [contract.Persist(view), *resumed, *self._poll()]
 
-    def _enter(self, view: View) -> list[ShardReplica]:
+    def _enter(self, view: store_messages.View) -> list[ShardReplica]:
         """Take the next view, and return the replicas for which it begins an epoch."""
         if not self.views:
             self.replicas = [
@@ -152,4 +132,7 @@ class StoreNode(BaseCore[object]):
         return [one for one in self.replicas if one.enter(view)]
 
     def _poll(self) -> list[object]:
-        return [Send(self._directory, Poll(len(self.views))), SetTimer(POLL)]
+        return [
+            contract.Send(self._directory, store_messages.Poll(len(self.views))),
+            contract.SetTimer(POLL),
+        ]

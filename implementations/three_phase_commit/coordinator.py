@@ -10,16 +10,7 @@ from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Self, assert_never
 
-from ...runtime.contract import (
-    BaseCore,
-    CoreInterface,
-    LocalError,
-    NodeSetup,
-    Received,
-    RemoteError,
-    Send,
-    TimedOut,
-)
+from ...runtime import contract
 from .messages import (
     Acknowledge,
     Begin,
@@ -66,7 +57,7 @@ class CoordinatorTransaction:
 _Step = tuple[CoordinatorTransaction, tuple[Effect, ...]]
 
 
-class Coordinator(BaseCore[Effect]):
+class Coordinator(contract.BaseCore[Effect]):
     """The coordinating side of a site. One event at a time goes in, the effects come out.
 
     `handle` raises LocalError or RemoteError for an impossible event, and leaves the state
@@ -75,7 +66,7 @@ class Coordinator(BaseCore[Effect]):
     A `Call` of `Begin` is answered with `Notify`.
     """
 
-    interface = CoreInterface(
+    interface = contract.CoreInterface(
         messages=Message,
         requests=Begin | SiteDown | Forget,
         timers=str,
@@ -126,29 +117,29 @@ class Coordinator(BaseCore[Effect]):
 
     @classmethod
     def _open(
-        cls, setup: NodeSetup, records: Sequence[StateRecord]
+        cls, setup: contract.NodeSetup, records: Sequence[StateRecord]
     ) -> tuple[Self, Sequence[object]]:
         total = setup.get("total_recovery", bool, True)
         return cls.recover(setup.name, records, flaws=setup.flaws, total_recovery=total)
 
     def _handle(
-        self, event: Begin | SiteDown | Forget | Received[Message] | TimedOut[str]
+        self, event: Begin | SiteDown | Forget | contract.Received[Message] | contract.TimedOut[str]
     ) -> tuple[Effect, ...]:
         match event:
             case Begin(name, participants):
                 return self._enter(name, self._begin(name, participants))
-            case Received(sender, message):
-                known = self._known(message.transaction, RemoteError)
+            case contract.Received(sender, message):
+                known = self._known(message.transaction, contract.RemoteError)
                 if sender not in known.participants:
-                    raise RemoteError(
+                    raise contract.RemoteError(
                         f"{sender!r} takes no part in {message.transaction!r}, "
                         f"only {list(known.participants)} do"
                     )
                 return self._enter(message.transaction, self._receive(sender, message, known))
-            case TimedOut(name):
-                known = self._known(name, LocalError)
+            case contract.TimedOut(name):
+                known = self._known(name, contract.LocalError)
                 if name not in self._timers:
-                    raise LocalError(f"no timer runs for {name!r}")
+                    raise contract.LocalError(f"no timer runs for {name!r}")
                 step = self._presume_down(name, known, known.awaited)
                 return self._enter(name, step, fired=True)
             case SiteDown(site):
@@ -170,7 +161,7 @@ class Coordinator(BaseCore[Effect]):
         return (effect.transaction, effect) if isinstance(effect, Notify) else None
 
     def _known(
-        self, transaction: str, error: type[LocalError | RemoteError]
+        self, transaction: str, error: type[contract.LocalError | contract.RemoteError]
     ) -> CoordinatorTransaction:
         known = self._transactions.get(transaction)
         if known is None:
@@ -204,11 +195,13 @@ class Coordinator(BaseCore[Effect]):
 
     def _begin(self, name: str, participants: tuple[str, ...]) -> _Step:
         if name in self._transactions:
-            raise LocalError(f"transaction {name!r} has begun already")
+            raise contract.LocalError(f"transaction {name!r} has begun already")
         if not participants or len(set(participants)) < len(participants):
-            raise LocalError(f"participants must be some, and distinct: {list(participants)}")
+            raise contract.LocalError(
+                f"participants must be some, and distinct: {list(participants)}"
+            )
         if self.site in participants:
-            raise LocalError(f"the coordinator {self.site!r} cannot be a participant")
+            raise contract.LocalError(f"the coordinator {self.site!r} cannot be a participant")
         fresh = CoordinatorTransaction(participants, SiteState.UNCERTAIN, frozenset(participants))
         return fresh, _to_all(fresh, VoteRequest(name, participants))
 
@@ -219,7 +212,9 @@ class Coordinator(BaseCore[Effect]):
                 return self._count(name, known, sender, yes)
             case Acknowledge():
                 if known.state is SiteState.UNCERTAIN:
-                    raise RemoteError(f"{sender!r} acknowledges a PreCommit that was not sent")
+                    raise contract.RemoteError(
+                        f"{sender!r} acknowledges a PreCommit that was not sent"
+                    )
                 if known.state is not SiteState.PREPARED or known.recovering:
                     return known, ()
                 return self._no_longer_await(name, known, frozenset({sender}))
@@ -231,9 +226,9 @@ class Coordinator(BaseCore[Effect]):
                 return self._no_longer_await(name, known, frozenset({sender}))
             case DecisionRequest():
                 made = decision_of(known.state)
-                return known, () if made is None else (Send(sender, Decide(name, made)),)
+                return known, () if made is None else (contract.Send(sender, Decide(name, made)),)
             case VoteRequest() | PreCommit() | StateRequest() | StateReport() | TakeOver():
-                raise RemoteError(f"{sender!r} sent its coordinator {message}")
+                raise contract.RemoteError(f"{sender!r} sent its coordinator {message}")
             case _:
                 assert_never(message)
 
@@ -243,7 +238,7 @@ class Coordinator(BaseCore[Effect]):
             return known, ()
         if not yes:
             if sender not in known.awaited:
-                raise RemoteError(f"{sender!r} votes no after it voted yes")
+                raise contract.RemoteError(f"{sender!r} votes no after it voted yes")
             return self._decide(name, known, Decision.ABORT)
         missing = known.awaited - {sender}
         if missing:
@@ -276,7 +271,7 @@ class Coordinator(BaseCore[Effect]):
         if decision_of(known.state) is decision:
             return known, ()
         if not known.recovering:
-            raise RemoteError(
+            raise contract.RemoteError(
                 f"{sender!r} decided {decision.value} on {name!r}, "
                 f"whose coordinator is in {known.state.value}"
             )
@@ -319,4 +314,4 @@ def _announce(name: str, known: CoordinatorTransaction, decision: Decision) -> t
 
 
 def _to_all(known: CoordinatorTransaction, message: Message) -> tuple[Effect, ...]:
-    return tuple(Send(site, message) for site in known.participants)
+    return tuple(contract.Send(site, message) for site in known.participants)

@@ -6,19 +6,7 @@ from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
-from ...runtime.contract import (
-    BaseCore,
-    CancelTimer,
-    CoreInterface,
-    LocalError,
-    NodeSetup,
-    Received,
-    RemoteError,
-    Send,
-    SetTimer,
-    TimedOut,
-    switch_to_flawed,
-)
+from ...runtime import contract
 from .events import DURATIONS, Effects, Elected, ZabTimer
 from .messages import Zxid
 from .options import ZabOptions
@@ -54,18 +42,18 @@ class Leading:
     """The answer of a server that is elected already."""
 
 
-class ZabElection(BaseCore[object]):
+class ZabElection(contract.BaseCore[object]):
     """One server's part. Nothing is durable, since Zab is safe with any outcome.
 
     Invariant: the timer runs exactly while there is a `vote`.
     """
 
-    interface = CoreInterface(
+    interface = contract.CoreInterface(
         messages=Notification | Leading, requests=Look, timers=ZabTimer, durations=DURATIONS
     )
 
     def __init__(self, name: str, options: ZabOptions) -> None:
-        switch_to_flawed(self, options.flaws)
+        contract.switch_to_flawed(self, options.flaws)
         options.require_member(name)
         self.name, self.options = name, options
         self.round = 0
@@ -79,27 +67,33 @@ class ZabElection(BaseCore[object]):
         return {"round": self.round, "leader": self.elected}
 
     @classmethod
-    def _open(cls, setup: NodeSetup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
+    def _open(
+        cls, setup: contract.NodeSetup, records: Sequence[Any]
+    ) -> tuple[Self, Sequence[object]]:
         return cls(setup.name, setup.fill(ZabOptions, members=setup.nodes)), ()
 
     def _handle(self, event: object) -> Effects:
-        if isinstance(event, Received):
-            self.options.require_member(event.sender, RemoteError)
+        if isinstance(event, contract.Received):
+            self.options.require_member(event.sender, contract.RemoteError)
         match event:
             case Look(epoch, zxid) if self.vote is None:
                 self.own, self.elected = Vote(epoch, zxid, self.name), None
                 self.round += 1
                 return self._adopt(self.own)
-            case Received(sender, Notification() as message):
-                self.options.require_member(message.vote.leader, RemoteError)
+            case contract.Received(sender, Notification() as message):
+                self.options.require_member(message.vote.leader, contract.RemoteError)
                 return self._hear(sender, message)
-            case Received(sender, Leading()):
-                return [CancelTimer(ZabTimer.ELECTION), self._settle(sender)] if self.vote else []
-            case TimedOut(ZabTimer.ELECTION) if self.vote:
+            case contract.Received(sender, Leading()):
+                return (
+                    [contract.CancelTimer(ZabTimer.ELECTION), self._settle(sender)]
+                    if self.vote
+                    else []
+                )
+            case contract.TimedOut(ZabTimer.ELECTION) if self.vote:
                 if self.options.is_quorum(self.agreeing):
                     return [self._settle(self.vote.leader)]
                 return self._notify(self.vote)
-        raise LocalError(f"the election at {self.name} refuses {event}")
+        raise contract.LocalError(f"the election at {self.name} refuses {event}")
 
     def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
         return Elected
@@ -109,7 +103,7 @@ class ZabElection(BaseCore[object]):
 
     def _hear(self, sender: str, message: Notification) -> Effects:
         if self.elected == self.name:
-            return [Send(sender, Leading())]
+            return [contract.Send(sender, Leading())]
         if self.own is None or self.vote is None or message.round < self.round:
             return []
         effects: Effects = []
@@ -134,8 +128,8 @@ class ZabElection(BaseCore[object]):
 
     def _notify(self, vote: Vote) -> Effects:
         message = Notification(self.round, vote)
-        sends = (Send(peer, message) for peer in self.options.members if peer != self.name)
-        return [*sends, SetTimer(ZabTimer.ELECTION)]
+        sends = (contract.Send(peer, message) for peer in self.options.members if peer != self.name)
+        return [*sends, contract.SetTimer(ZabTimer.ELECTION)]
 
     def _settle(self, leader: str) -> Elected:
         self.elected, self.vote, self.agreeing = leader, None, set()

@@ -20,17 +20,7 @@ from ..declare.declarations import IntBounds, SizeBound
 from ..declare.members import AnnotationError, member_class
 from ..declare.plain_classes import admit_as_record
 from ..declare.strings import formats, named_strings
-from ..ir.capacity import (
-    UNLIMITED,
-    AnyStrings,
-    Capacity,
-    CapacityTable,
-    KnownStrings,
-    StringFact,
-    has_built_strings,
-    is_open,
-    parts,
-)
+from ..ir import capacity
 from ..ir.types import (
     ANY_INT,
     BOOL,
@@ -94,7 +84,7 @@ class TypeResolver(TypeTables):
         sorts: Mapping[type[Node], NodeSort],
         integers: Mapping[str, int],
         variables: Mapping[type, Mapping[Any, Any]],
-        capacities: CapacityTable = UNLIMITED,
+        capacities: capacity.CapacityTable = capacity.UNLIMITED,
     ) -> None:
         super().__init__(sorts, capacities)
         self.computed: frozenset[str] = frozenset()  # values of `str`, from initial values
@@ -149,7 +139,7 @@ class TypeResolver(TypeTables):
             return MapType(self._key(key), self.resolve(value))
         if origin is Set:
             element = self._element(annotation)
-            return self.set_of(element) if is_open(element) else SetType(element)
+            return self.set_of(element) if capacity.is_open(element) else SetType(element)
         if origin is tuple and ... not in typing.get_args(annotation):
             return tuple_of(self._item(item) for item in typing.get_args(annotation))
         if origin in _SETS:
@@ -199,11 +189,11 @@ class TypeResolver(TypeTables):
             advice = 'list the values in place of `str`: `Literal["a", "b"]`'
             raise AnnotationError(message, advice)
         kind = strings(self.texts())
-        if StringFact.BUILT in self.capacities.sizes:
-            self.capacities.used.add(StringFact.BUILT)
-            return EnumType(kind.name, KnownStrings(kind.members))
-        if self.capacities is UNLIMITED:
-            return EnumType(kind.name, AnyStrings(kind.members))
+        if capacity.StringFact.BUILT in self.capacities.sizes:
+            self.capacities.used.add(capacity.StringFact.BUILT)
+            return EnumType(kind.name, capacity.KnownStrings(kind.members))
+        if self.capacities is capacity.UNLIMITED:
+            return EnumType(kind.name, capacity.AnyStrings(kind.members))
         return kind
 
     def _plain(self, annotation: Any) -> Type:
@@ -249,7 +239,7 @@ class TypeResolver(TypeTables):
 
     def _key(self, annotation: Any) -> Type:
         kind = self.resolve(annotation)
-        if is_open(kind) or has_built_strings(kind):
+        if capacity.is_open(kind) or capacity.has_built_strings(kind):
             advice = "write dict[..., ...], which holds only the keys that were stored"
             raise AnnotationError("a Map has every key, and these keys have no bounds", advice)
         if cardinality(kind) > MAX_KEYS:
@@ -259,7 +249,7 @@ class TypeResolver(TypeTables):
 
     def _element(self, annotation: Any) -> Type:
         kind = self._item(typing.get_args(annotation)[0])
-        for part in parts(kind) if typing.get_origin(annotation) in (*_SETS, Bag) else ():
+        for part in capacity.parts(kind) if typing.get_origin(annotation) in (*_SETS, Bag) else ():
             if isinstance(part, RecordType) and is_mutable(part):
                 message = f"a {part.name} can change, so a set cannot hold it"
                 raise AnnotationError(message, "declare it with `@dataclass(frozen=True)`")
@@ -377,7 +367,7 @@ class TypeResolver(TypeTables):
         most = getattr(value, "maxlen", None)
         if not (most and isinstance(kind, SeqType) and kind.spelled == "deque"):
             return None
-        if not isinstance(kind.capacity, Capacity) and most > kind.capacity:
+        if not isinstance(kind.capacity, capacity.Capacity) and most > kind.capacity:
             return None
         self.features.add(SpecFeature.MAXLEN)
         return SeqType(kind.element, most, "deque", slides=True)

@@ -18,15 +18,7 @@ from ..growth import growing_variables, is_deep_enough
 from .bfs.expansion import Rows, StateExpander, rows_of
 from .bfs.search import BreadthFirstSearch
 from .compiled import CompiledCheck
-from .states.layout import (
-    TAG,
-    ArrayLayout,
-    BitLayout,
-    FieldPosition,
-    NullableLayout,
-    ScalarLayout,
-    StructLayout,
-)
+from .states import layout
 from .threads.workers import Words
 
 _PART = 1 << 13  # states of a sample
@@ -96,7 +88,7 @@ class _ExtremeValueScan:
     def states(self) -> list[State]:
         return [self._compiled.unpack(row) for row in {row for _, row in self._best.values()}]
 
-    def _codes(self, part: FieldPosition, among: Places) -> Rows:
+    def _codes(self, part: layout.FieldPosition, among: Places) -> Rows:
         words: Rows = self._rows[:, part.word]
         words = words if len(among) == len(words) else words[among]
         if part.layout.width == 64:
@@ -109,32 +101,32 @@ class _ExtremeValueScan:
             if (path, sign) not in self._best or score > self._best[path, sign][0]:
                 self._best[path, sign] = score, tuple(self._rows[among[at]].tolist())
 
-    def _visit(self, part: FieldPosition, among: Places, path: str) -> None:
+    def _visit(self, part: layout.FieldPosition, among: Places, path: str) -> None:
         """Scan one value of the states `among`, which all have it."""
         match part.layout if len(among) else None:
-            case ScalarLayout(width=64):
+            case layout.ScalarLayout(width=64):
                 self._note(self._codes(part, among), among, path)
-            case NullableLayout(width=64, inner=inner):
+            case layout.NullableLayout(width=64, inner=inner):
                 there = among[self._codes(part, among) != 0]
-                self._visit(FieldPosition(inner, part.word, part.shift), there, path)
-            case StructLayout(kind=RecordType(), parts=fields):
+                self._visit(layout.FieldPosition(inner, part.word, part.shift), there, path)
+            case layout.StructLayout(kind=RecordType(), parts=fields):
                 for name, field in fields.items():
                     self._visit(_inside(part, field), among, f"{path}.{name}")
-            case StructLayout(kind=kind, parts=cases):
-                tags = self._codes(_inside(part, cases[TAG]), among)
-                for name in cases.keys() - {TAG}:
+            case layout.StructLayout(kind=kind, parts=cases):
+                tags = self._codes(_inside(part, cases[layout.TAG]), among)
+                for name in cases.keys() - {layout.TAG}:
                     tag = kind.tag(name) if isinstance(kind, UnionType) else 1
                     self._visit(_inside(part, cases[name]), among[tags == tag], f"{path}.{name}")
-            case ArrayLayout(header=None) as array:
+            case layout.ArrayLayout(header=None) as array:
                 for index in range(array.count):
                     self._visit(_inside(part, array.position(index)), among, f"{path}[]")
-            case ArrayLayout(header=FieldPosition() as header) as array:
+            case layout.ArrayLayout(header=layout.FieldPosition() as header) as array:
                 sizes = self._codes(_inside(part, header), among)
                 self._note(sizes, among, path)
                 for index in range(int(sizes.max())):
                     item = _inside(part, array.position(index))
                     self._visit(item, among[sizes > index], f"{path}[]")
-            case BitLayout(kind=SetType(capacity=int())) as bits:
+            case layout.BitLayout(kind=SetType(capacity=int())) as bits:
                 words = self._rows[among, part.word : part.word + bits.size]
                 words = self._codes(part, among)[:, None] if bits.small else words
                 members = np.unpackbits(np.ascontiguousarray(words).view(np.uint8), axis=1)
@@ -142,5 +134,5 @@ class _ExtremeValueScan:
                 self._note(words[:, -1], among, f"{path}[]")  # the longest element comes last
 
 
-def _inside(outer: FieldPosition, inner: FieldPosition) -> FieldPosition:
-    return FieldPosition(inner.layout, outer.word + inner.word, outer.shift + inner.shift)
+def _inside(outer: layout.FieldPosition, inner: layout.FieldPosition) -> layout.FieldPosition:
+    return layout.FieldPosition(inner.layout, outer.word + inner.word, outer.shift + inner.shift)

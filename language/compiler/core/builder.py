@@ -29,19 +29,7 @@ from ...syntax.scopes import assigned_names
 from ...syntax.source import SourceCache, SourceFile
 from ...syntax.templates import BUILTIN, located
 from ...values.tuples import is_record_class
-from .context import (
-    AnalysisStates,
-    CompileUnit,
-    LazyIterable,
-    LoadTimeConstant,
-    LoopContext,
-    Meaning,
-    OutOfScopeName,
-    PatternMatch,
-    Retranslate,
-    SkipStatement,
-    SpecReference,
-)
+from . import context
 from .typing_rules import is_address, is_table
 
 _TYPES = "a value keeps one type: convert it, or correct the annotation that it comes from"
@@ -60,12 +48,12 @@ class Builder(abc.ABC):
     shape: SpecSchema
     sources: SourceCache
     sink: DiagnosticSink
-    unit: CompileUnit
+    unit: context.CompileUnit
     function: Callable[..., Any]
     owner: type | None
     file: SourceFile
     node: ast.FunctionDef
-    names: dict[str, Meaning] = dataclasses.field(default_factory=dict)
+    names: dict[str, context.Meaning] = dataclasses.field(default_factory=dict)
     effects: bool = False  # may change state
     guards: bool = False  # may require and choose
     calls: tuple[Callable[..., Any], ...] = ()  # the functions being inlined, outermost first
@@ -77,9 +65,9 @@ class Builder(abc.ABC):
     # For each iterator that is returned as a list: it may fail. None if the caller takes none.
     iterators: list[bool] | None = None
     site: tuple[SourceSpan, ...] = ()  # the calls that lead here
-    loop: LoopContext | None = None  # the innermost loop with jumps
+    loop: context.LoopContext | None = None  # the innermost loop with jumps
     # Of analyses, for this function.
-    states: AnalysisStates = dataclasses.field(default_factory=AnalysisStates)
+    states: context.AnalysisStates = dataclasses.field(default_factory=context.AnalysisStates)
     errors: int = 0  # statements that were given up
     failed: set[str] = dataclasses.field(default_factory=set)  # what those store to, or narrow
 
@@ -96,7 +84,7 @@ class Builder(abc.ABC):
             self.sink.error(code, self.in_source(message), self.span(node), self.in_source(advice))
         if self.unit.lost is not None and self.in_function and self._is_made_up(node):
             self.unit.obscure.add(self.span(node))
-        raise SkipStatement
+        raise context.SkipStatement
 
     def _is_made_up(self, node: ast.AST) -> bool:
         """True for syntax with an address in it, or a name that is none of the author's."""
@@ -125,16 +113,16 @@ class Builder(abc.ABC):
         text = self.in_source(ast.unparse(node)).replace('"', "'").replace("\\", "")
         return f"`{text}`"
 
-    def global_value(self, name: str) -> LoadTimeConstant | None:
+    def global_value(self, name: str) -> context.LoadTimeConstant | None:
         """Look a name up in the closure, the module and the builtins."""
         enclosed = name in self.function.__code__.co_freevars
         closure = inspect.getclosurevars(self.function).nonlocals if enclosed else {}
         module = getattr(self.function, "__globals__", {})
         for scope in (imports.names_of(self.function), closure, module):
             if name in scope:
-                return LoadTimeConstant(scope[name])
+                return context.LoadTimeConstant(scope[name])
         if hasattr(builtins, name):
-            return LoadTimeConstant(getattr(builtins, name))
+            return context.LoadTimeConstant(getattr(builtins, name))
         return None
 
     def annotation(self, node: ast.expr, *, unbounded: bool = True) -> Type:
@@ -163,7 +151,7 @@ class Builder(abc.ABC):
         new = list(resolver.records.values())[count:] if self.in_function else []
         if any(has_identity(one) or own_method(one, "__call__") for one in new):
             self.sources.effects.clear()  # Effects and exceptions were sought without its methods.
-            raise Retranslate
+            raise context.Retranslate
         return kind
 
     def _resolved(self, node: ast.expr, unbounded: bool) -> Type:
@@ -189,21 +177,25 @@ class Builder(abc.ABC):
             message = f"this annotation cannot be evaluated: {error}"
             self.fail(Code.NAME, message, node, advice)
 
-    def meaning(self, node: ast.expr) -> Meaning | None:
+    def meaning(self, node: ast.expr) -> context.Meaning | None:
         """Resolve a name or dotted name. Returns None for any other expression."""
         if isinstance(node, ast.Name):
             if builtin := BUILTIN.get(node):
-                return LoadTimeConstant(builtin)
+                return context.LoadTimeConstant(builtin)
             if node.id in self.names or node.id in assigned_names(self.node):
                 return self.names.get(node.id)  # As in Python, a name stored to is never a global.
             return self.global_value(node.id)
         if isinstance(node, ast.Attribute):
             base = self.meaning(node.value)
-            if isinstance(base, LoadTimeConstant) and hasattr(base.value, node.attr):
+            if isinstance(base, context.LoadTimeConstant) and hasattr(base.value, node.attr):
                 found = self.member(base.value, node)
                 if found is None and is_record_class(type(base.value)):
                     return None  # It gets its type from the field.
-                return None if callable(found) and is_table(base.value) else LoadTimeConstant(found)
+                return (
+                    None
+                    if callable(found) and is_table(base.value)
+                    else context.LoadTimeConstant(found)
+                )
         return None
 
     def member(self, owner: object, node: ast.Attribute) -> object:
@@ -233,13 +225,13 @@ class Builder(abc.ABC):
         names = (f"{stem}{number}" for number in count(1))
         name = next(n for n in names if n not in taken)
         self.interim[name] = node
-        self.names[name] = OutOfScopeName(node.lineno)  # taken, but without a value yet
+        self.names[name] = context.OutOfScopeName(node.lineno)  # taken, but without a value yet
         return located(ast.Name(name, ast.Load()), node)
 
     def called(self, node: ast.expr) -> Any:
         """The Python object that an expression calls; None if that is no constant, or no call."""
         found = self.meaning(node.func) if isinstance(node, ast.Call) else None
-        return found.value if isinstance(found, LoadTimeConstant) else None
+        return found.value if isinstance(found, context.LoadTimeConstant) else None
 
     # --- Requests to the handlers ---
 
@@ -330,7 +322,7 @@ class Builder(abc.ABC):
         """True for a generator, or a call that returns an iterator."""
 
     @abc.abstractmethod
-    def stream(self, node: ast.expr, hint: Type | None = None) -> LazyIterable:
+    def stream(self, node: ast.expr, hint: Type | None = None) -> context.LazyIterable:
         """The elements of any iterable. A list comprehension is for one who takes them all."""
 
     @abc.abstractmethod
@@ -378,7 +370,7 @@ class Builder(abc.ABC):
         """Translate a loop and the statements after it. True if every way through them jumps."""
 
     @abc.abstractmethod
-    def pattern(self, node: ast.pattern, subject: Expr, source: ast.expr) -> PatternMatch:
+    def pattern(self, node: ast.pattern, subject: Expr, source: ast.expr) -> context.PatternMatch:
         """Translate a pattern against a subject."""
 
 
@@ -397,7 +389,7 @@ class InlineTarget:
 
     function: Callable[..., Any]
     owner: type | None
-    spec: SpecReference | None
+    spec: context.SpecReference | None
     bound: bool = dataclasses.field(default=False, kw_only=True)  # a method of a record
     prepare: Callable[[Builder], None] | None = dataclasses.field(default=None, compare=False)
 

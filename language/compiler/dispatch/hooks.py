@@ -21,19 +21,9 @@ from ...syntax import imports
 from ...syntax.forms import HEAP_FUNCTIONS, appends_to_source
 from ...syntax.nodes import CallInTry, Comprehending
 from ..analysis import loop_elements
-from ..core import symbols
+from ..core import context, symbols
 from ..core.alias_facts import Facts
 from ..core.builder import Builder, Closure, InlineTarget
-from ..core.context import (
-    CompileUnit,
-    KeywordArguments,
-    LoadTimeConstant,
-    LoopOrderVerdicts,
-    Meaning,
-    OrderedKeys,
-    OrderRiskLoops,
-    PatternMatch,
-)
 from ..core.typing_rules import has_default, typed_dict, without_none
 from . import blocks
 
@@ -70,7 +60,10 @@ def _may_know_keys(body: Builder, node: ast.Call | ast.BinOp) -> bool:
     else:
         parts = [node, getattr(node.func, "value", node), *node.args[:1]]
     for one in parts:
-        if type(getattr(body.names.get(getattr(one, "id", "")), "value", None)) is KeywordArguments:
+        if (
+            type(getattr(body.names.get(getattr(one, "id", "")), "value", None))
+            is context.KeywordArguments
+        ):
             return True
         if isinstance(one, ast.Call) and (
             getattr(one.func, "attr", "") == "_asdict" or body.called(one) in (asdict, astuple)
@@ -336,7 +329,7 @@ def has_key_order(body: Builder, name: str, node: ast.expr, root: object) -> boo
 
 @hook("insertion_order")
 def rekeying(
-    shape: SpecSchema, name: str, units: Sequence[object], listings: set[OrderedKeys]
+    shape: SpecSchema, name: str, units: Sequence[object], listings: set[context.OrderedKeys]
 ) -> Assign | None:
     """A store that may add a key to a variable, or remove one."""
 
@@ -483,14 +476,14 @@ def operator_from_table(body: Builder, node: ast.Call) -> Expr | None:
 
 
 @hook("order_trials")
-def try_orders(body: Builder, root: N, doubts: OrderRiskLoops) -> N:
+def try_orders(body: Builder, root: N, doubts: context.OrderRiskLoops) -> N:
     """A unit with the checks."""
 
 
 @hook("patterns")
 def base_class_pattern(
     body: Builder, node: ast.MatchClass, subject: Expr, source: ast.expr
-) -> PatternMatch:
+) -> context.PatternMatch:
     """A pattern of a class with subclasses."""
 
 
@@ -669,9 +662,9 @@ def member_attribute(body: Builder, member: Expr, node: ast.Attribute) -> Expr:
 
 @hook("long_loops")
 def extrapolate(
-    unit: CompileUnit,
+    unit: context.CompileUnit,
     loop: ast.For,
-    names: Mapping[str, Meaning],
+    names: Mapping[str, context.Meaning],
     before: dict[str, Type],
     left: int,
 ) -> Callable[[dict[str, Type]], bool]:
@@ -697,7 +690,7 @@ def judge_ties(
     rounds: LoopOrderAnalysis,
     carried: frozenset[str],
     known: KnownFacts,
-    verdicts: LoopOrderVerdicts,
+    verdicts: context.LoopOrderVerdicts,
 ) -> None:
     """Judge a loop over a set whose rounds may not commute, or may hide each other's failures."""
 
@@ -742,7 +735,7 @@ def spread_keywords(body: Builder, node: ast.Call) -> ast.Call:
 @hook("library.typed_dicts")
 def gathered_keywords(
     body: Builder, given: dict[str, ast.expr], out: list[Stmt]
-) -> LoadTimeConstant:
+) -> context.LoadTimeConstant:
     """Evaluate the arguments for `**fields`."""
 
 

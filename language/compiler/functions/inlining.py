@@ -25,16 +25,9 @@ from ..analysis import aliases, callees, narrowing
 from ..analysis.callees import InlinedHelpers
 from ..analysis.class_flow import keep_class
 from ..analysis.effects import effects_of
+from ..core import context
 from ..core.alias_facts import AliasTable, has_other_name, in_variable
 from ..core.builder import Builder, Closure, InlineTarget
-from ..core.context import (
-    CompileUnit,
-    InliningOverflow,
-    LoadTimeConstant,
-    Meaning,
-    SkipStatement,
-    SpecReference,
-)
 from ..dispatch import hooks
 from ..values import tuples
 from ..variables import optionals, revisions
@@ -57,7 +50,7 @@ def child_body(
     if body.unit[InlinedHelpers].copies > MOST_INLINED:
         name = (*body.calls, target.function)[:2][-1].__name__
         message = f"the calls in {name}() take over {MOST_INLINED:,} copies of helpers to compile"
-        raise InliningOverflow(message, (*body.site, body.span(node))[0])
+        raise context.InliningOverflow(message, (*body.site, body.span(node))[0])
     child = open_body(
         type(body),
         body.shape,
@@ -134,10 +127,10 @@ def _argument(
     *,
     by_value: bool,
     node: ast.Call,
-) -> Meaning:
+) -> context.Meaning:
     annotation = next((one.annotation for one in child.node.args.args if one.arg == name), None)
     rebound = name in assigned_names(child.node)
-    if isinstance(argument, SpecReference):
+    if isinstance(argument, context.SpecReference):
         return argument
     if argument is None or is_none(argument):
         said = None if annotation is None else child.hint(annotation)
@@ -149,26 +142,28 @@ def _argument(
         # Only the annotation gives an empty default its type.
         blank = annotation is not None and type(argument) in (frozenset, tuple) and not argument
         if not (rebound or blank):
-            return LoadTimeConstant(argument)
+            return context.LoadTimeConstant(argument)
         hint = None if annotation is None else child.hint(annotation)
         if not (rebound or isinstance(hint, SeqType) or type(argument) is frozenset):
-            return LoadTimeConstant(argument)  # `Iterable[Vote]` gives `()` no element type.
+            return context.LoadTimeConstant(
+                argument
+            )  # `Iterable[Vote]` gives `()` no element type.
         return child.bind_local(name, body.constant(argument, node, hint), binds, node)
     assert isinstance(argument, ast.expr)
     if isinstance(argument, ast.Lambda) and not rebound and not argument.args.defaults:
-        return LoadTimeConstant(Closure(argument, body))
+        return context.LoadTimeConstant(Closure(argument, body))
     if (
         isinstance(argument, ast.Attribute)
         and not rebound
         and is_helper(getattr(body.shape.spec, argument.attr, None))
         and callees.method_of(body, argument)
     ):
-        return LoadTimeConstant(Closure(argument, body))
+        return context.LoadTimeConstant(Closure(argument, body))
     found = body.meaning(argument)
-    if isinstance(found, SpecReference):
+    if isinstance(found, context.SpecReference):
         return found
     callables = type | types.FunctionType | types.BuiltinFunctionType | Closure
-    if isinstance(found, LoadTimeConstant) and isinstance(found.value, callables):
+    if isinstance(found, context.LoadTimeConstant) and isinstance(found.value, callables):
         return found
     kind = None if annotation is None else child.hint(annotation)
     expr = _fitted(body, argument, kind)
@@ -298,7 +293,7 @@ def _returned(body: Builder, child: Builder, statements: list[Stmt]) -> None:
         narrowing.forget_variable(body, variable)
 
 
-def property_value(body: Builder, spec: SpecReference, node: ast.Attribute) -> Expr:
+def property_value(body: Builder, spec: context.SpecReference, node: ast.Attribute) -> Expr:
     """Inline a `@property` of the spec."""
     owner = next(one for one in body.shape.spec.__mro__ if node.attr in vars(one))
     call = ast.copy_location(ast.Call(node, [], []), node)
@@ -320,7 +315,7 @@ def open_body(
     shape: SpecSchema,
     sources: SourceCache,
     sink: DiagnosticSink,
-    unit: CompileUnit,
+    unit: context.CompileUnit,
     function: Callable[..., Any],
     owner: type | None,
     caller: tuple[Builder, ast.AST] | None = None,
@@ -333,7 +328,7 @@ def open_body(
     except WrapperError as error:
         if all(one.span != error.span for one in sink.all()):  # It may wrap several functions.
             sink.error(Code.SUBSET, str(error), error.span, error.advice)
-        raise SkipStatement from None
+        raise context.SkipStatement from None
     except SourceError as error:
         own = sources.attribute(owner, function.__name__) if owner else None
         span = caller[0].span(caller[1]) if caller else own
@@ -341,7 +336,7 @@ def open_body(
             sink.error(Code.SUBSET, "async is outside the language", span)
         else:
             sink.error(Code.SOURCE, str(error), span, "write the function in a file of its own")
-        raise SkipStatement from None
+        raise context.SkipStatement from None
     body = make(shape, sources, sink, unit, function, owner, file, revisions.latest(unit, node))
     if SpecFeature.MAXLEN in shape.resolver.features:
         hooks.require_direct_deques(body)

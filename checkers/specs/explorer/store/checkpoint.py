@@ -24,15 +24,8 @@ from typing import Any
 
 from .....support.errors import UsageError
 from .....support.limits import Deadline
+from . import interface
 from .disk import blaming, write_at
-from .interface import (
-    ExpandCounters,
-    SavedCounts,
-    SavedRecordKind,
-    SavedStateBlock,
-    StateStore,
-    StateStoreError,
-)
 
 FORMAT, VERSION = "quorate checkpoint", 1
 EVERY = 60.0
@@ -53,7 +46,7 @@ class Checkpoint:
         self.failure = ""  # of the last save
         self._every = EVERY if every is None else every
         self._identity: Mapping[str, Any] = {}
-        self._saved: list[SavedCounts] = []
+        self._saved: list[interface.SavedCounts] = []
         self._length = 0
         self._tried = 0, Deadline(self._every)  # the levels of the last save; the pause after it
         self.summary = self._read() if resume else {}
@@ -124,11 +117,11 @@ class Checkpoint:
         """True if there are new levels, and the last save is long enough ago."""
         return levels > self._tried[0] and self._tried[1].is_over
 
-    def save(self, space: StateStore, notes: Mapping[str, Any]) -> None:
+    def save(self, space: interface.StateStore, notes: Mapping[str, Any]) -> None:
         """Add the closed levels. If that fails, the last save stays and a warning says so."""
         if self.levels and not self._saved:
             return  # it was not restored as a whole
-        saved, before = list(self._saved or [SavedCounts()] * space.parts), self.failure
+        saved, before = list(self._saved or [interface.SavedCounts()] * space.parts), self.failure
         try:
             with blaming(self.folder):
                 length = self._append(space.records(saved))
@@ -137,13 +130,13 @@ class Checkpoint:
                 summary |= {"parts": space.parts, "levels": len(space.levels), "length": length}
                 self._replace({**summary, "counters": counters, "notes": notes})
             self._saved, self._length, self.failure = saved, length, ""
-        except (StateStoreError, MemoryError) as error:
+        except (interface.StateStoreError, MemoryError) as error:
             self.failure = f"the checkpoint was not saved: {str(error) or 'out of memory'}"
             if self.failure != before:
                 logging.getLogger("quorate").warning("warning: %s", self.failure)
         self._tried = len(space.levels), Deadline(self._every)
 
-    def _append(self, records: Iterator[SavedStateBlock]) -> int:
+    def _append(self, records: Iterator[interface.SavedStateBlock]) -> int:
         length = self._length
         for part, kind, level, data in records:
             if not self._length and not length and (self.folder / _SUMMARY).exists():
@@ -195,15 +188,15 @@ class Checkpoint:
 
     # Restoring
 
-    def restore(self, space: StateStore) -> Mapping[str, Any]:
+    def restore(self, space: interface.StateStore) -> Mapping[str, Any]:
         """Put the saved levels into an empty space. Returns the notes. Raises UsageError."""
         summary = self.summary
-        counters = ExpandCounters(**summary["counters"])
+        counters = interface.ExpandCounters(**summary["counters"])
         self._saved = space.restore(self._records(summary["length"]), self.levels, counters)
         self._length, self._tried = summary["length"], (self.levels, Deadline(self._every))
         return dict(summary["notes"])
 
-    def _records(self, length: int) -> Iterator[SavedStateBlock]:
+    def _records(self, length: int) -> Iterator[interface.SavedStateBlock]:
         at, head = 0, _CHECKSUM.size + _HEADER.size
         with blaming(self.folder):
             if os.fstat(self._states).st_size < length:
@@ -217,7 +210,7 @@ class Checkpoint:
                 checksum = zlib.crc32(data, zlib.crc32(header[_CHECKSUM.size :]))
                 if (checksum,) != _CHECKSUM.unpack_from(header):
                     raise self._damaged(_STATES)
-                yield SavedStateBlock(part, SavedRecordKind(kind), level, data)
+                yield interface.SavedStateBlock(part, interface.SavedRecordKind(kind), level, data)
                 at += head + size
 
 

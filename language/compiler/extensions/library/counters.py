@@ -17,16 +17,7 @@ from ...core import symbols
 from ...core.builder import Builder
 from ...core.context import LazyIterable, LoadTimeConstant
 from ...core.typing_rules import is_blank_dict, is_counter
-from ...dispatch import blocks, hooks
-from ...dispatch.tables import (
-    DICT_CHANGES,
-    FUNCTIONS,
-    ITERATORS,
-    METHODS,
-    OPERATORS,
-    SIGNS,
-    Outcome,
-)
+from ...dispatch import blocks, hooks, tables
 from ...values import dict_making
 from ...values.dict_reads import key_for, of_family
 from ...values.streams import folded
@@ -39,7 +30,7 @@ COUNTS: dict[type, str] = {
 }
 
 
-@OPERATORS.entry(*((Counter, sign) for sign in COUNTS))
+@tables.OPERATORS.entry(*((Counter, sign) for sign in COUNTS))
 def _binary(body: Builder, sign: ast.AST, left: Expr, right: Expr, node: ast.expr) -> Expr | None:
     both = is_counter(left) and is_counter(right)
     return combined(body, sign, left, right, node) if both else None
@@ -67,7 +58,7 @@ def summed(body: Builder, start: Expr, source: ast.expr, node: ast.expr) -> Expr
     return folded(block, items, start, step)
 
 
-@SIGNS.entry((Counter, ast.UAdd), (Counter, ast.USub))
+@tables.SIGNS.entry((Counter, ast.UAdd), (Counter, ast.USub))
 def signed(body: Builder, value: Expr, node: ast.UnaryOp) -> Expr:
     """`+c` or `-c`."""
     count = "-A[_key]" if isinstance(node.op, ast.USub) else "A[_key]"
@@ -101,7 +92,7 @@ def augmented(body: Builder, node: ast.AugAssign) -> list[Stmt]:
     return body.block([first, *(ast.copy_location(ast.Expr(one), node) for one in calls)], None)[0]
 
 
-@ITERATORS.entry(Counter.elements)
+@tables.ITERATORS.entry(Counter.elements)
 def elements(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     """Each key as often as it is counted."""
     assert isinstance(node.func, ast.Attribute)
@@ -124,7 +115,7 @@ def top_count(body: Builder, node: ast.Subscript) -> Expr | None:
     return None
 
 
-@METHODS.entry((Counter, "total"), (Counter, "most_common"))
+@tables.METHODS.entry((Counter, "total"), (Counter, "most_common"))
 def _method(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr | None:
     match name, node.args, node.keywords:
         case "total", [], []:
@@ -140,8 +131,8 @@ def _method(body: Builder, base: Expr, name: str, node: ast.Call) -> Expr | None
     return body.expression(written(form, node, D=cast(ast.Attribute, node.func).value))
 
 
-@DICT_CHANGES.entry((Counter, "update"), (Counter, "subtract"))
-def _update(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome:
+@tables.DICT_CHANGES.entry((Counter, "update"), (Counter, "subtract"))
+def _update(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> tables.Outcome:
     sign = "+" if cast(ast.Attribute, node.func).attr == "update" else "-"
     other = _counted(body, node, None)
     return dict_changes.updated(body, whole, receiver, other, node, sign)
@@ -169,4 +160,4 @@ def _counted(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
         return dict_making.gathered(body, start, binders, key, None, node)
 
 
-FUNCTIONS.add(Counter, _counted)
+tables.FUNCTIONS.add(Counter, _counted)
