@@ -122,6 +122,7 @@ class LocalStateStore:
 
     def _review(self) -> None:
         if self._just_closed:
+            self._reorganizer.prepare_level()  # if this fails, `cut_short` has nothing to flush
             self._just_closed = False
             self._reorganizer.review()
 

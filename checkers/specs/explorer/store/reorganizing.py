@@ -54,15 +54,18 @@ class BfsLevelCompactor:
         self.candidates = self._frontier.count()
         self._reshape_at = max(self._reshape_at, 2 * self._stored.total)
 
-    def review(self) -> None:
-        """Between two levels: see whether the states are better kept in another way."""
-        stored, due = self._stored, self.is_due or self._stored.packed
-        low, high = _REMEMBERED
+    def prepare_level(self) -> None:
+        """Size the caches for the next level, and empty the table if levels are packed."""
+        stored, (low, high) = self._stored, _REMEMBERED
         size = min(max(low, stored.total // 4), high, self._memory.budget // (16 * self._pool.most))
         for worker in self._pool.workers:
             worker.remember_steps(size)
         if stored.packed:
             self._table.empty(self._memory.next_capacity(self.candidates))
+
+    def review(self) -> None:
+        """Between two levels: see whether the states are better kept in another way."""
+        stored, due = self._stored, self.is_due or self._stored.packed
         self.is_due, self.candidates = False, 0
         if due and stored.total >= self._reshape_at:
             self._reshape_at = _AGAIN * stored.total

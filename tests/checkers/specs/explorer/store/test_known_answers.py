@@ -7,7 +7,7 @@ import pytest
 
 from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.checkers.specs.explorer import explore
-from quorate.checkers.specs.explorer.store import levels, local, sorting
+from quorate.checkers.specs.explorer.store import budget, levels, local, sorting
 from quorate.language import (
     Map,
     Spec,
@@ -84,6 +84,24 @@ def test_a_search_goes_on_after_workers_found_no_memory(during, monkeypatch, tmp
     result = checker("zab/two-servers")(checkpoint=tmp_path, checkpoint_every=1e-9)
     assert failed
     assert facts(result) == facts(plain)
+
+
+def test_a_closed_level_is_not_sorted_again_when_memory_runs_out_after_it(monkeypatch):
+    """Its keys are still in the table then, and sorting them takes more memory."""
+    squeeze(monkeypatch)
+    capacity, sort, events = budget.StoreMemoryBudget.next_capacity, sorting.KeySorter.sort, []
+
+    def next_capacity(self, keys):
+        if self._table.count():
+            events.append("no memory")
+            raise MemoryError
+        return capacity(self, keys)
+
+    monkeypatch.setattr(budget.StoreMemoryBudget, "next_capacity", next_capacity)
+    monkeypatch.setattr(sorting.KeySorter, "sort", lambda *a: events.append("sort") or sort(*a))
+    result = explore(instantiate(Fan), workers=1)
+    assert result.verdict is Verdict.INCONCLUSIVE
+    assert events[-2:] == ["sort", "no memory"]
 
 
 class Row(Spec):
