@@ -98,5 +98,5 @@ def _summed(loop: ast.For, names: Mapping[str, Meaning]) -> set[str]:
             ) if name == read:
                 sums[name] = sums.get(name, 0) + 1
     stored = assigned_in(loop.body)
-    summed = (names.get(name) for name, count in sums.items() if count == stored[name])
+    summed = (names.get(name) for name, count in sums.items() if count == stored.get(name))
     return {one.name for one in summed if isinstance(one, Local)}

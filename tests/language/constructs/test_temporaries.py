@@ -205,6 +205,33 @@ def test_a_temporary_has_no_bound(spec: type[Spec], engine: Callable[..., CheckR
     assert engine(instantiate(spec, {})).verdict is Verdict.VIOLATED
 
 
+class InnerSum(Spec):
+    """A function in a longer loop adds to a local of its own."""
+
+    x: Digit = 0
+
+    @action
+    def go(self) -> None:
+        t = 0
+        for i in range(40):
+
+            def twice(n: int) -> int:
+                own = n
+                own += n
+                return own
+
+            t += twice(i)
+        self.x = t % 7
+
+    @invariant
+    def ok(self) -> bool:
+        return self.x != 6
+
+
+def test_a_longer_loop_may_define_a_function_with_a_sum_of_its_own() -> None:
+    assert explore(instantiate(InnerSum, {})).verdict is Verdict.VIOLATED
+
+
 class TooLarge(Spec):
     """Beyond what engines compute with."""
 
