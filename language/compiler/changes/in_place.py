@@ -45,8 +45,8 @@ def change(body: Builder, node: ast.Call, *, valued: bool) -> tuple[list[Stmt], 
     places.require_mutable(body, old, target)
     if name == "pop" and isinstance(old.type, SetType):
         free = hooks.computes_closure(body, node)
-        measured = f"len({ast.unparse(target)})" in ast.unparse(body.node)
-        if free or loop_sources.draining(body, node) or measured:
+        emptied = free or loop_sources.draining(body, node)
+        if emptied or f"len({ast.unparse(target)})" in ast.unparse(body.node):
             return _set_element(body, target, node, free=free)
     if known.of_deques and not _is_deque(body, old, state):
         advice = "make it a `deque`, or write `pop(0)` and `insert(0, x)`"
