@@ -173,7 +173,7 @@ def test_the_symmetry_of_instances_is_shown(
 ) -> None:
     monkeypatch.setenv("COLUMNS", "1000")
     with detailed(Verbosity.FULL):
-        assert listing.list_model(manifest.name) is Status.HOLDS
+        assert listing.list_model(manifest.name).status is Status.HOLDS
     _, _, shown = capsys.readouterr().out.partition("\ninstances\n")
     lines = {line.split()[0]: line for line in shown.splitlines() if line}
     for entry in manifest.instances:
