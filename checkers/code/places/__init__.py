@@ -1,0 +1,1 @@
+"""Places in an implementation: the functions that never ran, and the lines behind a divergence."""
