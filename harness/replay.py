@@ -157,7 +157,8 @@ def replay(
     code = _CodeReplay(trace, ir, adapter, judge, step_limit, semantics, universe)
     result = code.replay(chosen, LONG_WAIT)
     if result.outcome in _FOLLOWED:
-        result = _omitting(result, pending_work(result.compared.pending))
+        early = OmissionKind.EARLY_ANSWER.each(sorted(result.compared.early))
+        result = _omitting(result, [*pending_work(result.compared.pending), *early])
     if trace.meta.property or result.outcome is not Outcome.REPRODUCED:
         return result
     # This trace claims only that the states agree.

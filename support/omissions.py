@@ -91,7 +91,16 @@ class OmissionKind(Enum):
     HIDDEN_INPUT = _DOUBT, "{} also reads what the adapter does not show", "show it in `project`"
     HIDDEN_PROGRESS = _DOUBT, "progress in what the adapter hides would be missed: {}", _PROJECT
     UNCOMPARED_EFFECT = _DOUBT, "effects that were not compared: {}", "map them in the adapter"
-    PENDING_WORK = _DOUBT, "still pending at the end of a step: {}", "await it in the adapter"
+    PENDING_WORK = (
+        _DOUBT,
+        "still pending at the end of a step: {}",
+        "if it is part of the step, let the code finish it before it answers",
+    )
+    EARLY_ANSWER = (
+        _DOUBT,
+        "a crash or a request right after {}, whose work goes on after its answer",
+        "run `quorate conform` with all its stages",
+    )
 
     # Of logs and histories
     UNUSED_ORDER = _DOUBT, "orders in the log that were not used: {}", "choose one with --order"

@@ -127,8 +127,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         scheduler.since += 1
         if not self._restless % 100:
             scheduler.now += 100 * _TURN
-            if not self._restless % _SPINNING:
-                self._rest()
+            while self._idlers and not self._restless % _SPINNING:
+                self._wake_idler()
         if self.before_turn is not None:
             self.before_turn()
         self._decide(f"{scheduler.last} +{scheduler.since}", timer=False)
@@ -146,7 +146,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             if found or fires or self._ready or self._stopping:
                 return found
             if self._idlers and scheduler.wake_at == math.inf:
-                self._rest()
+                self._wake_idler()
                 return []
             self._restless *= scheduler.wake_at <= scheduler.now
             try:
@@ -161,10 +161,10 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self._restless = 0
         return self._idlers[-1]
 
-    def _rest(self) -> None:
-        while self._idlers:
-            if not (idler := self._idlers.pop()).done():
-                idler.set_result(None)
+    def _wake_idler(self) -> None:
+        """Wake only one: what it goes on to do ends the idleness that the others wait for."""
+        if not (idler := self._idlers.pop()).done():
+            idler.set_result(None)
 
     def _decide(self, key: str, *, timer: bool) -> None:
         scheduler = self.scheduler

@@ -11,6 +11,7 @@ from typing import Any
 
 from ...language.declare.processes import ProcessStep
 from ...language.values.labels import Label
+from ...traces.differences import state_differences
 from ...traces.formatting import show
 from ...traces.partial_states import Named
 from ...traces.trace import Setting
@@ -21,15 +22,23 @@ from .scheduler import TASK_GROUP, TaskGroup
 
 PATIENCE = 600.0
 """Virtual seconds after which a step counts as blocked, unless a longer timer is running."""
+LATE = 2.0
+"""Virtual seconds for which work is watched that goes on after a step has answered."""
 
 
 class SessionDriver:
-    """Calls the methods of one session, and knows when all that they caused has been done."""
+    """Calls the methods of one session, and knows when all that they caused has been done.
+
+    `early` has the actions whose work was done only some time after they had answered. If the last
+    step never came to agree, `disagreed` is the state right after it.
+    """
 
     session: Any = None
+    disagreed: Named | None = None
 
     def __init__(self, loop: SimulatedLoop) -> None:
         self.loop = loop
+        self.early: set[str] = set()
 
     async def start(
         self, adapter: AnyAdapter, parameters: Mapping[str, Setting], flaws: tuple[str, ...]
@@ -61,13 +70,32 @@ class SessionDriver:
         found: Named = await self.call("project")
         return deepcopy(dict(found)) if isinstance(found, Mapping) else found
 
-    async def settle(self) -> None:
-        """Wait until the loop is idle. Time passes only while the session is not `quiet`."""
+    async def settle(self) -> bool:
+        """Wait until the loop is idle, and the session `quiet`. Return True if that took time.
+
+        Several tasks may do so at once.
+        """
         await self.loop.idle()
-        limit = self.loop.time() + PATIENCE
+        limit, waited = self.loop.time() + PATIENCE, False
         while self.has("quiet") and not await self.call("quiet"):
             if not await self.next_timer(limit):
                 raise NondeterministicStep(f"the session does not become quiet{self.pending()}")
+            waited = True
+        return waited
+
+    async def catch_up(self, expected: Named) -> bool:
+        """Let the timers of up to `LATE` fire while the state differs. True if that mended it."""
+        limit = self.loop.scheduler.now + LATE
+        if min(self.loop.deadlines(), default=limit) >= limit:
+            return False
+        if not differs(expected, first := await self.shown()):
+            return False
+        while await self.next_timer(limit):
+            await self.settle()
+            if not differs(expected, await self.shown()):
+                return True
+        self.disagreed = first
+        return False
 
     async def next_timer(self, limit: float) -> bool:
         """Let the next timer fire and the loop become idle; False if none is due by that time."""
@@ -107,7 +135,8 @@ class SessionDriver:
             await asyncio.wait(tasks, timeout=seconds, return_when=asyncio.FIRST_EXCEPTION)
 
     async def step(self, label: Label, before: Named, after: Named) -> Any:
-        """Take a step by itself. One that blocks is refused."""
+        """Take a step by itself. One that blocks is refused, and one that is late may catch up."""
+        self.disagreed = None
         task = self.spawn(self.call("apply", label, dict(before), dict(after)), label.action)
         await self.finished([task])
         if not task.done():
@@ -116,8 +145,16 @@ class SessionDriver:
             await self.loop.idle()
             raise StepRefused(f"it waits for ever ({line})")
         result = task.result()
-        await self.settle()
+        waited = await self.settle()
+        # A step that must change nothing has no work to finish: time would only undo a mistake.
+        if (before != after and await self.catch_up(after)) or waited:
+            self.early.add(label.action)
         return result
+
+
+def differs(expected: Named, shown: Named) -> bool:
+    """True if a projected state is not the expected one. The caller refuses what is no mapping."""
+    return isinstance(shown, Mapping) and bool(state_differences(expected, shown))
 
 
 def process_name(move: ProcessStep) -> str:

@@ -32,6 +32,8 @@ class ComparedVariableCounts:
     """By action, the forbidden steps that were refused after a part had changed the state."""
     pending: set[str] = field(default_factory=set)
     """The tasks, timers and threads that were unfinished at the end of a step."""
+    early: set[str] = field(default_factory=set)
+    """The actions whose work was done only some time after they had answered."""
 
     @property
     def idle(self) -> bool:
@@ -83,6 +85,7 @@ class ComparedVariableCounts:
         self.moved |= other.moved
         self.halfway += other.halfway
         self.pending |= other.pending
+        self.early |= other.early
         for name, times in other.times.items():
             self.times[name] = self.times.get(name, 0) + times
             self.hidden[name] = self.hidden.get(name, other.hidden[name]) & other.hidden[name]

@@ -27,15 +27,13 @@ from ...traces.trace import Setting
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused
 from ..event_loop.intercepting import intercepting
 from ..event_loop.loop import SimulatedLoop
-from ..event_loop.schedule import Schedule, duration
+from ..event_loop.schedule import Schedule
 from ..event_loop.scheduler import AbortKind, Deadlocked, DelayChooser, RunAborted, TaskGroup
-from ..event_loop.sessions import PATIENCE, SessionDriver, process_name
+from ..event_loop.sessions import LATE, PATIENCE, SessionDriver, differs, process_name
 from ..user_errors import UnhandledTaskError
 
 T = TypeVar("T")
 
-LATE = 2.0
-"""Virtual seconds for which pending work is watched, after a step that does not agree."""
 _MOVES = 2000  # of a process within one step
 _LONG = 16  # extra moves after which other choices come first: a process may poll for ever
 _SEARCH = 20.0  # processor seconds for other choices
@@ -206,7 +204,6 @@ class ScheduledSession:
         self._steps: list[_ReplayedSpecStep] = []
         self._initial: Named = {}
         self._first_try: tuple[int, ...] = ()
-        self._earlier: Named | None = None
         self._contexts = ExitStack()
         self._contexts.enter_context(intercepting())
         self._now = _ReplayAttempt()
@@ -233,8 +230,14 @@ class ScheduledSession:
 
     def project(self) -> Named:
         """See `Session`. After a step that failed, the state right then."""
-        earlier, self._earlier = self._earlier, None
-        return self._now.run(self._now.driver.shown) if earlier is None else earlier
+        driver = self._now.driver
+        earlier, driver.disagreed = driver.disagreed, None
+        return self._now.run(driver.shown) if earlier is None else earlier
+
+    @property
+    def early(self) -> set[str]:
+        """The actions whose work was done only some time after they had answered."""
+        return self._now.driver.early
 
     def pending(self) -> list[str]:
         """Name the tasks and threads that wait, but for the spec's processes."""
@@ -258,23 +261,10 @@ class ScheduledSession:
         if label.action == ALL_ENDED:
             return
         step = _ReplayedSpecStep(label, before, after, move_of(self._tables, label, after))
-        if self._extended(step):
+        if self._extended(step) or step.move is None:
             return
-        if step.move is None:
-            self._require_final(after)
-        elif not state_differences(after, self.project()):
+        if not state_differences(after, self.project()):
             raise StepRefused(f"the process does not end{self._now.driver.pending()}")
-
-    def _require_final(self, after: Named) -> None:
-        """Raise NondeterministicStep if the states agree a little later."""
-        now, shown = self._now, self.project()
-        began, pending = now.loop.scheduler.now, now.driver.pending()
-        while now.run(partial(now.driver.next_timer, began + LATE)):
-            if not state_differences(after, self.project()):
-                late = duration(now.loop.scheduler.now - began)
-                advice = "await that work in `apply`, or give the session a method `quiet`"
-                raise NondeterministicStep(f"the states agree only {late} later{pending}; {advice}")
-        self._earlier = shown
 
     def _take(self, step: _ReplayedSpecStep, extra: int) -> bool:
         now = self._now
@@ -285,8 +275,7 @@ class ScheduledSession:
         if step.move is not None:
             return now.run(partial(now.steer, step, extra))
         now.run(partial(now.driver.step, step.label, step.before, step.after))
-        shown = now.run(now.driver.shown)
-        return not isinstance(shown, Mapping) or not state_differences(step.after, shown)
+        return now.driver.disagreed is None and not differs(step.after, now.run(now.driver.shown))
 
     def _extended(self, step: _ReplayedSpecStep) -> bool:
         """Take one more step, with other choices for the earlier ones if need be."""

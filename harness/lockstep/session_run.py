@@ -499,6 +499,7 @@ class SessionRun:
             self._await_quiet(self._settles, what)
         if self._scheduled is not None:
             self.compared.pending.update(self._scheduled.pending())
+            self.compared.early |= self._scheduled.early
         if not self.background.is_empty:
             self._require_sound()
             self.compared.pending.update(self.background.pending())
@@ -534,7 +535,7 @@ class SessionRun:
             if not late:
                 parts = stopped.reason_parts._replace(running=running)
                 raise ReplayStopped(stopped.outcome, parts, found) from None
-        advice = "await that work in `apply`, or give the session a method `quiet`"
+        advice = "with `Control.SCHEDULED`, work that goes on after an answer is judged"
         parts = ReasonParts("the states agreed only some time after the step", running, advice)
         raise ReplayStopped(Outcome.INCONCLUSIVE, parts, found)
 

@@ -278,6 +278,7 @@ class _ConformanceEngine:
             unjudged=tuple(finite_runs_note(ir)),
             halfway=done.compared.halfway,
             pending=tuple(sorted(done.compared.pending)),
+            early=tuple(sorted(done.compared.early)),
         )
 
     def _claimed(self) -> set[str]:

@@ -139,6 +139,7 @@ class Conformance:
        and the overlaps that the spec cannot judge.
     12. `pending` names the tasks, timers and threads that were unfinished at the end of a step.
     13. `overlaps` is None unless the adapter is `SCHEDULED` and single steps have agreed.
+    14. `early` has the actions whose work was done only some time after they had answered.
     """
 
     cover: CoverageGoal
@@ -170,6 +171,7 @@ class Conformance:
     unjudged: tuple[Omission, ...] = ()
     pending: tuple[str, ...] = ()
     overlaps: OverlapCoverage | None = None
+    early: tuple[str, ...] = ()
 
     @property
     def never_shown(self) -> tuple[str, ...]:
@@ -191,6 +193,7 @@ class Conformance:
         yield from OmissionKind.UNDRIVEN_ACTION.each(undriven)
         yield from OmissionKind.PARTIAL_REFUSAL.each(self.halfway)
         yield from pending_work(self.pending)
+        yield from OmissionKind.EARLY_ANSWER.each(self.early)
         if beyond:
             unrefused = (name for name, times in self.refused.items() if not times)
             yield from OmissionKind.UNREFUSED_ACTION.each(unrefused)

@@ -15,8 +15,7 @@ from .....harness.adapter import AnyAdapter, ConcurrentAdapter, Nondeterministic
 from .....harness.event_loop.loop import SimulatedLoop
 from .....harness.event_loop.schedule import Schedule
 from .....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser, PendingEvent
-from .....harness.event_loop.sessions import SessionDriver, process_name
-from .....harness.lockstep.scheduled import LATE
+from .....harness.event_loop.sessions import LATE, SessionDriver, process_name
 from .....harness.lockstep.session_run import is_passive
 from .....language.declare.processes import move_of
 from .....language.instance import Instance

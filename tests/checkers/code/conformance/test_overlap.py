@@ -370,12 +370,6 @@ def test_steps_of_one_node_overlap_if_it_is_concurrent(conform, name, status):
     assert (ran.status, ran.json["overlaps"]["same_node"]) == (status, name != "OneAtATime")
 
 
-def test_a_state_that_agrees_only_later_is_not_judged(conform):
-    ran = conform("Queued")
-    assert ran.status == 3
-    assert "agree only 500 ms later" in ran.json["groups"][0]["reason"]
-
-
 def test_a_damaged_overlap_is_refused(conform, quorate):
     path = Path(conform("BothAreToldYes").json["groups"][0]["trace"])
     whole = json.loads(path.read_text())
