@@ -90,7 +90,7 @@ OWN_CLOCKS = (
 )
 CODE = ("implementations.", "integrations.")
 NOT_SHIPPED = {"tests", "benchmarks", "docs"}
-TEMPLATE = ("cli", "scaffolding", "template")  # a user's project, not modules of ours
+PROJECTS = ("cli/scaffolding/template", "benchmarks/projects")  # of users, not modules of ours
 
 # In pieces, so that this file does not contain what it looks for.
 MACHINE_PATH = re.compile(
@@ -118,7 +118,8 @@ def python_files(root: Path) -> list[Path]:
 def _counts(root: Path, path: Path) -> bool:
     parts = path.relative_to(root).parts
     hidden = any(p.startswith(".") or p == "__pycache__" for p in parts)
-    return parts[0] not in ("build", "out") and not hidden and parts[:3] != TEMPLATE
+    of_users = any(path.is_relative_to(root / one) for one in PROJECTS)
+    return parts[0] not in ("build", "out") and not hidden and not of_users
 
 
 def module_name(root: Path, path: Path) -> str:

@@ -1,0 +1,1 @@
+"""Mistakes planted in small projects, which `quorate ci` should find."""

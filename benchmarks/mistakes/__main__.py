@@ -1,0 +1,99 @@
+"""Mistakes planted in projects: `python -m quorate.benchmarks.mistakes [FOLDER ...]`.
+
+A project passes `quorate ci`, and has patches in `mistakes/`, whose first line is `kind: ...`. Each
+is applied to a copy, on which `quorate ci` runs with its default settings and without a cache. With
+`--seeds N` the right code runs instead. Exit status 1 for a missed mistake or a false alarm.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import statistics
+import sys
+import time
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from ...support import programs
+from .planting import PROJECTS, changed_lines, planted
+
+
+class Score(NamedTuple):
+    """The result for a mistake. `rank` is that of the changed line among the named ones, or 0."""
+
+    kind: str
+    is_red: bool
+    rank: int
+
+
+def _ci(project: Path, mistake: str | None, *options: str) -> tuple[int, list[Any], float]:
+    """The exit status, the results for implementations, and the seconds."""
+    quorate = str(Path(sys.executable).with_name("quorate"))
+    with programs.scratch_folder() as folder:
+        copy, begun = planted(project, mistake, folder), time.perf_counter()
+        ran = programs.run([quorate, "ci", "--no-cache", "--json", "-", *options], cwd=copy)
+    results = json.loads(ran.stdout or "{}").get("implementations", [])
+    return ran.returncode, results, time.perf_counter() - begun
+
+
+def _scored(project: Path, patch: Path) -> Score:
+    text = patch.read_text(encoding="utf-8")
+    kind = text.partition("\n")[0].removeprefix("kind:").strip()
+    status, results, seconds = _ci(project, patch.stem)
+    first: Any = next((one for one in results if one["standing"] == "surprising"), {})
+    named = [(one["file"], one["line"]) for one in first.get("places", ())]
+    rank = next((at for at, one in enumerate(named, 1) if one in changed_lines(text)), 0)
+    stage = (first.get("result") or {}).get("stage") or "-"
+    word = "red" if status == 1 else f"status {status}"
+    print(
+        f"{project.name + '/' + patch.stem:<40} {kind:<11} {word:<9} {stage:<12} {seconds:4.0f} s"
+        f"  rank {rank or '-'} of {len(named)}",
+        flush=True,
+    )
+    return Score(kind, status == 1, rank if status == 1 else 0)
+
+
+def _mistakes(projects: Sequence[Path], only: str) -> bool:
+    patches = [(one, x) for one in projects for x in sorted(one.glob(f"mistakes/{only}.patch"))]
+    scores = [_scored(*one) for one in patches]
+    kinds = {kind: [x for x in scores if x.kind == kind] for kind, *_ in sorted(scores)}
+    for kind, some in (*kinds.items(), ("all", scores)):
+        ranks = [one.rank for one in some if one.rank]
+        print(
+            f"{kind:<11} {sum(one.is_red for one in some)} of {len(some)} red, the changed line "
+            f"named for {len(ranks)}, and first for {ranks.count(1)}"
+        )
+    return all(one.is_red for one in scores)
+
+
+def _right_code(project: Path, seeds: int) -> bool:
+    runs = {seed: _ci(project, None, "--seed", str(seed)) for seed in range(seeds)}
+    alarms = [f"seed {seed}: status {run[0]}" for seed, run in runs.items() if run[0]]
+    whole = statistics.median(seconds for *_, seconds in runs.values())
+    own = (sum((x["result"] or {}).get("seconds", 0) for x in run[1]) for run in runs.values())
+    told = f"a campaign takes {statistics.median(own):.0f} s, and `quorate ci` {whole:.0f} s"
+    print(f"{project.name}: {len(alarms)} alarms in {seeds} seeds; {told}", *alarms, sep="\n  ")
+    return not alarms
+
+
+def main(arguments: Sequence[str] | None = None) -> int:
+    """Measure and print."""
+    parser = argparse.ArgumentParser(prog="quorate.benchmarks.mistakes")
+    parser.add_argument("folders", nargs="*", type=Path, help="projects, or folders of projects")
+    parser.add_argument("--only", default="*", help="a pattern for the names of mistakes")
+    parser.add_argument("--seeds", type=int, default=0, help="run the right code with so many")
+    given = parser.parse_args(arguments)
+    folders = [one.resolve() for one in given.folders or [PROJECTS]]
+    found = (x for one in folders for x in (one, *sorted(one.iterdir())))
+    projects = [one for one in found if (one / "mistakes").is_dir()]
+    if not projects:
+        parser.error("no project has a folder `mistakes`")
+    if given.seeds:
+        return int(False in [_right_code(one, given.seeds) for one in projects])
+    return int(not _mistakes(projects, given.only))
+
+
+if __name__ == "__main__":
+    raise SystemExit(main())

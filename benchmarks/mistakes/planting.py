@@ -1,0 +1,38 @@
+"""Applies the patch of a mistake to a copy of its project."""
+
+from __future__ import annotations
+
+import re
+import shutil
+from pathlib import Path
+
+from ...support import programs
+
+PROJECTS = Path(__file__).parents[1] / "projects"
+
+
+def planted(project: Path, mistake: str | None, folder: Path) -> Path:
+    """Copy a project into a folder, with a mistake or without, and return the copy."""
+    left_out = shutil.ignore_patterns(".*", "__pycache__")
+    copy = Path(shutil.copytree(project, folder / project.name, ignore=left_out))
+    if mistake is not None:
+        command = ["patch", "-p1", "--fuzz=0", "-i", f"mistakes/{mistake}.patch"]
+        if (ran := programs.run(command, cwd=copy)).returncode or "offset" in ran.stdout:
+            raise ValueError(f"{mistake}.patch does not fit {project}: {ran.stdout}{ran.stderr}")
+    return copy
+
+
+def changed_lines(patch: str) -> set[tuple[str, int]]:
+    """The lines that a patch adds or changes. If it only deletes, those beside the gaps."""
+    added, beside, file, number = set(), set(), "", 0
+    for line in patch.splitlines():
+        if line.startswith(("--- ", "+++ ")):
+            file = line.split()[1].partition("/")[2]
+        elif hunk := re.match(r"@@ \S+ \+(\d+)", line):
+            number = int(hunk[1])
+        elif line.startswith("-"):
+            beside |= {(file, number - 1), (file, number)}
+        elif not line.startswith("\\"):
+            added |= {(file, number)} if line.startswith("+") else set()
+            number += 1
+    return added or beside

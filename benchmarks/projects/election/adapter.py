@@ -1,0 +1,84 @@
+"""The adapter: makes the code take the steps of the spec, and reports the code's state."""
+
+from election import Ask, Vote
+from server import Server
+
+from quorate.harness import Control
+
+MESSAGES = {"ask": Ask, "vote": Vote}
+
+
+class Session:
+    """One run of a cluster, with its disks and its network in memory."""
+
+    def __init__(self, duplicating):
+        self.duplicating = duplicating
+
+    def begin(self, initial):
+        """Start a server for each node of the spec."""
+        self.nodes = {node.name: node for node in initial["votes"]}
+        self.disks = {}
+        self.network = set()
+        self.servers = {name: self.boot(name) for name in self.nodes}
+
+    def boot(self, name):
+        """Start a server from its disk."""
+
+        async def save(vote):
+            self.disks[name] = vote
+
+        def send(kind, to):  # the message waits until the spec delivers it
+            self.network.add(MESSAGES[kind](self.nodes[name], self.nodes[to]))
+
+        peers = [other for other in self.nodes if other != name]
+        return Server(name, peers, self.disks.get(name), save, send)
+
+    def deliver(self, message):
+        """Take a message out of the network, unless that may deliver it again."""
+        if not self.duplicating:
+            self.network.remove(message)
+
+    async def apply(self, label, before, after):
+        """Take the step that `label` names."""
+        match label.action, dict(label.parameters):
+            case "stand", {"server": server}:
+                await self.servers[server.name].on_timeout()
+            case "answer", {"message": message}:
+                self.deliver(message)
+                await self.servers[message.to.name].on_ask(message.sender.name)
+            case "count", {"message": message}:
+                self.deliver(message)
+                await self.servers[message.to.name].on_vote(message.sender.name)
+            case "lose", {"message": message}:
+                self.network.remove(message)
+            case "reboot", {"server": server}:
+                self.servers[server.name] = self.boot(server.name)
+            case _:
+                raise NotImplementedError(f"adapter.py has no case for {label.action}")
+
+    def project(self):
+        """Return the code's state in the spec's variables, which Quorate compares."""
+        nodes, servers = self.nodes, self.servers
+        return {
+            "voted_for": {nodes[n]: nodes.get(one.voted_for) for n, one in servers.items()},
+            "votes": {nodes[n]: {nodes[v] for v in one.votes} for n, one in servers.items()},
+            "network": self.network,
+        }
+
+    def close(self):
+        """Release what the run holds: here, nothing."""
+
+
+class Adapter:
+    """Runs one step at a time.
+
+    For code that sleeps or has races, take `Control.SCHEDULED`. Add `concurrent = True` if a
+    server handles several events at once.
+    """
+
+    control = Control.IN_PROCESS
+    trusted = ("answer", "count", "reboot")  # up to the environment: the code cannot refuse them
+
+    def start(self, parameters, flaws):
+        """Begin a new run."""
+        return Session(parameters["duplicating"])
