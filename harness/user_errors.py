@@ -1,14 +1,25 @@
-"""Formats an exception from user code as one line."""
+"""Formats an exception from user code as one line, and tells the code's from the adapter's."""
 
 from __future__ import annotations
 
+import inspect
+import sys
 import sysconfig
 import traceback
+from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
+from types import FrameType, FunctionType, ModuleType
+from typing import Any
+
+from ..language import Spec
+from .adapter import AnyAdapter, Control
 
 _CALLERS = [Path(__file__).with_name(one) for one in ("coroutines", "lockstep", "event_loop")]
 """Places whose frames only forward an adapter's exceptions."""
+_OURS = Path(__file__).parents[1]
+_INSTALLED = {"site-packages", "dist-packages", f"{sys.implementation.cache_tag}-{sys.platform}"}
+"""Folders of libraries. The last has the releases that Quorate itself installs."""
 
 
 class UnhandledTaskError(Exception):
@@ -17,6 +28,9 @@ class UnhandledTaskError(Exception):
 
 class RemoteException(Exception):
     """An exception in another process. Its message is what `error_line` has made of it there."""
+
+    by_code = False
+    """The answer of `raised_by_code` there."""
 
 
 def error_line(error: BaseException) -> str:
@@ -32,6 +46,81 @@ def error_line(error: BaseException) -> str:
     return text
 
 
+def raised_by_code(error: BaseException, adapter: AnyAdapter) -> bool:
+    """Return True for an exception of the code under test, and False for one of its adapter.
+
+    The innermost frame that belongs to either decides, so a library counts for its caller, a call
+    with wrong arguments for the side that makes it, and a callback for the side that defines it.
+    """
+    if isinstance(error, RemoteException):
+        return error.by_code
+    frames = _frames(error)
+    while isinstance(error, BaseExceptionGroup):
+        frames += _frames(error := error.exceptions[0])
+    is_apart = adapter.control in (Control.PROCESS_NETWORK, Control.CLIENT_ONLY)
+    if isinstance(error, ImportError) or (is_apart and isinstance(error, OSError)):
+        return False  # The code is not installed, or cannot be reached.
+    modules = [one.f_globals for one in frames if _is_projects(one.f_code.co_filename)]
+    adapters = [one for one in modules if _is_adapters(one)]
+    # An adapter that imports no code of the project has it in its own file, or in a library.
+    is_alone = not is_apart and not any(map(_imports_code, adapters))
+    in_library = False
+    for frame in reversed(frames):
+        file, owner = frame.f_code.co_filename, type(frame.f_locals.get("self"))
+        if not _is_projects(file):
+            in_library |= is_foreign(file)
+        elif not _is_adapters(frame.f_globals):
+            return True
+        elif not is_alone or _is_driving(owner):
+            break
+        elif owner is not type(None):  # A plain function may serve either side.
+            return True
+    return is_alone and in_library
+
+
+def _frames(error: BaseException) -> list[FrameType]:
+    """The frames of an exception, but for decorators that have only passed on wrong arguments."""
+    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
+    while isinstance(error, TypeError) and " argument" in str(error) and frames:
+        if not frames[-1].f_code.co_flags & inspect.CO_VARARGS:
+            break
+        frames.pop()
+    return frames
+
+
+def _is_projects(file: str) -> bool:
+    """True for a file of the user's project, or of a built-in protocol's code or adapter."""
+    return is_own(file) or Path(file).is_relative_to(_OURS / "implementations")
+
+
+def _is_driving(kind: type) -> bool:
+    """True for the class of an adapter, a session or a spec."""
+    is_adapter = isinstance(getattr(kind, "control", None), Control)
+    return is_adapter or hasattr(kind, "project") or issubclass(kind, Spec)
+
+
+def _is_adapters(module: dict[str, Any]) -> bool:
+    """True for the globals of a module that has a session or a spec, or uses the harness."""
+    classes = (one for one in module.values() if issubclass(type(one), type))
+    uses = (one.__name__.startswith(__package__) for one in _imported(module))
+    return any(map(_is_driving, classes)) or any(uses)
+
+
+def _imports_code(module: dict[str, Any]) -> bool:
+    """True if a module imports one of the project that is neither an adapter's nor a spec's."""
+    others = (vars(one) for one in _imported(module))
+    return any(_is_projects(one.get("__file__") or "<") and not _is_adapters(one) for one in others)
+
+
+def _imported(module: dict[str, Any]) -> Iterator[ModuleType]:
+    """The modules that a module has imported, whole or for a class or function."""
+    for value in list(module.values()):
+        if type(value) is ModuleType:
+            yield value
+        elif issubclass(type(value), type | FunctionType) and value.__module__ in sys.modules:
+            yield sys.modules[value.__module__]
+
+
 def place(file: str, line: int | None) -> str:
     """Format a line of a file, without its folder."""
     return f"{Path(file).name}:{line}"
@@ -45,3 +134,16 @@ def is_users(file: str) -> bool:
         return False
     installed = not {"site-packages", "dist-packages"}.isdisjoint(path.parts)
     return installed or not path.is_relative_to(sysconfig.get_path("stdlib"))
+
+
+@cache
+def is_own(file: str) -> bool:
+    """True for a file of the program itself: not Python's, an installed library's, or ours."""
+    return is_foreign(file) and _INSTALLED.isdisjoint(Path(file).parts)
+
+
+@cache
+def is_foreign(file: str) -> bool:
+    """True for a file of the program or of an installed library: not Python's, and not ours."""
+    ours = any(Path(file).is_relative_to(mark.parent) for mark in _OURS.glob("*/py.typed"))
+    return is_users(file) and not (ours or Path(file).parent == _OURS or file.startswith("<"))

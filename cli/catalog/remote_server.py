@@ -9,7 +9,7 @@ import sys
 from typing import Any, BinaryIO
 
 from ...harness.adapter import Adapter, NondeterministicStep, StepRefused
-from ...harness.user_errors import error_line
+from ...harness.user_errors import error_line, raised_by_code
 from ...support.errors import UsageError
 from .registry import find
 from .remote import RemoteAdapterError
@@ -64,6 +64,7 @@ def serve(model: str, name: str, calls: BinaryIO, answers: BinaryIO) -> None:
                 error.partly = getattr(raised, "partly", False)
         except Exception as raised:  # noqa: BLE001 - the adapter's code raises anything
             error = RemoteAdapterError(error_line(raised))
+            error.by_code = served is not None and raised_by_code(raised, served.adapter)
         pickle.dump((answer, error), answers)
         answers.flush()
 

@@ -5,30 +5,14 @@ from __future__ import annotations
 import sys
 import traceback
 from collections.abc import Iterable
-from functools import cache
-from pathlib import Path
 from types import FrameType
 from typing import Any
 
-from ..user_errors import is_users, place
+from ..user_errors import is_foreign, place
+from ..user_errors import is_own as is_own
 
 Line = tuple[FrameType, int]
 IN_PYTHON = "in Python's library"
-_OURS = Path(__file__).parents[2]
-_INSTALLED = {"site-packages", "dist-packages", f"{sys.implementation.cache_tag}-{sys.platform}"}
-"""Folders of libraries. The last has the releases that Quorate itself installs."""
-
-
-@cache
-def is_own(file: str) -> bool:
-    """True for a file of the program itself: not Python's, an installed library's, or ours."""
-    return _is_foreign(file) and _INSTALLED.isdisjoint(Path(file).parts)
-
-
-@cache
-def _is_foreign(file: str) -> bool:
-    ours = any(Path(file).is_relative_to(mark.parent) for mark in _OURS.glob("*/py.typed"))
-    return is_users(file) and not (ours or Path(file).parent == _OURS or file.startswith("<"))
 
 
 def await_stack(coroutine: Any) -> list[Line]:
@@ -54,7 +38,7 @@ def program_lines(lines: Iterable[Line]) -> list[Line]:
 
 def innermost_line(lines: list[Line]) -> str:
     """The innermost line of the program, or else of a library."""
-    found = program_lines(lines) or [one for one in lines if _is_foreign(one[0].f_code.co_filename)]
+    found = program_lines(lines) or [one for one in lines if is_foreign(one[0].f_code.co_filename)]
     return place(found[-1][0].f_code.co_filename, found[-1][1]) if found else IN_PYTHON
 
 

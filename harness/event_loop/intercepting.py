@@ -28,8 +28,8 @@ from functools import partial, wraps
 from types import BuiltinFunctionType, CellType, FunctionType, MemberDescriptorType, ModuleType
 from typing import Any
 
+from ..user_errors import is_own
 from . import threads
-from .frames import is_own
 from .scheduler import Scheduler, here
 from .sockets import FIRST_FD, SimulatedSocket, SocketEndpoint, is_local
 

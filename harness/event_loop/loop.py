@@ -15,10 +15,10 @@ from contextvars import Context
 from select import POLLIN, POLLOUT
 from typing import Any
 
-from ..user_errors import place
+from ..user_errors import is_own, place
 from . import threads
 from .faults import FaultTargets
-from .frames import IN_PYTHON, await_stack, function_name, innermost_line, is_own, program_lines
+from .frames import IN_PYTHON, await_stack, function_name, innermost_line, program_lines
 from .schedule import STALL
 from .scheduler import (
     NEVER,

@@ -18,7 +18,8 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from typing import Any
 
-from .frames import caller, function_name, innermost_line, is_own, thread_stack
+from ..user_errors import is_own
+from .frames import caller, function_name, innermost_line, thread_stack
 from .scheduler import TASK_GROUP, PendingEvent, Scheduler, TaskGroup, here
 
 _start, _join = threading.Thread.start, threading.Thread.join

@@ -43,7 +43,7 @@ from ..adapter import (
 )
 from ..coroutines import AsyncCaller, lacks_loop, never_ran, with_loop
 from ..coroutines.background import BackgroundTasks, listed
-from ..user_errors import UnhandledTaskError, error_line
+from ..user_errors import UnhandledTaskError, error_line, raised_by_code
 from .coverage import ComparedVariableCounts
 from .torn_steps import described, is_covered
 
@@ -88,7 +88,9 @@ class ReasonParts(NamedTuple):
 
 
 class ReplayStopped(Exception):
-    """The run ends here, with this outcome."""
+    """The run ends here, with this outcome. `error` is the exception of a call, if one raised."""
+
+    error: BaseException | None = None
 
     def __init__(
         self,
@@ -201,7 +203,7 @@ class SessionRun:
     The adapter receives copies of values. `patience` is the time to wait after each step for a
     `ReportsQuiescence` session to become quiet. `compared` records the variables it shows. `texts`
     are the variables that may hold strings. `background` has the session's tasks, timers and
-    threads; `has_raised` is set once one of them has failed the run, which may be as late as
+    threads; `has_raised` is set once one of them or the code has raised, which may be as late as
     `close`. `processes` are those of the spec, which a session on the scheduled loop has steered.
     """
 
@@ -248,7 +250,7 @@ class SessionRun:
         if reason := model_mismatch(self._adapter, self._variables):
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
         self.background.enter()
-        own = made = self.calls("start", lambda: self._made(parameters, flaws))
+        own = made = self._call("start", lambda: self._made(parameters, flaws))
         self.background.keep()
         needed = ("project",) if self._scheduled and self._processes else _METHODS
         if self._scheduled is not None:
@@ -295,7 +297,7 @@ class SessionRun:
         """
         if (scheduled := self._scheduled) is not None and not self.calls.stuck:
             pending = listed(scheduled.pending())
-            self.calls("a pending task", scheduled.linger)
+            self._call("a pending task", scheduled.linger)
             return self._require_same(last, pending) if passive else None
         if self.background.is_empty or self.calls.stuck:
             return None
@@ -324,7 +326,7 @@ class SessionRun:
         session, crashes = self._tears, [one for one in steps if one.kind is Kind.CRASH]
         if session is None or not crashes:
             return 0
-        tears = self.calls("tears", lambda: tuple(session.tears(crashes)))
+        tears = self._call("tears", lambda: tuple(session.tears(crashes)))
         for tear in tears:
             if not is_covered(tear, crashed()):
                 raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, *described(tear))
@@ -341,6 +343,10 @@ class SessionRun:
         try:
             self.take(label, before, before)
         except ReplayStopped as stopped:
+            if stopped.outcome is Outcome.RAISED and stopped.error is not None:
+                advice = "if the code refuses the step in this way, raise StepRefused for it"
+                parts = ReasonParts(stopped.reason, advice=advice)
+                raise ReplayStopped(Outcome.RAISED, parts) from None
             if stopped.outcome is not Outcome.STEP_REFUSED:
                 raise
             partly = stopped.partly
@@ -379,12 +385,12 @@ class SessionRun:
         """Return the last step's effects that the spec lacks, if the session reports them."""
         if self._reports is None:
             return ()
-        found = self.calls("effects", self._reports.effects)
-        return self.calls("effects", lambda: tuple(map(str, found)))
+        found = self._call("effects", self._reports.effects)
+        return self._call("effects", lambda: tuple(map(str, found)))
 
     def project(self) -> Named:
         """The implementation's state."""
-        shown = self.calls("project", self._given().project)
+        shown = self._call("project", self._given().project)
         if not isinstance(shown, Mapping):
             raise ReplayStopped(Outcome.ADAPTER_ERROR, f"project returned {shown!r}, not a mapping")
         if unknown := sorted(str(name) for name in shown if name not in self._variables):
@@ -398,15 +404,15 @@ class SessionRun:
         session: HasTimers | None = _having(self._session, "running_timers")
         if session is None:
             return ()
-        found = self.calls("running_timers", session.running_timers)
-        return self.calls("running_timers", lambda: tuple(found))
+        found = self._call("running_timers", session.running_timers)
+        return self._call("running_timers", lambda: tuple(found))
 
     def violates(self, name: str) -> bool | None:
         """Ask the session if a property is violated; None if it cannot decide."""
         session = self._session
         if not isinstance(session, JudgesProperty):
             return None
-        return self.calls("violates", lambda: session.violates(name))
+        return self._call("violates", lambda: session.violates(name))
 
     @property
     def has_session(self) -> bool:
@@ -426,7 +432,7 @@ class SessionRun:
             self._adapter, self._variables, self.calls, self._patience, self.compared, self._texts
         )
         copied.background.enter()
-        copied._hold(self.calls("fork", session.fork))
+        copied._hold(self._call("fork", session.fork))
         return copied
 
     def close(self) -> str:
@@ -438,13 +444,14 @@ class SessionRun:
         known = self.has_raised
         try:
             if session is not None:
-                _done("close", self.calls("close", session.close))
+                _done("close", self._call("close", session.close))
             if self._lists is not None:
-                self.compared.note_effects(self.calls("looked_at", self._lists.looked_at))
+                self.compared.note_effects(self._call("looked_at", self._lists.looked_at))
             if not known:
                 self._require_sound()
         except ReplayStopped as stopped:
-            return f"closing the session: {stopped.reason}"
+            follows = known and stopped.outcome is Outcome.RAISED  # from the first exception
+            return "" if follows else f"closing the session: {stopped.reason}"
         finally:
             self.background.leave()
             with suppress(ReplayStopped):  # cancelled tasks end now, not within the next session
@@ -455,10 +462,21 @@ class SessionRun:
         assert self._session is not None, "start comes first"
         return self._session
 
+    def _call(self, what: str, function: Callable[[], T]) -> T:
+        """Make a call of the session. An exception that comes from the code is a divergence."""
+        try:
+            return self.calls(what, function)
+        except ReplayStopped as stopped:
+            error = stopped.error
+            if error is not None and not lacks_loop(error) and raised_by_code(error, self._adapter):
+                stopped.outcome = Outcome.RAISED
+            self.has_raised |= stopped.outcome is Outcome.RAISED
+            raise
+
     def _work(self, what: str, function: Callable[[], object]) -> None:
         """Make a call that does work. If it fails, a task that has raised is the likelier cause."""
         try:
-            _done(what, self.calls(what, function))
+            _done(what, self._call(what, function))
         except ReplayStopped:
             self._require_sound()
             raise
@@ -507,7 +525,7 @@ class SessionRun:
     def _await_quiet(self, session: ReportsQuiescence, what: str) -> None:
         deadline = Deadline(self._patience)
         pause, longest = _PAUSES
-        while not (quiet := self.calls("quiet", session.quiet)):
+        while not (quiet := self._call("quiet", session.quiet)):
             self._require_sound()
             if deadline.is_over:
                 reason = f"not quiet within {counted(self._patience, 'second')} after {what}"
@@ -615,7 +633,8 @@ def _stopped(what: str, error: BaseException) -> ReplayStopped:
             return ReplayStopped(Outcome.RAISED, str(error))
         case NondeterministicStep():
             return ReplayStopped(Outcome.INCONCLUSIVE, f"not under the adapter's control: {error}")
-    # The place tells if it is the adapter's fault or the code's: one line, no traceback.
     advice = "; only methods with `async def` run on the event loop" if lacks_loop(error) else ""
     reason = f"{what.removeprefix(_APPLY)} raised {error_line(error)}{advice}"
-    return ReplayStopped(Outcome.ADAPTER_ERROR, reason)
+    stopped = ReplayStopped(Outcome.ADAPTER_ERROR, reason)
+    stopped.error = error
+    return stopped

@@ -16,11 +16,12 @@ from quorate.checkers.code.conformance import conform
 from quorate.cli.catalog import registry, remote
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.catalog.remote import RemoteAdapter, RemoteAdapterError
-from quorate.cli.catalog.remote_server import serve
+from quorate.cli.catalog.remote_server import _AdapterServer, serve
 from quorate.cli.running.instances import build
 from quorate.cli.running.replay import load
 from quorate.harness import Control
 from quorate.harness.replay import follow
+from quorate.implementations.raft.log import RaftLog
 from quorate.support.errors import UsageError
 from quorate.support.programs import SupervisedProcess
 from quorate.traces import Outcome
@@ -39,6 +40,13 @@ def test_calls_are_answered_in_their_order_and_what_is_raised_is_an_answer() -> 
     found = answers(("control", ()), start, ("copy", (1,)), ("close", (1,)), ("project", (1,)))
     assert [answer for answer, _ in found] == [Control.IN_PROCESS, (1, ("tears",)), 2, None, None]
     assert [type(error) for _, error in found] == [type(None)] * 4 + [RemoteAdapterError]
+
+
+def test_an_exception_says_if_it_comes_from_the_code(monkeypatch: pytest.MonkeyPatch) -> None:
+    start = ("start", ({"servers": 2, "values": 1}, ()))
+    monkeypatch.setattr(_AdapterServer, "keep", lambda self, session: RaftLog.term_at(None, 1))
+    found = answers(start, ("project", (9,)))
+    assert [getattr(error, "by_code", None) for _, error in found] == [True, False]
 
 
 def test_a_trace_is_reproduced_there_as_it_is_here(tmp_path: Path) -> None:
