@@ -102,6 +102,16 @@ class OmissionKind(Enum):
         "run `quorate conform` with all its stages",
     )
 
+    # Of runs in larger instances
+    NO_LARGER_INSTANCE = _LIMIT, "larger instances: no size is a parameter", "declare one"
+    FIXED_SIZE = _LIMIT, "{} and above, as the code or its adapter has a fixed size", "pass it on"
+    TOO_LARGE = _LIMIT, "runs with {}", "declare tighter sizes"
+    LARGER_SPEC_FAILS = (
+        _DOUBT,
+        "the spec itself fails in a larger instance: {}",
+        "mend the spec, or exclude that size with an assumption or `at_most=`",
+    )
+
     # Of logs and histories
     UNUSED_ORDER = _DOUBT, "orders in the log that were not used: {}", "choose one with --order"
     UNLOGGED_STATE = _DOUBT, "variables that the log never shows: {}", "log them with the events"

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import shlex
 from collections.abc import Mapping
 from contextlib import suppress
@@ -13,7 +12,6 @@ from typing import TYPE_CHECKING
 
 from ...checkers.result import SecondOpinion
 from ...checkers.specs.string_coverage import untried_in
-from ...language.ir.bounds import bounds
 from ...reports.json_objects import Json, conformance_json
 from ...reports.summaries import ConformanceSummary, DivergenceSummary
 from ...support.errors import UsageError
@@ -193,13 +191,13 @@ def run(
 def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instance | None:
     """Build the instance with the largest bounds that are valid together.
 
-    A bound is a parameter that a `within` reads, or that is called `max_...`. Other numbers, such
-    as the size of a quorum, belong to the protocol.
+    A declared size stays: a step that overfills it is one that the code must refuse.
     """
+    from ...language.bound_parameters import bound_names
+
     make = build if instance.compiled else under_python
-    named = set(re.findall(r"(\w+)=-?\d", " ".join(bounds(instance.ir))))
-    ranges = integer_ranges(model).items()
-    far = {n: high for n, (_, high) in ranges if n in named or n.startswith("max_")}
+    names = bound_names(model.spec)
+    far = {n: high for n, (_, high) in integer_ranges(model).items() if names.cuts_steps(n)}
     with suppress(UsageError):
         return make(model, {**settings.parameters, **far}, settings.flaws)
     found, chosen = None, dict(settings.parameters)

@@ -323,8 +323,8 @@ class SessionRun:
         `steps` are the spec's steps from the previous state, and `crashed` gives the states after
         its crashes there. Raises ReplayStopped for a crash that the spec lacks.
         """
-        session, crashes = self._tears, [one for one in steps if one.kind is Kind.CRASH]
-        if session is None or not crashes:
+        session = self._tears
+        if session is None or not (crashes := [one for one in steps if one.kind is Kind.CRASH]):
             return 0
         tears = self._call("tears", lambda: tuple(session.tears(crashes)))
         for tear in tears:
@@ -418,6 +418,12 @@ class SessionRun:
     def has_session(self) -> bool:
         """True once `start` has made a session, even if its state is not the initial one."""
         return self._session is not None
+
+    @property
+    def has_begin(self) -> bool:
+        """True if the adapter's session takes the initial state."""
+        own = self._session if self._scheduled is None else self._scheduled.session
+        return _having(own, "begin") is not None
 
     @property
     def forks(self) -> bool:

@@ -89,6 +89,13 @@ class CPythonSemantics:
         with self._entered():
             return self._transitions(self.machine.steps(self._snapshot(state), lifted=self._lifted))
 
+    def steps_of(self, action_name: str, state: State) -> tuple[list[Transition], bool]:
+        """The transitions of one action, and True if some step of it ends at a bound."""
+        rules, cuts = [self.machine.rules.actions[action_name]], list[PrunedStep]()
+        with self._entered():
+            steps = self.machine.steps(self._snapshot(state), rules, cuts, self._lifted)
+            return self._transitions(steps), bool(cuts)
+
     def taken(self, state: State, label: Label) -> list[Transition]:
         """See `Semantics`."""
         if not isinstance(state, AliasedState):

@@ -7,11 +7,13 @@ from collections.abc import Callable, Iterable
 from concurrent.futures import Future, wait
 from contextlib import closing
 from enum import Enum
+from typing import Any, Protocol, TypeVar
 
 from ....harness.lockstep.session_run import InlineExecutor
 from ....language.base.stack import on_large_stack
 from ....support.limits import NO_DEADLINE, Deadline
-from .driving import CodeWalkDriver, PlannedWalk
+
+W = TypeVar("W", contravariant=True)
 
 _EVERY = 0.1  # polling interval in seconds
 
@@ -25,9 +27,20 @@ class StopReason(Enum):
     STUCK = "stuck"
 
 
+class WalkDriver(Protocol[W]):
+    """Drives walks with its `calls` until it is `given_up`, and counts them in `done.steps`."""
+
+    calls: InlineExecutor
+    given_up: bool
+    done: Any
+
+    def __call__(self, walks: Iterable[W], /) -> None:
+        """Drive them."""
+
+
 def run_with_timeouts(
-    drive: CodeWalkDriver,
-    walks: Iterable[PlannedWalk],
+    drive: WalkDriver[W],
+    walks: Iterable[W],
     *,
     call_limit: float,
     deadline: Deadline = NO_DEADLINE,

@@ -14,7 +14,7 @@ from ....language.base.diagnostics import Code, Diagnostic, SpecErrors
 from ....language.instance import Instance
 from ....language.ir.nodes import Property, PropertyKind, SpecIR
 from ....language.ir.walk import has_choice
-from ....language.values.core import State
+from ....language.values.core import State, Value
 from ....language.values.labels import Label
 from ....language.values.universe import Universe
 from ..explorer.jit.native import compile_quickly
@@ -91,6 +91,8 @@ class CompiledStepper:
             for action in ir.actions
         ]
         self._plain, self._given, *self._branches = self._masks()
+        self.masks = [_bits(native.codec.layout.parts[one.name]) for one in ir.variables]
+        """The bits of each variable of the spec."""
         self._taken = 0
 
     def _codec(self, names: Sequence[str], universe: Universe) -> StateCodec:
@@ -110,6 +112,10 @@ class CompiledStepper:
     def unpack(self, state: int) -> State:
         """The values of the spec's variables in a packed state."""
         return self._own.unpack(self._words(state))
+
+    def value(self, variable: int, state: int) -> Value:
+        """The value of one variable in a packed state."""
+        return self._own.value(self._words(state), self.ir.variables[variable].name)
 
     def label(self, action: int, noted_state: int) -> Label:
         """The action with the values of its parameters, as the step noted them; no choices."""
@@ -156,6 +162,10 @@ class CompiledStepper:
     def given(self, noted_state: int) -> int:
         """Pack a step's parameters and choices into a number that is independent of the state."""
         return noted_state & self._given
+
+    def branches(self, noted_state: int) -> int:
+        """Pack the branches that a step has taken into a number."""
+        return noted_state & ~(self._plain | self._given)
 
     def branches_left(self) -> list[BranchArm]:
         """The branches that no step has taken."""

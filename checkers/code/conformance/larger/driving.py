@@ -1,0 +1,171 @@
+"""Drives code along runs of a spec, comparing states after every step."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass, field
+from functools import partial
+from typing import NamedTuple
+
+from .....harness.adapter import Adapter
+from .....harness.lockstep.coverage import ComparedVariableCounts
+from .....harness.lockstep.session_run import (
+    InlineExecutor,
+    ReplayStopped,
+    SessionRun,
+    call_limit,
+    is_passive,
+    with_strings,
+)
+from .....harness.lockstep.torn_steps import states_after_crash
+from .....language.instance import Instance
+from .....language.retries import AutoCapacityEvaluator
+from .....language.values.core import State
+from .....language.values.labels import Label
+from .....support.limits import Deadline, LimitReached
+from .....support.plurals import counted
+from .....traces.partial_states import Named
+from .....traces.trace import Outcome
+from ..result import Divergence
+from ..timeouts import StopReason, run_with_timeouts
+from .drawing import SpecRun
+from .sizes import Parameters
+
+
+class RunFailure(NamedTuple):
+    """A run up to the step on which the code disagrees. It `hangs` if a call has not returned."""
+
+    run: SpecRun
+    divergence: Divergence
+    hangs: bool = False
+    has_begin: bool = False
+    """True if the session was given the initial state."""
+
+    @property
+    def key(self) -> object:
+        """The part that stays the same while the failure is shrunk."""
+        label = self.divergence.label
+        return label and label.action, self.divergence.outcome
+
+
+@dataclass
+class RunCounts:
+    """The runs and steps that were driven, and the crashes between the effects of a step."""
+
+    runs: int = 0
+    steps: int = 0
+    tears: int = 0
+    actions: Counter[str] = field(default_factory=Counter)
+    compared: ComparedVariableCounts = field(default_factory=ComparedVariableCounts)
+
+    def add(self, other: RunCounts) -> None:
+        """Merge the counts of other runs."""
+        self.runs += other.runs
+        self.steps += other.steps
+        self.tears += other.tears
+        self.actions += other.actions
+        self.compared.add(other.compared)
+
+
+@dataclass(frozen=True)
+class CodeUnderTest:
+    """An adapter with its flaws, and the seconds that a call may take."""
+
+    adapter: Adapter
+    flaws: tuple[str, ...]
+    patience: float
+    deadline: Deadline
+
+    def failure(
+        self,
+        instance: Instance,
+        parameters: Parameters,
+        runs: Iterable[SpecRun],
+        done: RunCounts | None = None,
+        tell: Callable[[int], None] = lambda steps: None,
+    ) -> RunFailure | None:
+        """Drive runs until one fails. Raises LimitReached and KeyboardInterrupt."""
+        self.deadline.check()
+        drive = _RunDriver(self, instance, parameters, done or RunCounts())
+        limit = call_limit(self.patience, self.adapter, instance.processes)
+        match run_with_timeouts(drive, runs, call_limit=limit, deadline=self.deadline, tell=tell):
+            case StopReason.STUCK:
+                return drive.stuck()
+            case StopReason.INTERRUPTED:
+                raise KeyboardInterrupt
+            case StopReason.LATE if drive.failure is None:
+                raise LimitReached
+        return drive.failure
+
+
+class _RunDriver:
+    """Drives runs, each in a new session, until one fails."""
+
+    def __init__(
+        self, code: CodeUnderTest, instance: Instance, parameters: Parameters, done: RunCounts
+    ) -> None:
+        self.calls, self.done, self.given_up = InlineExecutor(), done, False
+        self.failure: RunFailure | None = None
+        self._code, self._parameters = code, parameters
+        self._names = tuple(one.name for one in instance.ir.variables)
+        self._evaluator = AutoCapacityEvaluator(instance, instance)
+        self._passive = is_passive(instance.ir)
+        about = done.compared, with_strings(instance.ir), instance.processes
+        self._new = partial(
+            SessionRun, code.adapter, self._names, self.calls, code.patience, *about
+        )
+        self._session, self._run, self._steps = self._new(), SpecRun(()), 0
+
+    def __call__(self, runs: Iterable[SpecRun]) -> None:
+        for run in runs:
+            self._session, self._run, self._steps = self._new(), run, 0
+            try:
+                self._drive(self._session, run)
+            except ReplayStopped as stopped:
+                self.failure = self._failed(stopped)
+            if (problem := self._session.close()) and not self.failure and not self.given_up:
+                outcome = Outcome.RAISED if self._session.has_raised else Outcome.ADAPTER_ERROR
+                self.failure = self._failed(ReplayStopped(outcome, problem))
+            self.done.runs += not self.given_up
+            if self.failure or self.given_up:
+                break
+
+    def _drive(self, session: SessionRun, run: SpecRun) -> None:
+        before = self._named(run.states[0])
+        session.start(self._parameters, self._code.flaws, before)
+        for at, label in enumerate(run.labels):
+            if self.given_up:
+                return
+            self._steps, after = at + 1, self._named(run.states[at + 1])
+            self.done.steps += 1
+            session.step(label, before, after)
+            self.done.actions[label.action] += 1
+            if at in run.new or at + 1 == len(run.labels):
+                state = run.states[at]
+                self.done.tears += session.tear(self._labels(state), partial(self._crashed, state))
+            before = after
+        session.finish(before, 0, passive=self._passive)
+
+    def _named(self, state: State) -> Named:
+        return dict(zip(self._names, state, strict=True))
+
+    def _labels(self, state: State) -> Iterator[Label]:
+        yield from (one.label for one in self._evaluator(lambda own: own.successors(state)))
+
+    def _crashed(self, state: State) -> Iterator[Named]:
+        return map(self._named, self._evaluator(lambda own: list(states_after_crash(state, own))))
+
+    def _failed(self, stopped: ReplayStopped) -> RunFailure:
+        run = self._run.until(self._steps)
+        state, label = (run.states[-2], run.labels[-1]) if run.labels else (run.states[0], None)
+        about = stopped.outcome, stopped.reason, stopped.differences
+        divergence = Divergence(state, label, *about, reason_parts=stopped.reason_parts)
+        return RunFailure(run, divergence, has_begin=self._session.has_begin)
+
+    def stuck(self) -> RunFailure:
+        """The failure of a drive whose current call does not return."""
+        raised, seconds = self._session.background.raised(), counted(self._code.patience, "second")
+        reason = raised or f"{self.calls.doing} did not return within {seconds}"
+        stopped = ReplayStopped(Outcome.RAISED if raised else Outcome.INCONCLUSIVE, reason)
+        return self._failed(stopped)._replace(hangs=True)

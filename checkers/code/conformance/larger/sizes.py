@@ -1,0 +1,113 @@
+"""Chooses larger instances: more nodes in each node set, and higher bounds."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from typing import NamedTuple
+
+from .....language.base.diagnostics import SpecErrors
+from .....language.bound_parameters import bound_names
+from .....language.declare.members import node_class_of
+from .....language.inference.variables import written_attributes
+from .....language.instance import Instance
+from .....support.errors import UsageError
+from .....traces.trace import Setting, stored
+
+Parameters = Mapping[str, Setting]
+
+
+class Growth(NamedTuple):
+    """The increase of each node set and of each bound, and the longest run of such an instance."""
+
+    nodes: int
+    bounds: int
+    length: int
+
+
+GROWTHS = (
+    Growth(0, 1, 40),
+    Growth(1, 1, 40),
+    Growth(0, 2, 50),
+    Growth(1, 2, 60),
+    Growth(2, 2, 60),
+    Growth(0, 10, 120),
+)
+"""Most mistakes show best in an instance that is only a little larger: its steps meet more often.
+The last one reaches numbers of two digits, and the sizes of batches.
+"""
+
+
+class Size(NamedTuple):
+    """The parameters of a larger instance, those of the small one, and the length of its runs."""
+
+    parameters: Parameters
+    small: Parameters
+    length: int
+
+    @property
+    def raised(self) -> dict[str, range]:
+        """For each parameter that was raised, its lower values from that of the small instance."""
+        pairs = ((name, self.small[name], value) for name, value in self.parameters.items())
+        return {name: range(int(low), int(high)) for name, low, high in pairs if low != high}
+
+    def with_value(self, name: str, value: int) -> Size:
+        """The same with one parameter changed."""
+        return self._replace(parameters={**self.parameters, name: value})
+
+
+class InstanceSizes:
+    """Builds the instances of a spec in any size. `ceilings` are the most that the code is for."""
+
+    def __init__(self, make: Callable[[Parameters], Instance], small: Sequence[Parameters]) -> None:
+        self._make = make
+        self._made: dict[frozenset[tuple[str, Setting]], Instance | None] = {}
+        instances = [make(one) for one in small]
+        spec = instances[0].spec
+        attributes = written_attributes(spec) if spec else ()
+        names = bound_names(spec) if spec else None
+        self.node_sets = [one.name for one in attributes if node_class_of(one.annotation)]
+        bounds = [one for one in attributes if names and names.is_bound(one.name)]
+        # A plain `max_writes = 2` becomes a parameter by being given a value.
+        plain = {one.name: one.value for one in bounds if type(one.value) is int}
+        plain = {name: value for name, value in plain.items() if self._at(small[0], name, value)}
+        self._small = [{**plain, **stored(one.parameters)} for one in instances]
+        self.bounds = [one.name for one in bounds if type(self._small[0].get(one.name)) is int]
+        self.ceilings: dict[str, int] = {}
+
+    def instance(self, parameters: Parameters) -> Instance | None:
+        """The instance; None if a range or an assumption forbids it, or if it is too large."""
+        key = frozenset(parameters.items())
+        if key not in self._made:
+            self._made[key] = None
+            with suppress(UsageError, SpecErrors):
+                self._made[key] = self._make(parameters)
+        return self._made[key]
+
+    def _at(self, parameters: Parameters, name: str, value: int) -> Instance | None:
+        return self.instance({**parameters, name: value})
+
+    def chosen(self) -> list[Size]:
+        """A size for each of `GROWTHS`, from the small instances in turn; some may be the same."""
+        small = sorted(self._small, key=lambda one: repr(sorted(one.items())))
+        return [self._grown(small[at % len(small)], one) for at, one in enumerate(GROWTHS)]
+
+    def _grown(self, small: Parameters, growth: Growth) -> Size:
+        """Raise all parameters or, if that is not allowed, each as nearly as it is."""
+        more = dict.fromkeys(self.node_sets, growth.nodes)
+        more |= dict.fromkeys(self.bounds, growth.bounds)
+        # Each parameter starts from its highest value in any small instance.
+        wanted = {n: max(int(one[n]) for one in self._small) + step for n, step in more.items()}
+        wanted = {n: min(value, self.ceilings.get(n, value)) for n, value in wanted.items()}
+        size = Size({**small, **wanted}, small, growth.length)
+        if self.instance(size.parameters):
+            return size
+        size = Size(small, small, growth.length)
+        for name, value in [*wanted.items()] * 2:  # One parameter may make room for another.
+            low = int(small[name])
+            # An assumption may ask for an odd number.
+            above = [value + 1] if low < value < self.ceilings.get(name, value + 1) else []
+            values = value, *above, *range(value - 1, low, -1)
+            allowed = (one for one in values if self._at(size.parameters, name, one))
+            size = size.with_value(name, next(allowed, int(size.parameters[name])))
+        return size

@@ -1,0 +1,178 @@
+"""Steps a spec one action at a time: in compiled code if there is some, else by its semantics."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Hashable, Sequence
+from dataclasses import replace
+from functools import cache, lru_cache
+from operator import ne
+from typing import Any, NamedTuple, Protocol
+
+from .....language.instance import Instance
+from .....language.ir.bounds import bounds_of
+from .....language.ir.nodes import Property, PropertyKind
+from .....language.outline import semantics_of
+from .....language.values.core import State
+from .....language.values.labels import Label, Trap, Trapped
+from ....specs.stateful.code import CompiledCodeTrapped
+from ....specs.stateful.stepper import CompiledStepper
+
+
+class SpecFailed(Exception):
+    """The spec violates a property in a step, or has no value there. The message says which."""
+
+
+class Move(NamedTuple):
+    """A step out of a state. `arguments` tell it from the action's other steps, in any state."""
+
+    action: int
+    arguments: Hashable
+    target: Any
+
+
+class Stepper(Protocol):
+    """The steps of an instance. Its methods raise SpecFailed and OutOfCapacity."""
+
+    bounded: set[int]
+    """The actions that are known to have a `within`."""
+
+    def starts(self) -> Sequence[Any]:
+        """The initial states."""
+
+    def moves(self, state: Any, action: int) -> list[Move]:
+        """The steps of an action, also those that change nothing. None leave the constraint."""
+
+    def effect(self, state: Any, move: Move) -> Hashable:
+        """The variables that a step changes and, if they are known, the branches that it takes."""
+
+    def arrive(self, state: Any, move: Move) -> Any:
+        """Judge a step, and return the state after it."""
+
+    def values(self, state: Any) -> State:
+        """The values of the variables."""
+
+    def label(self, state: Any, move: Move) -> Label:
+        """The label of a step."""
+
+
+def claims_of(instance: Instance, names: Collection[str] | None) -> tuple[Property, ...]:
+    """The invariants and step properties with these names; with None, all of them."""
+    kinds = PropertyKind.ALWAYS, PropertyKind.STEP
+    found = (one for one in instance.ir.properties if one.kind in kinds)
+    return tuple(one for one in found if names is None or one.name in names)
+
+
+class InterpretedStepper:
+    """A `Stepper` on the evaluator or on CPython, which judges `claims`."""
+
+    def __init__(self, instance: Instance, claims: Sequence[Property] = ()) -> None:
+        self.semantics = semantics_of(instance.ir, instance.universe)
+        self.actions = [one.name for one in instance.ir.actions]
+        self.bounded: set[int] = set()
+        self._claims = claims
+
+    def starts(self) -> list[State]:
+        """See `Stepper`."""
+        return list(dict.fromkeys(map(_untrapped, self.semantics.initial_states())))
+
+    def moves(self, state: State, action: int) -> list[Move]:
+        """See `Stepper`."""
+        if not self._is_true(self.semantics.allowed, state):
+            return []
+        steps, is_cut = self.semantics.steps_of(self.actions[action], state)
+        if is_cut:
+            self.bounded.add(action)
+        return [Move(action, one.label, one.target) for one in steps]
+
+    def effect(self, state: State, move: Move) -> Hashable:
+        """See `Stepper`."""
+        return None if isinstance(move.target, Trap) else tuple(map(ne, state, move.target))
+
+    def arrive(self, state: State, move: Move) -> State:
+        """See `Stepper`."""
+        after = _untrapped(move.target)
+        for claim in self._claims:
+            states = (state, after) if claim.kind is PropertyKind.STEP else (after,)
+            if not self._is_true(self.semantics.holds, claim.name, *states):
+                raise SpecFailed(f"{claim.name} is violated")
+        return after
+
+    def _is_true(self, function: Callable[..., bool], *arguments: object) -> bool:
+        try:
+            return function(*arguments)
+        except Trapped as trapped:
+            raise SpecFailed(trapped.trap.message) from None
+
+    def values(self, state: State) -> State:
+        """See `Stepper`."""
+        return state
+
+    def label(self, state: State, move: Move) -> Label:
+        """See `Stepper`."""
+        assert isinstance(move.arguments, Label)
+        return move.arguments
+
+
+def _untrapped(end: State | Trap) -> State:
+    if isinstance(end, Trap):
+        raise SpecFailed(end.message)
+    return end
+
+
+class NativeStepper:
+    """A `Stepper` on compiled code: 20 times faster than CPython, after a tenth of a second."""
+
+    def __init__(self, instance: Instance, claims: tuple[Property, ...]) -> None:
+        ir = replace(instance.ir, properties=claims, refinements=())
+        self.bounded = {at for at, one in enumerate(ir.actions) if any(bounds_of(one.body))}
+        self._code = code = CompiledStepper(instance, ir)
+        self._exact = InterpretedStepper(instance, claims)
+        self._chooses = cache(code.chooses)
+        self._label = cache(code.label)
+        self._value = lru_cache(1 << 14)(code.value)
+
+    def starts(self) -> list[int]:
+        """See `Stepper`."""
+        self._exact.starts()
+        return self._code.initial
+
+    def moves(self, state: int, action: int) -> list[Move]:
+        """See `Stepper`."""
+        code = self._code
+        try:
+            targets = code.expand(state, action) if code.allowed(state) else ()
+        except CompiledCodeTrapped:
+            values = self.values(state)
+            for move in self._exact.moves(values, action):
+                _untrapped(move.target)
+            raise AssertionError("the evaluator has no trap where compiled code has") from None
+        return [Move(action, code.given(one), one) for one in targets]
+
+    def effect(self, state: int, move: Move) -> Hashable:
+        """See `Stepper`."""
+        changed = state ^ move.target
+        return self._code.branches(move.target), *[not changed & one for one in self._code.masks]
+
+    def arrive(self, state: int, move: Move) -> int:
+        """See `Stepper`."""
+        code = self._code
+        after = code.plain(move.target)
+        try:
+            if not code.on_step(state, after) and not code.in_state(after):
+                return after
+        except CompiledCodeTrapped:
+            pass
+        self._exact.arrive(self.values(state), move._replace(target=self.values(after)))
+        raise AssertionError("the evaluator finds no violation where compiled code does")
+
+    def values(self, state: int) -> State:
+        """See `Stepper`."""
+        return tuple([self._value(at, state & one) for at, one in enumerate(self._code.masks)])
+
+    def label(self, state: int, move: Move) -> Label:
+        """See `Stepper`."""
+        label = self._label(move.action, move.arguments)
+        if not self._chooses(move.action):
+            return label
+        steps, after = self._exact.semantics.taken(self.values(state), label), move.target
+        return next(one.label for one in steps if one.target == self.values(after))

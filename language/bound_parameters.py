@@ -1,0 +1,83 @@
+"""Finds the parameters that only keep an instance small. The spec need not be compiled."""
+
+from __future__ import annotations
+
+import ast
+import sys
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
+from typing import NamedTuple
+
+from .base.diagnostics import read_source, syntax_tree
+from .cpython.reachable_code import ReachableCode
+from .declare.flaws import with_flaws
+
+
+class BoundNames(NamedTuple):
+    """The names that a spec reads in a `within`, and in a `between` or an `at_most`."""
+
+    in_guards: frozenset[str]
+    in_sizes: frozenset[str]
+
+    def cuts_steps(self, parameter: str) -> bool:
+        """True for a bound that leaves steps out: a `within` reads it, or it is `max_...`."""
+        return parameter in self.in_guards or parameter.startswith("max_")
+
+    def is_bound(self, parameter: str) -> bool:
+        """True for a bound of any kind. Other numbers, such as a quorum, belong to the protocol."""
+        return self.cuts_steps(parameter) or parameter in self.in_sizes
+
+
+def bound_names(spec: type) -> BoundNames:
+    """Read the bounds of a spec from its source, through helpers and computed constants."""
+    nodes = list(_syntax(with_flaws(spec)))
+    definitions: dict[str, list[ast.AST]] = {}
+    for owner in (one for one in nodes if isinstance(one, ast.ClassDef)):
+        for member in owner.body:
+            match member:
+                case ast.FunctionDef(name):
+                    definitions.setdefault(name, []).extend(member.body)
+                case ast.Assign([ast.Name(name)], ast.BinOp() as value):
+                    definitions.setdefault(name, []).append(value)
+                case ast.AnnAssign(ast.Name(name), _, ast.BinOp() as value):
+                    definitions.setdefault(name, []).append(value)
+    guards = _names(part for call in _calls(nodes, "within") for part in call.args[:1])
+    followed: set[str] = set()
+    while left := (guards & definitions.keys()) - followed:
+        followed |= left
+        guards |= _names(part for name in left for part in definitions[name])
+    parts = (part for call in _calls(nodes, "between", "at_most") for part in ast.walk(call))
+    return BoundNames(frozenset(guards), frozenset(_names(map(_unquoted, parts))))
+
+
+def _syntax(spec: type) -> Iterator[ast.AST]:
+    """All syntax of the modules that a spec uses, without the classes that it does not use."""
+    classes = {*spec.__mro__, *ReachableCode(spec, ()).classes}
+    used = {one.__name__ for one in classes}
+    for module in {one.__module__ for one in classes}:
+        path = getattr(sys.modules.get(module), "__file__", None) or ""
+        with suppress(OSError, SyntaxError, ValueError):
+            for one in syntax_tree(path, read_source(path)).body:
+                if not isinstance(one, ast.ClassDef) or one.name in used:
+                    yield from ast.walk(one)
+
+
+def _calls(nodes: Iterable[ast.AST], *functions: str) -> Iterator[ast.Call]:
+    for node in nodes:
+        match node:
+            case ast.Call(ast.Name(name) | ast.Attribute(_, name)) if name in functions:
+                yield node
+
+
+def _unquoted(node: ast.AST) -> ast.AST:
+    """The expression in a string; any other node as it is."""
+    if isinstance(node, ast.Constant) and isinstance(node.value, str):
+        with suppress(SyntaxError):
+            return ast.parse(node.value.strip(), mode="eval")
+    return node
+
+
+def _names(parts: Iterable[ast.AST]) -> set[str]:
+    nodes = (node for part in parts for node in ast.walk(part))
+    named = (one for one in nodes if isinstance(one, ast.Name | ast.Attribute))
+    return {one.id if isinstance(one, ast.Name) else one.attr for one in named}
