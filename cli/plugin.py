@@ -188,6 +188,8 @@ def check_code(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
         parameters: Mapping[str, Setting] | None = None,
         flaws: Sequence[str] = (),
         time_limit: float | None = None,
+        stages: Sequence[str] | None = None,
+        seed: int = 0,
     ) -> Conformance:
         return conformed(
             _found(request.config, spec) if isinstance(spec, str) else spec,
@@ -198,6 +200,8 @@ def check_code(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
             time_limit=time_limit,
             trace_dir=tmp_path,
             doubted=partial(_record, request.node),
+            stages=stages,
+            seed=seed,
         )
 
     return _failing_plainly(check)

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from ..checkers.code.conformance import Conformance
+from ..checkers.code.stages import stages_named
 from ..checkers.result import CheckResult, Verdict, Violation
 from ..checkers.specs.growth import growth_note
 from ..harness.judgement import CodeGrade
@@ -23,7 +24,7 @@ from ..support.omissions import INTERRUPTION, Omission, OmissionKind, sentences,
 from ..support.results import Status
 from ..traces.display.render import diagram_text
 from ..traces.trace import Setting
-from .catalog.layers import layer_implementation, select_layer
+from .catalog.layers import select_layer
 from .catalog.locations import located
 from .catalog.named_code import replay_command
 from .catalog.registry import find, from_class
@@ -89,17 +90,22 @@ def conformed(
     time_limit: float | None,
     trace_dir: Path,
     doubted: Doubted = lambda _: None,
+    stages: Iterable[str] | None = None,
+    seed: int = 0,
 ) -> Conformance:
-    """Drive an implementation through a state graph and require agreement after every step.
+    """Run the campaign of an implementation, and require agreement with the spec.
 
     The other arguments are the options of `quorate conform`. Raises UnexpectedResult where it
     differs, or not all was driven; UsageError, SpecErrors.
     """
     named = find(spec) if isinstance(spec, str) else from_class(spec)
-    model, settings = select_layer(named, instance, assignments(parameters), flaws)
     against = against or named.only_implementation()
-    asked = conform.ConformRequest(
-        layer_implementation(against, named, model), time_limit=time_limit
+    selected = None if stages is None else stages_named(stages)
+    if not (isinstance(seed, int) and 0 <= seed < 1 << 31):
+        raise UsageError(f"seed is {seed!r}; allowed: 0 to {(1 << 31) - 1}")
+    asked = conform.ConformRequest(against, time_limit=time_limit, seed=seed, stages=selected)
+    model, settings, asked = conform.resolved(
+        named, asked, instance, assignments(parameters), flaws
     )
     report, _ = conform.run(model, settings, asked, trace_dir, quiet=True)
     doubted(report.omissions)

@@ -74,7 +74,7 @@ class ConformanceRow:
 
     `answer` is the verdict, `notes` list differences and omissions, and `shown` is the shortest run
     to a divergence. `overlapped` is true if races were tried, too, and `same_node` if that
-    includes those within a node.
+    includes those within a node. `tried` is the work of the campaign, in words.
     """
 
     implementation: str
@@ -86,6 +86,7 @@ class ConformanceRow:
     shown: CounterexampleView | None = None
     overlapped: bool = False
     same_node: bool = False
+    tried: str = ""
 
 
 @dataclass(frozen=True)

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from ..harness.judgement import CodeGrade
 from .judged import CiVerdict, JobResult
-from .summaries import ReplayPair
+from .summaries import ConformanceSummary, ReplayPair
 
 _GRAVEST = (CiVerdict.FAILED, CiVerdict.SURPRISING, CiVerdict.INCONCLUSIVE, CiVerdict.EXPECTED)
 
@@ -24,6 +24,25 @@ class ImplementationResults:
     def ci_verdict(self) -> CiVerdict:
         """The worst verdict among its results."""
         return next(one for one in _GRAVEST if one in [each.ci_verdict for each in self.judged])
+
+    @property
+    def campaign(self) -> ConformanceSummary | None:
+        """Its campaign, if that has run."""
+        found = (one.evidence for one in self.judged)
+        return next((one for one in found if isinstance(one, ConformanceSummary)), None)
+
+    @property
+    def summary(self) -> str:
+        """Its name and its `word`, and for code that conforms, what was tried."""
+        told = f"{self.name} {self.word}"
+        if self.campaign is None or self.word != "conforms":
+            return told
+        return f"{told}: {self.campaign.result.tried}"
+
+    @property
+    def remarks(self) -> tuple[str, ...]:
+        """The `remarks` of its campaign."""
+        return self.campaign.result.remarks if self.campaign else ()
 
     @property
     def word(self) -> str:

@@ -22,7 +22,7 @@ _OF_CHECK = (
 _OF_CONFORMANCE = (
     *("control", "cover", "reasons", "not_driven", "not_checked", "states", "edges", "wanted"),
     *("covered", "steps", "sessions", "attempts", "bounded", "excused", "refused", "compared"),
-    *("never_shown", "pending", "graph_seconds", "seconds"),
+    *("never_shown", "pending", "graph_seconds", "stages", "instances", "tried"),
 )
 
 
@@ -72,9 +72,13 @@ def conformance_json(test: ConformanceSummary) -> Json:
     result, overlaps = test.result, test.result.overlaps
     return {
         **_inputs(test.inputs),
-        **_attributes(test, "against", "verdict", "about_the_spec", "divergences"),
+        **_attributes(test, "against", "verdict", "about_the_spec", "divergences", "seconds"),
         "groups": [_without(one, "happened") for one in test.groups],
         **_attributes(result, *_OF_CONFORMANCE),
+        "stage": as_json(result.failed_stage),
+        "never_ran": [
+            {"function": x.text, "file": x.file, "line": x.line} for x in result.never_ran
+        ],
         "edges_driven": result.driven,
         "actions": {name: {"driven": d, "edges": e} for name, (d, e) in result.actions.items()},
         "least_steps": result.least,

@@ -113,9 +113,9 @@ class JobResult:
 
     @property
     def seconds(self) -> float:
-        """The time of the search, or of the code's steps."""
+        """The time of the search, the campaign or the replays."""
         found = self.evidence
-        timed = found if isinstance(found, ReplayPair | None) else found.result
+        timed = found.result if isinstance(found, CheckSummary) else found
         return timed.seconds if timed else 0.0
 
     @property

@@ -10,6 +10,7 @@ from ..checkers.result import PropertyVerdict
 from ..support.omissions import OmissionKind, doubt_lines
 from .findings import INSTANCE, ReportedFinding, findings
 from .judged import CiVerdict, JobResult
+from .summaries import ConformanceSummary
 
 _FAILED = "failure"
 _UNPRINTABLE = re.compile("[^\t\n\r -\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
@@ -67,7 +68,10 @@ def _case(
     others = {(OmissionKind.EMPTY_CLAIM, one) for one in judged.result.properties if one != name}
     doubts = doubt_lines(one for one in judged.omissions if (one.kind, one.subject) not in others)
     premises = () if finding else judged.premises.get(name, ())
-    if told := "\n".join([*doubts, *(one for one in premises if one not in "".join(doubts))]):
+    lines = [*doubts, *(one for one in premises if one not in "".join(doubts))]
+    if isinstance(test := judged.evidence, ConformanceSummary):
+        lines += [f"{name} {test.verdict.value}: {test.result.tried}", *test.result.remarks]
+    if told := "\n".join(lines):
         ElementTree.SubElement(case, "system-out").text = _UNPRINTABLE.sub("?", told)
     return case
 

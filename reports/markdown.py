@@ -79,7 +79,7 @@ def _table(judged: Sequence[JobResult]) -> Iterator[str]:
     code = implementations(judged)
     for model in dict.fromkeys(one.model for one in judged):
         own = [one for one in instances(judged) if one.model == model]
-        told = ", ".join(f"{one.name} {one.word}" for one in code if one.model == model)
+        told = "; ".join(one.summary for one in code if one.model == model)
         good = sum(one.ci_verdict is CiVerdict.EXPECTED for one in own)
         states = sum(one.result.distinct_states or 0 for one in own)
         seconds = sum(one.seconds for one in own)
@@ -87,6 +87,8 @@ def _table(judged: Sequence[JobResult]) -> Iterator[str]:
             f"| {_plain(model)} | {len(own):,} | {good:,} | {states:,} | {seconds:.1f} "
             f"| {_plain(told)} |"
         )
+    remarks = [f"{one.name} against {one.model}: {each}" for one in code for each in one.remarks]
+    yield from ["", *(f"- {_plain(one)}" for one in remarks)] if remarks else ()
 
 
 def _fenced(text: str, language: str = "") -> Iterator[str]:

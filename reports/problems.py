@@ -210,7 +210,7 @@ def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> Re
             told += f" That breaks the promise {' and '.join(names)}."
         test = judged.evidence
         if isinstance(test, ConformanceSummary) and (race := test.race) is not None:
-            told = f"{subject} has a race: {race.reason}."
+            told = f"{subject} {test.result.fault_inside_steps}: {race.reason}."
         told += f" {SPEC_FIRST}" * any(is_broken(case.judged) for case in protocol.cases)
         link = f"{protocol.name}/code/{judged.implementation}"
         return ReportedProblem(weight, told, link, judged.place, has_run=True)

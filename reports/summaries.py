@@ -111,12 +111,10 @@ class ConformanceSummary:
     divergences: int
     groups: tuple[DivergenceSummary, ...]
     about_the_spec: tuple[str, ...]
-
-    @property
-    def race(self) -> Interleaving | None:
-        """The search through schedules, if it has found a race that has a timeline."""
-        search = self.result.overlaps.search if self.result.overlaps else None
-        return search if search is not None and search.failure and search.failure.rows else None
+    seconds: float = 0.0
+    """The time of the whole campaign."""
+    race: Interleaving | None = None
+    """The search that has found a divergence inside steps, if that has a timeline."""
 
 
 @dataclass(frozen=True)

@@ -69,6 +69,11 @@ class OmissionKind(Enum):
     FORBIDDEN_STEP = _LIMIT, "steps that the spec does not allow (--beyond)", "add --beyond"
     EFFECTS = _LIMIT, "effects outside the state", "give the session a method `effects`"
     NO_OVERLAP = _LIMIT, "races: steps never overlapped", "use an adapter with `Control.SCHEDULED`"
+    UNSCHEDULED = (
+        _LIMIT,
+        "{}overlaps need an adapter with `control = Control.SCHEDULED`",
+        "run the code on Quorate's event loop",
+    )
     SAME_NODE_OVERLAP = (
         _LIMIT,
         "races within one node (`concurrent = True` in the adapter)",
@@ -84,6 +89,11 @@ class OmissionKind(Enum):
         "no race was judged in {} of steps that can exceed a declared bound",
         "raise the bound",
     )
+    CUT_SHORT = _DOUBT, "cut short by the time limit: {}", "raise --time-limit or `code_time`"
+    UNSELECTED_STAGE = _LIMIT, "stages that were not selected: {}", "name them with --stages"
+    LARGE_INSTANCE = _LIMIT, "instances that are not small: {}", "name one with --instance"
+    UNSTARTED_INSTANCE = _LIMIT, "instance {}, which cannot be started", "adapt the code to it"
+    UNCALLED_FUNCTION = _LIMIT, "functions that never ran: {}", "give the spec steps that call them"
     UNDRIVEN_ACTION = _DOUBT, "actions never taken by the code: {}", "enable them in the instance"
     UNREFUSED_ACTION = _DOUBT, "actions never refused: {}", "use an instance that forbids them"
     PARTIAL_REFUSAL = _DOUBT, "refused after a change of state: {}", "refuse before any change"

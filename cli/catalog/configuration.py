@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from ...checkers.code.stages import stages_named
 from ...support import toml
 from ...support.errors import UsageError
 from ..terminal.outputs import DEFAULT_TRACE_DIR
@@ -25,6 +26,7 @@ class CiConfiguration:
     includes instances with `fast = false`. `workers` defaults to the number of processors.
     `time_limit` applies to each search, `code_time` to each implementation and `total_time` to the
     whole run; they are in seconds, and 0 means no limit. `max_states` applies to each instance.
+    `stages` and `seed` are those of the campaigns on code.
     """
 
     manifests: tuple[str, ...]
@@ -35,6 +37,8 @@ class CiConfiguration:
     max_states: int | None = None
     trace_dir: str = str(DEFAULT_TRACE_DIR)
     code_time: int = 60
+    stages: tuple[str, ...] | None = None
+    seed: int = 0
 
     def validate(self) -> None:
         """Raise ManifestError for an invalid value."""
@@ -44,6 +48,13 @@ class CiConfiguration:
             raise ManifestError(f"workers = {self.workers} (allowed: 1 to 64)")
         if self.max_states == 0:
             raise ManifestError("max_states = 0 (leave it out for no limit)")
+        if self.seed >= 1 << 31:
+            raise ManifestError(f"seed = {self.seed} (allowed: 0 to {(1 << 31) - 1})")
+        if self.stages is not None:
+            try:
+                stages_named(self.stages)
+            except UsageError as error:
+                raise ManifestError(f"stages: {error}") from None
 
 
 def read_configuration(file: Path | None) -> tuple[CiConfiguration, Path]:

@@ -32,9 +32,6 @@ RATE_TABLES = ("rates", "choices", "counters", "dependencies", "bounds")
 DEADLOCK = "deadlock"
 """The name under which the absence of deadlocks is asked for among the properties."""
 
-SMALL = 1_000
-"""The number of distinct states that an implementation can be driven through in seconds."""
-
 
 class ManifestError(FileError):
     """A manifest that cannot be used; the message says which file, which entry and why."""
@@ -61,9 +58,10 @@ class ImplementationEntry:
     package: str = ""
     """Its name in the package index, which enables `--against NAME@VERSION`."""
     instance: str = ""
-    """The instance for conformance; by default the largest that holds with at most 1,000 states."""
+    """An instance that is driven whatever its size, with the small ones that differ from it only in
+    node counts and bounds. By default, all correct instances of at most 5,000 states are."""
     parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
-    """Overrides of that instance's parameters."""
+    """Overrides of the parameters of each instance that is driven."""
     expected: str = "conforms"
     """`conforms`, or `diverges` for a known bug."""
     because: str = ""
@@ -378,28 +376,6 @@ class Manifest:
             if entry.name == name:
                 return entry
         raise unknown(f"instance of {self.name}", name, [entry.name for entry in self.instances])
-
-    def driven_on(self, code: ImplementationEntry) -> InstanceEntry:
-        """The instance whose state graph an implementation is driven through.
-
-        That is the one it names, else the largest that is small: of those without flaws that hold
-        and have at most `SMALL` distinct states, the one with the most. Where all are larger, it is
-        the smallest, and where nothing is counted, or there are other `parameters`, the first.
-        """
-        if code.instance or code.parameters:
-            return self.instance(code.instance or self.instances[0].name)
-        usual = [one for one in self.instances if not one.flaws and one.expected == "holds"]
-        usual = [one for one in usual if one.distinct is not None and not one.partial_order]
-        sizes = {one.name: _size(one) for one in usual}
-        small = {name: size for name, size in sizes.items() if size <= SMALL}
-        if small:
-            return self.instance(max(small, key=small.__getitem__))
-        return self.instance(min(sizes, key=sizes.__getitem__, default=self.instances[0].name))
-
-
-def _size(entry: InstanceEntry) -> int:
-    """Estimate the unreduced state count: three symmetric nodes have six permutations."""
-    return (entry.distinct or 0) * (6 if entry.symmetry else 1)
 
 
 def describes_a_model(path: Path) -> bool:

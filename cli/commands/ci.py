@@ -13,6 +13,7 @@ from typing import IO, Annotated, Any
 
 from rich.text import Text
 
+from ...checkers.code.stages import stages_named
 from ...reports.annotations import in_github, without_commands, workflow_commands
 from ...reports.doubts import omissions_of
 from ...reports.findings import ReportedFinding, findings
@@ -103,6 +104,8 @@ def command(
     cluster: options.ClusterOption = None,
     cache: options.CacheOption = True,
     part: Annotated[str, options.text_option("K/N", "Run only the K-th of N shards.")] = "1/1",
+    stages: options.StagesOption = None,
+    seed: options.CampaignSeedOption = None,
     junit: Annotated[str | None, options.output_option("Write JUnit XML.")] = None,
     sarif: Annotated[str | None, options.output_option("Write SARIF.")] = None,
     markdown: Annotated[str | None, options.output_option("Write a Markdown summary.")] = None,
@@ -111,7 +114,8 @@ def command(
     """Check a project's instances and implementations against the expectations in its manifests."""
     require_one_of(cluster, workers_given=workers is not None)
     configuration, folder = read_configuration(config)
-    configuration = overridden(configuration, slow=slow, workers=workers)
+    names = None if stages is None else tuple(one.value for one in stages_named(stages))
+    configuration = overridden(configuration, slow=slow, workers=workers, stages=names, seed=seed)
     outputs = CiOutputTargets(json, junit, sarif, markdown)
     return ci(
         configuration, folder, outputs, cache=cache, part=CiShard.named(part), cluster=cluster
@@ -217,9 +221,12 @@ def _models(judged: Sequence[JobResult]) -> Iterator[Text]:
         line = Text(f"{model:<{width}}  ")
         told = f"{good} as expected" if good == len(own) else f"{good} of {len(own)} as expected"
         line.append(told, style="green" if good == len(own) else "red")
-        for one in (one for one in code if one.model == model):
-            line.append(f", {one.name} {one.word}", style=_COLOURS[one.ci_verdict])
+        tested = [one for one in code if one.model == model]
+        for at, one in enumerate(tested):
+            line.append(f"{';' if at else ','} {one.summary}", style=_COLOURS[one.ci_verdict])
         yield line
+        for one in tested:
+            yield from (Text(f"  {one.name}: {remark}", style="dim") for remark in one.remarks)
     if len(shown) < len(models):
         yield from more(f"all {len(models)} models")
 

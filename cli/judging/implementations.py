@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from ...checkers.code.stages import CampaignCounts, CampaignStage
 from ...checkers.errors import SpecProblem
 from ...checkers.result import Verdict
 from ...harness.adapter import Control
@@ -31,7 +32,7 @@ from ..catalog.locations import actions, entry_in
 from ..catalog.manifest import ImplementationEntry, InstanceEntry, Manifest
 from ..catalog.named_code import replay_command
 from ..catalog.registry import Model, from_manifest
-from ..catalog.settings import assignments, resolve_settings
+from ..catalog.settings import resolve_settings
 from ..running import conform, replay
 from ..running.causes import cause_of
 from ..running.divergences import differs, summary
@@ -47,12 +48,19 @@ REPLAY = "replay"
 
 @dataclass(frozen=True)
 class ConformanceJob:
-    """An implementation to drive through an instance's state graph, or to replay `trace` on."""
+    """An implementation to run a campaign on, or to replay `trace` on.
+
+    A campaign chooses its instances, and `entry` only names it until then. `stages`, `seed` and
+    `cores` are its options.
+    """
 
     manifest: Manifest
     entry: InstanceEntry
     code: ImplementationEntry
     trace: Path | ItfDocument | None = None
+    stages: tuple[CampaignStage, ...] | None = None
+    seed: int = 0
+    cores: int = 1
 
     @property
     def engine(self) -> str:
@@ -82,7 +90,8 @@ def code_cases(
         own = [one for one in judged if one.model == manifest.name and one.engine == EXPLORE]
         for code in manifest.implementations if manifest.instances else ():
             if code.fast or slow:
-                found.append(ConformanceJob(manifest, manifest.driven_on(code), code))
+                entry = manifest.instance(code.instance or manifest.instances[0].name)
+                found.append(ConformanceJob(manifest, entry, code))
                 found += _tried(manifest, code, own)
         for lift in manifest.lifts:
             tried = _tried(manifest, ImplementationEntry(lift.name), own)
@@ -159,17 +168,19 @@ def _recalled(
     if entry is None:
         return None
     known = {name: getattr(entry, name) for name in ("evidence", "verdict", "reason", "readings")}
-    return _judged(case, **known, cached=True)
+    return replace(_judged(case, **known, cached=True), instance=entry.instance)
 
 
 def _keep(key: str, judged: JobResult) -> None:
     """Cache an expected result of in-process code.
 
-    External programs are not cached: the imported files do not determine their behaviour.
+    External programs are not cached: the imported files do not determine their behaviour. Nor is a
+    campaign that was cut short, since the next one may get further.
     """
     control = None
     if isinstance(judged.evidence, ConformanceSummary):
-        control = judged.evidence.result.control
+        result = judged.evidence.result
+        control = None if result.is_cut_short else result.control
     elif isinstance(judged.evidence, ReplayPair):
         control = judged.evidence.with_flaws.control
     if judged.ci_verdict is CiVerdict.EXPECTED and not judged.counterexamples and control in _HERE:
@@ -180,26 +191,34 @@ _HERE = Control.IN_PROCESS, Control.SCHEDULED
 
 
 def _key(case: ConformanceJob, model: Model, limits: CheckLimits, source: str) -> str:
-    """The cache key: code, instance or counterexample, expectations and limits."""
+    """The cache key: code, instances or counterexample, expectations, options and limits."""
     entry, code = case.entry, case.code
     trace = case.trace.read_text(encoding="utf-8") if isinstance(case.trace, Path) else ""
     known = code.expected, code.mistakes.get(entry.name), _said(entry, code)
     given = sorted(entry.parameters.items()), sorted(code.parameters.items())
     far = limits.max_states, limits.time_limit, budget()
+    listed = case.manifest.instances, code.instance, case.stages, case.seed
+    campaign = None if case.trace else (*listed, CampaignCounts.configured())
     facts = case.engine, model.name, entry.name, given, far, str(case.trace), trace, known
-    return hashlib.sha256(repr((source, facts)).encode()).hexdigest()
+    return hashlib.sha256(repr((source, facts, campaign)).encode()).hexdigest()
 
 
-# -- driven through a state graph -----------------------------------------------------------------
+# -- the campaign ---------------------------------------------------------------------------------
 
 
 def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: Path) -> JobResult:
-    given = assignments(case.code.parameters)
-    settings = resolve_settings(model, instance=case.entry.name, set_=given)
     asked = conform.ConformRequest(
-        case.code.name, max_states=limits.max_states, time_limit=limits.time_limit
+        case.code.name,
+        workers=None,
+        max_states=limits.max_states,
+        time_limit=limits.time_limit,
+        seed=case.seed,
+        stages=case.stages,
+        listed=True,
+        cores=case.cores,
     )
-    report, unsaved = conform.run(model, settings, asked, trace_dir, quiet=True)
+    report, unsaved = conform.run(model, resolve_settings(model), asked, trace_dir, quiet=True)
+    case = replace(case, entry=report.settings.entry or case.entry)
     result = report.result
     verdict, doubts = result.agreement, (one for one in report.omissions if one.is_doubt)
     if verdict.status is Status.USAGE:

@@ -6,18 +6,21 @@ import os
 import re
 import time
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
+from ...checkers.code.stages import stages_named
 from ...checkers.result import INTERRUPTED
 from ...reports.doubts import with_doubts_closed
 from ...reports.judged import JobResult
 from ...reports.summaries import FlawVerdict
 from ...support.errors import UsageError
+from ...support.memory import usable_cores
 from ...support.processes import ProcessPool
 from ...support.suggestions import brief
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
+from ..running.conform import ENGINE
 from ..running.saving import say_unsaved
 from ..terminal.outputs import DEFAULT_TRACE_DIR, as_warnings, require_writable
 from ..terminal.progress import ProgressDisplay
@@ -87,7 +90,14 @@ def judge_implementations(
     cases = code_cases(manifests, judged, slow=configuration.slow)
     driven = [case for case in cases if case.trace is None]
     elsewhere = [case for case in driven if case not in driven[part.number - 1 :: part.of]]
-    cases = [case for case in cases if case not in elsewhere]
+    stages = None if configuration.stages is None else stages_named(configuration.stages)
+    cores = (configuration.workers or usable_cores()) // max(len(driven) - len(elsewhere), 1)
+    cores = max(cores, 1) if cluster is None else 1
+    cases = [
+        replace(case, stages=stages, seed=configuration.seed, cores=cores)
+        for case in cases
+        if case not in elsewhere
+    ]
     total: float | None = configuration.total_time or None
     if total is not None and began is not None:
         total = max(0.0, began + total - time.perf_counter())
@@ -125,15 +135,20 @@ def _judged(
                 cache=cache,
                 cluster=cluster,
             ):
-                found[one.model, one.instance, one.engine, one.implementation] = one
+                found[_key(one.model, one.instance, one.engine, one.implementation)] = one
                 progress.say(f"{len(found)} of {len(cases)}: {one.model}/{one.instance}")
         except KeyboardInterrupt:
             say("interrupted: inconclusive")
     for problem in dict.fromkeys(one.unsaved for one in found.values()):
         say_unsaved(problem, Path(configuration.trace_dir))
-    return [found.get(_key(case)) or case.unanswered(INTERRUPTED) for case in cases]
+    return [found.get(_key_of(case)) or case.unanswered(INTERRUPTED) for case in cases]
 
 
-def _key(case: AnyCase) -> tuple[str, ...]:
+def _key(model: str, instance: str, engine: str, code: str) -> tuple[str, ...]:
+    """Identify a case. The instance of a campaign is known only from its result."""
+    return model, "" if engine == ENGINE else instance, engine, code
+
+
+def _key_of(case: AnyCase) -> tuple[str, ...]:
     code = case.code.name if isinstance(case, ConformanceJob) else ""
-    return case.manifest.name, case.entry.name, case.engine, code
+    return _key(case.manifest.name, case.entry.name, case.engine, code)

@@ -286,11 +286,12 @@ def _conformed(judged: JobResult) -> ConformanceRow:
         shown = replace(shown, lanes=tuple(replace(one, notes=course) for one in shown.lanes))
     return ConformanceRow(
         implementation=name,
-        instance=judged.instance,
+        instance=judged.instance if shown else ", ".join(one.name for one in result.instances),
         answer=test.verdict.value,
         edges=result.edges,
         driven=result.driven,
-        notes=tuple(notes),
+        notes=(*notes, *result.remarks),
+        tried=result.tried,
         shown=shown,
         overlapped=bool(overlaps and overlaps.cases),
         same_node=bool(overlaps and overlaps.same_node),

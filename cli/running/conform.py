@@ -1,64 +1,85 @@
-"""Runs one conformance test, and saves the traces of its divergences."""
+"""Runs the campaign of an implementation, and saves the traces of its divergences."""
 
 from __future__ import annotations
 
 import shlex
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from ...checkers.code.stages import CampaignStage
 from ...checkers.result import SecondOpinion
 from ...checkers.specs.string_coverage import untried_in
+from ...harness.adapter import Adapter, Control
 from ...reports.json_objects import Json, conformance_json
 from ...reports.summaries import ConformanceSummary, DivergenceSummary
 from ...support.errors import UsageError
+from ...support.limits import Deadline
+from ...support.memory import usable_cores
 from ...support.omissions import Omission, OmissionKind, as_limits
 from ...support.results import Status
 from ...support.suggestions import unknown
 from ...traces.formatting import step_text
 from ...traces.trace import Setting
+from ..catalog.layers import layer_implementation, select_layer
 from ..catalog.locations import located
 from ..catalog.named_code import replay_command
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings, instance_options, integer_ranges, stored
 from ..terminal.outputs import DEFAULT_TRACE_DIR, stdout_is_ours
 from ..terminal.progress import ProgressDisplay
-from .instances import build, implementation, under_python
+from .instances import build, implementation, size_parameters, under_python
 from .results import inputs_of, sign
 from .saving import file_name, save
-from .second_opinion import confirmed_instance, remarks_on
+from .second_opinion import remarks_on
 
 if TYPE_CHECKING:
     from ...checkers.code.conformance import Conformance, DivergenceGroup
+    from ...checkers.code.conformance.campaign import CampaignResult
+    from ...checkers.code.interleaving import Interleaving
     from ...language.instance import Instance
+    from .small_instances import ChosenInstance
 
 ENGINE = "conform"
 EDGES = "edges"
 """The default of `--cover`."""
-SECONDS, STATES = 45.0, 100_000
-"""Default limits if no instance is named, so that the command ends within a minute."""
+SECONDS, STATES = 60.0, 100_000
+"""Default limits if no instance is named, as in `quorate ci`."""
 STEP_LIMIT = 10.0
 """Timeout in seconds for an adapter call, and for a session to become quiet."""
+_CORES = 8  # workers by default; more would spend their time on starting
 _UNREACHED = OmissionKind.UNDRIVEN_ACTION, OmissionKind.UNREFUSED_ACTION
 
 
 @dataclass(frozen=True)
 class ConformRequest:
-    """The options of a conformance run."""
+    """The options of a campaign."""
 
     against: str
-    cover: str = EDGES
+    cover: str | None = None
     beyond: bool = False
-    workers: int = 1
+    workers: int | None = 1
+    """None stands for `cores` if the adapter is scheduled. Others may share a port or a file."""
     max_states: int | None = None
     time_limit: float | None = None
     by_itself: bool = False
     """True if the instance was chosen automatically; default limits then apply."""
     schedules: int | None = None
     seed: int = 0
+    stages: tuple[CampaignStage, ...] | None = None
+    listed: bool = False
+    """True if the instances are chosen among those of the manifest."""
+    cores: int | None = None
+
+    @property
+    def selected(self) -> tuple[CampaignStage, ...]:
+        """The stages to run. One instance that was asked for means no larger ones."""
+        is_open = self.listed and self.cover is None
+        usual = (one for one in CampaignStage if is_open or one is not CampaignStage.LARGER)
+        return self.stages or tuple(usual)
 
     @property
     def limits(self) -> tuple[int | None, float | None]:
@@ -69,7 +90,11 @@ class ConformRequest:
 
 @dataclass(frozen=True)
 class ConformanceReport:
-    """A finished conformance run. `saved` has the path of each group's trace, or None."""
+    """A finished campaign. `saved` has the path of each group's trace, or None.
+
+    `settings`, `parameters` and `instance` are those of the divergences, if there are any. `chosen`
+    has all instances, and `seconds` is the time of the whole campaign.
+    """
 
     model: Model
     settings: CheckSettings
@@ -81,29 +106,37 @@ class ConformanceReport:
     instance: Instance
     opinion: SecondOpinion
     """The word of CPython on the compiled spec."""
+    chosen: Sequence[ChosenInstance] = ()
+    seconds: float = 0.0
 
     @cached_property
     def omissions(self) -> tuple[Omission, ...]:
         """The limits and doubts. None can turn a divergence, but for those about the spec."""
-        own = (*self.result.omissions(beyond=self.asked.beyond), *untried_in(self.instance))
+        untried = (each for one in self.chosen for each in untried_in(one.explored.graph.instance))
+        own = (*self.result.omissions(beyond=self.asked.beyond), *untried)
         if self.result.agreement.status in (Status.VIOLATED, Status.USAGE):
             own = as_limits(own)
         elif self.result.reasons:  # the limit explains what was not reached
             own = tuple(replace(o, is_doubt=o.is_doubt and o.kind not in _UNREACHED) for o in own)
-        return located(self.model, (*self.opinion.doubts(), *own))
+        doubts = (each for one in self.chosen for each in one.opinion.doubts())
+        return located(self.model, dict.fromkeys((*doubts, *own)))
 
     def summary(self) -> ConformanceSummary:
         """The test without its traces."""
-        result = self.result
+        result, overlaps = self.result, self.result.overlaps
+        overlaps = overlaps and replace(overlaps, search=_portable(overlaps.search))
+        race = result.groups[0].race if result.groups else None
         return ConformanceSummary(
             inputs_of(self.model, self.settings, self.parameters, self.command),
             self.asked.against,
             result.agreement,
-            replace(result, divergences=(), groups=()),
+            replace(result, divergences=(), groups=(), overlaps=overlaps),
             self.omissions,
             len(result.divergences),
             tuple(map(self._group, range(len(result.groups)))),
             (*remarks_on(self.instance, self.opinion), *self.opinion.lines()[1:]),
+            self.seconds,
+            _portable(race) if race is not None and race.failure and race.failure.rows else None,
         )
 
     def document(self) -> Json:
@@ -136,6 +169,28 @@ class ConformanceReport:
         return replay_command(path, self.model.name, self.asked.against)
 
 
+def _portable(search: Interleaving) -> Interleaving:
+    """A search without the values of the user's classes, which another process cannot import."""
+    failure, obstacle = search.failure, search.obstacle
+    if failure is not None and failure.ending is not None:
+        failure = replace(failure, ending=replace(failure.ending, data=None))
+    return replace(search, failure=failure, obstacle=obstacle and replace(obstacle, data=None))
+
+
+def resolved(
+    named: Model,
+    asked: ConformRequest,
+    instance: str | None,
+    set_: Sequence[str],
+    flaws: Sequence[str],
+) -> tuple[Model, CheckSettings, ConformRequest]:
+    """Settle the options of the command or the fixture. Raises UsageError."""
+    model, settings = select_layer(named, instance, set_, flaws)
+    listed = model is named and not (instance or set_)  # a layer's flaw needs its option on
+    against = layer_implementation(asked.against, named, model)
+    return model, settings, replace(asked, against=against, listed=listed)
+
+
 def run(
     model: Model,
     settings: CheckSettings,
@@ -144,60 +199,80 @@ def run(
     *,
     quiet: bool,
 ) -> tuple[ConformanceReport, str]:
-    """Drive an implementation. Return the report, and the reason if traces were not saved."""
-    from ...checkers.code.conformance import CoverageGoal
-    from ...checkers.code.conformance import conform as driven
-
-    kinds = [one.value for one in CoverageGoal]
-    if asked.cover not in kinds:
-        raise unknown("kind of cover", asked.cover, kinds)
-    instance, opinion = confirmed_instance(model, settings)
-    adapter, flaws = implementation(model, asked.against, settings.flaws)
-    max_states, time_limit = asked.limits
-    with ProgressDisplay(quiet=quiet) as progress, stdout_is_ours():
-        result = driven(
-            instance,
-            adapter,
-            cover=CoverageGoal(asked.cover),
-            flaws=flaws,
-            beyond=asked.beyond,
-            roomy=_larger(model, settings, instance) if asked.beyond else None,
-            workers=asked.workers,
-            max_states=max_states,
-            time_limit=time_limit,
-            step_limit=STEP_LIMIT,
-            progress=progress.say,
-            schedules=asked.schedules,
-            seed=asked.seed,
-        )
-    parameters = stored(instance.parameters)
-    command = _command(model, settings, asked, parameters)
+    """Run a campaign. Return the report, and the reason if traces were not saved."""
+    clock = Deadline()
+    with ProgressDisplay(quiet=quiet) as progress:
+        chosen, found = _campaign(model, settings, asked, progress)
+    result, instance = found.conformance, found.instance
+    about = next(one for one in chosen if one.explored is found.about)
+    command = _command(model, settings, asked, about, result)
+    settings, parameters = about.settings, stored(instance.parameters)
     groups = tuple(
         replace(one, trace=sign(one.trace, model, settings, parameters, command))
         for one in result.groups
     )
     names = {
-        str(number): file_name(model, settings, parameters, _named(group), ENGINE)
+        str(number): file_name(model, settings, parameters, _named(group, result), ENGINE)
         for number, group in enumerate(groups)
     }
     traces = {str(number): group.trace for number, group in enumerate(groups)}
     saved, problem = save(traces, names, lambda _: instance, trace_dir or DEFAULT_TRACE_DIR)
     places = tuple(saved.get(str(number)) for number in range(len(groups)))
-    result = replace(result, groups=groups)
-    about = model, settings, asked, parameters
-    return ConformanceReport(*about, result, places, command, instance, opinion), problem
+    inputs = model, settings, asked, parameters, replace(result, groups=groups)
+    outputs = places, command, instance, about.opinion, chosen, clock.elapsed
+    return ConformanceReport(*inputs, *outputs), problem
+
+
+def _campaign(
+    model: Model, settings: CheckSettings, asked: ConformRequest, progress: ProgressDisplay
+) -> tuple[list[ChosenInstance], CampaignResult]:
+    from ...checkers.code.conformance import CoverageGoal
+    from ...checkers.code.conformance.campaign import run_campaign
+    from ...checkers.code.conformance.engine import ConformanceOptions
+    from ...checkers.code.places.unreached import recording_functions
+    from .small_instances import InstanceChooser
+
+    kinds = [one.value for one in CoverageGoal]
+    if asked.cover not in (None, *kinds):
+        raise unknown("kind of cover", str(asked.cover), kinds)
+    adapter, flaws = implementation(model, asked.against, settings.flaws)
+    chooser = InstanceChooser(model, *asked.limits)
+    progress.say("exploring")
+    if asked.listed and model.instances:
+        chosen = chooser.listed(asked.against, settings.flaws, single=asked.cover is not None)
+    else:
+        chosen = [chooser.given(settings)]
+    instances = [one.explored for one in chosen]
+    for at, one in enumerate(chosen if asked.beyond else ()):
+        roomy = _larger(model, one.settings, one.explored.graph.instance)
+        instances[at] = replace(one.explored, roomy=roomy)
+        chosen[at] = replace(one, explored=instances[at])
+    cover, workers = CoverageGoal(asked.cover or EDGES), _workers(asked, adapter)
+    limits = *asked.limits, STEP_LIMIT
+    sample = asked.schedules, asked.seed, asked.selected
+    options = ConformanceOptions(
+        cover, flaws, asked.beyond, workers, *limits, progress.say, *sample
+    )
+    module = model.adapter_module(asked.against.removesuffix(CORRECT).partition("@")[0])
+    with stdout_is_ours(), recording_functions(module, adapter, model.spec) as recorder:
+        found = run_campaign(instances, adapter, options)
+    result = found.conformance
+    unselected = (one.value for one in CampaignStage if asked.stages and one not in asked.stages)
+    left_out = *chooser.omissions.values(), *OmissionKind.UNSELECTED_STAGE.each(unselected)
+    never_ran = () if result.divergences else recorder.never_ran()
+    result = replace(result, left_out=(*left_out, *result.left_out), never_ran=never_ran)
+    return chosen, replace(found, conformance=result)
+
+
+def _workers(asked: ConformRequest, adapter: Adapter) -> int:
+    is_scheduled = adapter.control is Control.SCHEDULED
+    return asked.workers or (min(asked.cores or usable_cores(), _CORES) if is_scheduled else 1)
 
 
 def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instance | None:
-    """Build the instance with the largest bounds that are valid together.
-
-    A declared size stays: a step that overfills it is one that the code must refuse.
-    """
-    from ...language.bound_parameters import bound_names
-
-    make = build if instance.compiled else under_python
-    names = bound_names(model.spec)
-    far = {n: high for n, (_, high) in integer_ranges(model).items() if names.cuts_steps(n)}
+    """Build the instance with the largest bounds that are valid together."""
+    make, sizes = build if instance.compiled else under_python, size_parameters(model, instance)
+    far = {name: high for name, (_, high) in integer_ranges(model).items() if name in sizes}
     with suppress(UsageError):
         return make(model, {**settings.parameters, **far}, settings.flaws)
     found, chosen = None, dict(settings.parameters)
@@ -208,22 +283,34 @@ def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instan
     return found
 
 
-def _named(group: DivergenceGroup) -> str:
+def _named(group: DivergenceGroup, result: Conformance) -> str:
     """The part of a file name that identifies a group of divergences."""
     first = group.first
     how = "beyond" if first.beyond else first.outcome.value
-    what = how if group.race is None else "overlap"
+    inside = "crash" if result.failed_stage is CampaignStage.CRASHES else "overlap"
+    what = how if group.race is None else inside
     action = first.label.action if first.label else "start"
     return ".".join([action, what, *first.fields]).replace("_", "-")
 
 
 def _command(
-    model: Model, settings: CheckSettings, asked: ConformRequest, parameters: Mapping[str, Setting]
+    model: Model,
+    settings: CheckSettings,
+    asked: ConformRequest,
+    about: ChosenInstance,
+    result: Conformance,
 ) -> str:
-    """The command that repeats this run."""
-    words = ["quorate", "conform", model.name, *instance_options(settings, parameters)]
+    """The command that repeats the result.
+
+    A transition fails in its instance alone. What later stages try depends on all instances.
+    """
+    is_whole = asked.listed and result.failed_stage is not CampaignStage.TRANSITIONS
+    options = instance_options(about.settings, stored(about.explored.graph.instance.parameters))
+    flaws = [word for flaw in settings.given.flaws for word in ("--flaw", flaw)]
+    words = ["quorate", "conform", model.name, *(flaws if is_whole else options)]
     words += ["--against", asked.against]
-    words += ["--cover", asked.cover] if asked.cover != EDGES else []
+    words += ["--cover", asked.cover] if asked.cover and (is_whole or asked.cover != EDGES) else []
+    words += ["--stages", ",".join(one.value for one in asked.stages)] if asked.stages else []
     words += ["--beyond"] if asked.beyond else []
     words += ["--max-states", str(asked.max_states)] if asked.max_states else []
     words += ["--time-limit", f"{asked.time_limit:g}"] if asked.time_limit else []

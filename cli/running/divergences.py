@@ -47,7 +47,7 @@ def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
     first = decisive(result)
     if first is not None:
         yield from (f"  {line}" for line in explanation(report, first))
-    yield title(report.model, report.settings, report.parameters)
+    yield from _titles(report)
     yield from remarks_on(report.instance, report.opinion)
     if is_verbose():
         yield from _everything(report)
@@ -56,8 +56,20 @@ def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
     else:
         yield _coverage(result)
         yield from _overlapped(result.overlaps)
-        yield f"not checked: {'; '.join(map(str, limits_among(report.omissions)))}"
+        yield from result.remarks
+        limits = map(str, limits_among(report.omissions))
+        yield f"not checked: {'; '.join(one for one in limits if one not in result.remarks)}"
         yield from more("the figures of each action and variable")
+
+
+def _titles(report: ConformanceReport) -> Iterator[Text]:
+    """The heading of the instance with the divergence, or else of each that was driven."""
+    if report.result.groups:
+        yield title(report.model, report.settings, report.parameters)
+        return
+    driven = {one.name: one.parameters for one in report.result.instances}
+    for one in (one for one in report.chosen if one.explored.name in driven):
+        yield title(report.model, one.settings, driven[one.explored.name])
 
 
 def decisive(result: Conformance) -> DivergenceGroup | None:
@@ -78,17 +90,17 @@ def summary(report: ConformanceReport) -> str:
     if group is None or result.agreement.status is Status.INCONCLUSIVE:
         undecided = [f"{counted(len(result.divergences), 'step')} undecided"] * bool(group)
         reasons = "; ".join([*result.reasons, *undecided])
-        return reasons or f"{name} agreed with the spec after every step"
+        return reasons or f"{name} agreed with the spec after every step: {result.tried}"
     if result.agreement.status is Status.USAGE:
         return group.first.reason
-    return f"{name} {_does(group)}"
+    return f"{name} {_does(group, result)}"
 
 
-def _does(group: DivergenceGroup) -> str:
+def _does(group: DivergenceGroup, result: Conformance) -> str:
     """The words for a divergence, after the name of the code."""
     first = group.first
     if group.race is not None:
-        return f"has a race: {first.reason}"
+        return f"{result.fault_inside_steps}: {first.reason}"
     if first.label is None:
         return "differs from the spec at the start"
     step = f"step {len(group.trace.labels) + first.beyond}, {step_text(first.label)}"
@@ -151,7 +163,7 @@ def differs(report: ConformanceReport) -> Iterator[str]:
     yield from _values(first, summary(report))
     yield from filter(None, () if first.race is None else first.race.course())
     others = (one for one in report.result.groups if one is not first)
-    yield from dict.fromkeys(f"it also {_does(one)}" for one in others)
+    yield from dict.fromkeys(f"it also {_does(one, report.result)}" for one in others)
 
 
 def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterator[ScreenSection]:
@@ -202,8 +214,8 @@ def _overlapped(overlaps: OverlapCoverage | None) -> Iterator[str]:
 
 def _left_out(report: ConformanceReport) -> str:
     """Name the options that would extend a default run."""
-    entry = report.settings.entry
-    others = [one.name for one in report.model.instances if not one.flaws and one is not entry]
+    driven = {one.name for one in report.result.instances}
+    others = [one.name for one in report.model.instances if not (one.flaws or one.name in driven)]
     told = f"{', '.join(others[:4])}{', ...' if others[4:] else ''}" if others else ""
     larger = f"other instances (--instance {told})" if others else "other parameters (--set)"
     return f"left out: {larger}"
@@ -248,7 +260,7 @@ def _group(report: ConformanceReport, number: int) -> Iterator[Line]:
     """A kind of divergence: the first with its full trace, the others with a list of steps."""
     group = report.result.groups[number]
     trace = group.trace
-    told = f"\n{report.asked.against} {_does(group)}"
+    told = f"\n{report.asked.against} {_does(group, report.result)}"
     yield Text.assemble((told, "bold red"), f"; {_times(group.count)} in this way")
     yield from (f"  {line}" for line in _values(group, told))
     if group.race is not None:

@@ -127,7 +127,13 @@ def doubts_along(model: Model, instance: Instance, trace: Trace) -> list[Omissio
 
 def confirmed_instance(model: Model, settings: CheckSettings) -> tuple[Instance, SecondOpinion]:
     """An instance to compare code with: compiled, unless it cannot be or CPython differs."""
-    instance = runnable(model, settings.parameters, settings.flaws)
+    return confirmed(model, settings, runnable(model, settings.parameters, settings.flaws))
+
+
+def confirmed(
+    model: Model, settings: CheckSettings, instance: Instance
+) -> tuple[Instance, SecondOpinion]:
+    """The same for an instance that is built already."""
     if not instance.compiled:
         return instance, SecondOpinion()
     python = partial(under_python, model, settings.parameters, settings.flaws)

@@ -158,6 +158,10 @@ _PROPERTY = "Property to check, or `deadlock`. Default: the instance's, or all e
 PropertyOption = Annotated[list[str] | None, text_option("NAME", _PROPERTY, "--property")]
 WorkersOption = Annotated[int, int_option("Number of parallel workers.", most=64)]
 JobsOption = Annotated[int | None, int_option("Number of parallel jobs.", most=64)]
+_STAGES = "Stages that test code: transitions, larger, crashes, overlaps. Default: all."
+StagesOption = Annotated[str | None, text_option("A,B", _STAGES)]
+_CAMPAIGN_SEED = "Seed of the random runs, crashes and schedules on code. Default: 0."
+CampaignSeedOption = Annotated[int | None, int_option(_CAMPAIGN_SEED, 0, (1 << 31) - 1)]
 _CLUSTER = "Run on a Ray cluster: HOST:PORT of its head, `auto`, or `local` to start one."
 ClusterOption = Annotated[str | None, text_option("ADDRESS", _CLUSTER)]
 MaxStatesOption = Annotated[int | None, int_option("Stop as inconclusive after N states.")]

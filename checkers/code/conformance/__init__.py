@@ -1,13 +1,20 @@
-"""Conformance: an implementation driven through the state graph of a spec, edge by edge."""
+"""Conformance: an implementation compared with a spec, step by step.
+
+`campaign` runs the stages: `engine` drives every edge of a state graph, `larger` takes random runs
+beyond the bounds, and `overlap` crashes nodes inside steps and lets steps overlap.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from dataclasses import replace
 
 from ....harness.adapter import Adapter
 from ....language.instance import Instance
 from ....support.errors import UsageError
-from .engine import ConformanceOptions, run
+from ..stages import CampaignStage, stages_named
+from .campaign import run_campaign
+from .engine import ConformanceOptions, explore
 from .result import Conformance, ConformanceVerdict, CoverageGoal, Divergence, DivergenceGroup
 
 __all__ = [
@@ -35,12 +42,14 @@ def conform(
     progress: Callable[[str], None] = lambda _: None,
     schedules: int | None = None,
     seed: int = 0,
+    stages: Iterable[str] | None = None,
 ) -> Conformance:
     """Drive an implementation along few runs of the spec that together cover its state graph.
 
     States are compared after each step. Each run is one session. If a step fails, the rest of its
     run is covered by other routes where possible. If all agree and the adapter is `SCHEDULED`,
-    steps then overlap in that many `schedules`, which `seed` decides.
+    nodes then crash inside steps, and steps overlap in that many `schedules`; `seed` decides where.
+    `stages` selects among `transitions`, `crashes` and `overlaps`.
 
     `flaws` are enabled in the implementation (None: those of the instance). With `beyond`, each
     step that the spec forbids in a state, except the environment's, is tried on a copy of the
@@ -60,7 +69,10 @@ def conform(
             raise UsageError(f"{name} is {limit}; it has to be above 0")
     chosen = instance.flaws if flaws is None else flaws
     limits = max_states, time_limit, step_limit
+    selected = tuple(CampaignStage) if stages is None else stages_named(stages)
     options = ConformanceOptions(
-        cover, chosen, beyond, roomy, workers, *limits, progress, schedules, seed
+        cover, chosen, beyond, workers, *limits, progress, schedules, seed, selected
     )
-    return run(instance, adapter, options)
+    progress("exploring")
+    explored = replace(explore(instance, max_states, time_limit), roomy=roomy)
+    return run_campaign([explored], adapter, options).conformance

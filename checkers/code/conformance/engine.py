@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain, islice
@@ -9,7 +10,7 @@ from itertools import chain, islice
 import numpy as np
 
 from ....harness.adapter import Adapter, Control, TrustingAdapter
-from ....harness.coroutines import strict_awaiting
+from ....harness.lockstep.coverage import ComparedVariableCounts
 from ....harness.lockstep.session_run import LONG_WAIT, call_limit
 from ....language.instance import Instance
 from ....language.ir.bounds import bounds
@@ -18,16 +19,17 @@ from ....support.omissions import OmissionKind
 from ....support.plurals import counted
 from ....traces.claims.lassos import finite_runs_note
 from ....traces.claims.verification import variables_read
-from ....traces.trace import stored
+from ....traces.trace import Outcome, stored
 from ...specs.explorer.bfs.search import SearchEnd
 from ...specs.explorer.queries.graph import StateGraph, graph_of
 from ...specs.second_opinion.graph import python_graph
+from ..stages import CampaignStage
 from .driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 from .findings import DivergenceCollector
 from .graph import SpecGraph
 from .moves import Mask, edge_coverage, pairs
 from .planning import ShortestPathTree, least_steps, plan_walks
-from .result import Conformance, ConformanceVerdict, CoverageGoal
+from .result import Conformance, CoverageGoal, DrivenInstance
 from .timeouts import StopReason, run_with_timeouts
 from .workers import WorkerChannel, together
 
@@ -42,7 +44,6 @@ class ConformanceOptions:
     cover: CoverageGoal
     flaws: tuple[str, ...]
     beyond: bool
-    larger: Instance | None
     workers: int
     max_states: int | None
     time_limit: float | None
@@ -50,82 +51,89 @@ class ConformanceOptions:
     progress: Callable[[str], None]
     schedules: int | None = None
     seed: int = 0
+    stages: tuple[CampaignStage, ...] = tuple(CampaignStage)
 
 
-def run(instance: Instance, adapter: Adapter, options: ConformanceOptions) -> Conformance:
-    """See `conform`."""
-    deadline = Deadline(options.time_limit)
-    options.progress("exploring")
-    explored = graph_of if instance.compiled else python_graph
-    graph = explored(instance, max_states=options.max_states, time_limit=options.time_limit)
-    engine = _ConformanceEngine(graph, adapter, options, deadline)
-    with strict_awaiting(adapter):
-        engine.drive()
-        result = engine.result()
-        scheduled = adapter.control is Control.SCHEDULED and instance.spec is not None
-        undecided = instance.processes and result.agreement is ConformanceVerdict.INCONCLUSIVE
-        is_open = undecided or not result.divergences
-        is_cut_short = engine.ended in (StopReason.INTERRUPTED, StopReason.STUCK)
-        if is_cut_short or not (scheduled and is_open):
-            return result
-        return _with_overlaps(result, engine)
+@dataclass(frozen=True)
+class ExploredInstance:
+    """The graph of an instance, and the seconds that it took.
+
+    `name` is that in a manifest, if there is one. `is_named` is true if the user has asked for this
+    very instance, so that the verdict cannot do without it. `roomy` is as in `conform`.
+    """
+
+    graph: StateGraph
+    seconds: float
+    name: str = ""
+    is_named: bool = True
+    roomy: Instance | None = None
 
 
-def _with_overlaps(result: Conformance, engine: _ConformanceEngine) -> Conformance:
-    """Let steps overlap. A search that was hindered makes the result inconclusive."""
-    from .overlap.running import SCHEDULES, SECONDS, OverlapTester
-
-    options, left = engine.options, max(1, min(engine.deadline.remaining, 1e9))
-    overlaps, group = OverlapTester(engine.graph.instance, engine.adapter, options.flaws).searched(
-        engine.spec,
-        options.schedules or SCHEDULES,
-        left if options.schedules else min(left, SECONDS),
-        seed=options.seed,
-        workers=options.workers,
-        progress=lambda runs: options.progress(f"overlapping steps: {runs}"),
-    )
-    if group is not None:
-        found = (group.first, *result.divergences), (group, *result.groups)
-        return replace(result, overlaps=overlaps, divergences=found[0], groups=found[1])
-    reasons = [f"while steps overlapped: {one}" for one in overlaps.search.hindrances]
-    if overlaps.unjudged:
-        pairs = "; ".join(overlaps.unjudged)
-        reasons.append(f"steps overlap only beyond a declared bound, so raise it: {pairs}")
-    if overlaps.blind:
-        cases = counted(overlaps.blind, "combination")
-        doubt = OmissionKind.UNJUDGED_OVERLAP.of(cases)
-        result = replace(result, unjudged=(*result.unjudged, doubt))
-    return replace(result, overlaps=overlaps, reasons=(*result.reasons, *reasons))
+def explore(
+    instance: Instance, max_states: int | None, time_limit: float | None
+) -> ExploredInstance:
+    """Explore an instance as far as the limits allow. Half of the time is left for the code."""
+    deadline, explored = Deadline(), graph_of if instance.compiled else python_graph
+    graph = explored(instance, max_states=max_states, time_limit=time_limit and time_limit / 2)
+    return ExploredInstance(graph, deadline.elapsed)
 
 
 @dataclass
-class _ConformanceEngine:
-    graph: StateGraph
+class TransitionTester:
+    """Drives code through the graph of one instance. `compared` may be shared with others."""
+
+    explored: ExploredInstance
     adapter: Adapter
     options: ConformanceOptions
-    deadline: Deadline
+    compared: ComparedVariableCounts
     ended: StopReason = StopReason.DONE
 
     def __post_init__(self) -> None:
         """Nothing is driven yet."""
-        self.explored = self.deadline.elapsed
+        self.graph, self.instance = self.explored.graph, self.explored.graph.instance
+        self.deadline, self.seconds = NO_DEADLINE, 0.0
+        self._is_wanted = CampaignStage.TRANSITIONS in self.options.stages
         covering = pairs if self.options.cover is CoverageGoal.PATHS else edge_coverage
         self.moves = moves = covering(self.graph)
         trusted = self.adapter.trusted if isinstance(self.adapter, TrustingAdapter) else ()
-        beyond, larger = self.options.beyond, self.options.larger
+        beyond, larger = self.options.beyond, self.explored.roomy
         self.spec = SpecGraph(self.graph, moves, beyond=beyond, trusted=trusted, larger=larger)
-        self.done = WalkResults.empty(moves.number)
+        self.done = replace(WalkResults.empty(moves.number), compared=self.compared)
         self.parameters = stored(self.graph.instance.parameters)
+
+    @property
+    def is_halted(self) -> bool:
+        """True after an interrupt, or calls that hang."""
+        return self.ended in (StopReason.INTERRUPTED, StopReason.STUCK)
+
+    @property
+    def cannot_start(self) -> bool:
+        """True if every session failed before it had a state to compare."""
+        outcomes = {one.outcome for one in self.done.failures}
+        return bool(outcomes) and not self.done.sessions and Outcome.STATE_MISMATCH not in outcomes
+
+    @property
+    def fits(self) -> bool:
+        """True if, at the rate so far, the time limit would do for this instance alone."""
+        (covered, wanted), limit = self._progress(), self.options.time_limit or math.inf
+        return self.seconds * wanted < covered * (limit - self.explored.seconds)
 
     # -- driving -----------------------------------------------------------------------------------
 
-    def drive(self) -> None:
-        """Drive in rounds, planning again for the moves that failures cut off."""
+    def drive(self, deadline: Deadline) -> None:
+        """Drive in rounds, planning again for the moves that failures cut off.
+
+        It goes on where an earlier call has stopped. If the stage is not selected, sessions only
+        start.
+        """
+        self.deadline, self.ended = Deadline(deadline.remaining), StopReason.DONE
         stuck = 0
         starts = self.moves.initial
         # The plan may skip an initial state that has no successor or is one of several.
         alone = len(starts) == 1 and self.moves.first[starts[0]] < self.moves.first[starts[0] + 1]
-        unmoved = [] if alone else [PlannedWalk(one, ()) for one in starts.tolist()]
+        unmoved = (
+            [] if alone and self._is_wanted else [PlannedWalk(one, ()) for one in starts.tolist()]
+        )
         wanted, walks = self._planned()
         walks = chain(unmoved, walks)
         while self.ended is StopReason.DONE:
@@ -139,12 +147,13 @@ class _ConformanceEngine:
                 wanted, walks = self._planned()
                 if not wanted:
                     break
+        self.seconds += self.deadline.elapsed
 
     def _planned(self) -> tuple[int, Iterator[PlannedWalk]]:
         """Return the number of reachable moves left, and walks that cover them."""
         usable = ~self.done.failing
         tree = ShortestPathTree.of(self.moves, usable, self.moves.initial)
-        wanted = self._wanted(usable & tree.reached()[self.moves.source])
+        wanted = self._wanted(usable & tree.reached()[self.moves.source] & self._is_wanted)
         runs = plan_walks(tree, wanted)
         if self.graph.instance.processes and self.adapter.control is Control.SCHEDULED:
             # Steering goes back over a whole run when a step fails, so runs are kept short.
@@ -219,7 +228,7 @@ class _ConformanceEngine:
 
     def _tell(self, steps: int) -> None:
         steps += self.done.steps
-        seconds = self.deadline.elapsed - self.explored
+        seconds = self.seconds + self.deadline.elapsed
         rate = steps / max(seconds, 1e-9)
         self.options.progress(
             f"{self.moves.number:,} transitions, {steps:,} steps, {rate:,.0f}/s, {seconds:.0f} s"
@@ -235,16 +244,14 @@ class _ConformanceEngine:
     def result(self) -> Conformance:
         """Summarise coverage and failures."""
         graph, done = self.graph, self.done
-        seconds = self.deadline.elapsed - self.explored
         driven = np.zeros(graph.edges, bool)
         driven[self.moves.edge[done.covered]] = True
         ir = graph.instance.ir
         names = [action.name for action in ir.actions]
         taken = np.bincount(graph.action[driven], minlength=len(names)).tolist()
         there = np.bincount(graph.action, minlength=len(names)).tolist()
-        wanted, covered = self.moves.number, int(done.covered.sum())
-        if self.options.cover is CoverageGoal.ACTIONS:
-            wanted, covered = sum(map(bool, there)), sum(map(bool, taken))
+        covered, wanted = self._progress()
+        about = self.explored.name, self.parameters, graph.states, graph.edges
         own = graph.instance.process_variables - done.compared.times.keys()
         shown = [name for name in self.spec.names if name not in own]
         findings = DivergenceCollector(self.spec, self.parameters, self._again, done.steps)
@@ -261,8 +268,8 @@ class _ConformanceEngine:
             steps=done.steps,
             sessions=done.sessions,
             least=None if self.options.cover is CoverageGoal.ACTIONS else least_steps(self.moves),
-            graph_seconds=self.explored,
-            seconds=seconds,
+            graph_seconds=self.explored.seconds,
+            seconds=self.seconds,
             divergences=tuple(map(findings.divergence, done.failures)),
             groups=findings.groups(done.failures),
             attempts=done.attempts,
@@ -274,12 +281,27 @@ class _ConformanceEngine:
             reasons=tuple(self._reasons()),
             not_driven=(*bounds(ir), *constraint),
             overlooked=tuple(sorted(n for n, seen in done.compared.effects.items() if not seen)),
+            instances=(DrivenInstance(*about, int(driven.sum())),),
             tears=done.torn_steps,
             unjudged=tuple(finite_runs_note(ir)),
             halfway=done.compared.halfway,
             pending=tuple(sorted(done.compared.pending)),
             early=tuple(sorted(done.compared.early)),
         )
+
+    def _progress(self) -> tuple[int, int]:
+        """The number of edges, actions or pairs that are covered, and of those that are wanted."""
+        covered, action = self.done.covered, self.graph.action
+        if not self._is_wanted:
+            return 0, 0
+        if self.options.cover is CoverageGoal.ACTIONS:
+            return len(np.unique(action[covered])), len(np.unique(action))
+        return int(covered.sum()), self.moves.number
+
+    def late(self) -> Iterator[str]:
+        """The reason for transitions that time has left undriven, unless exploring has given it."""
+        if self.graph.reason is not SearchEnd.TIME_LIMIT:
+            yield f"the limit of {counted(self.options.time_limit or 0, 'second')} was reached"
 
     def _claimed(self) -> set[str]:
         """Return the variables that properties read; all of them if there are no properties."""
@@ -290,9 +312,7 @@ class _ConformanceEngine:
 
     def _reasons(self) -> Iterable[str]:
         options = self.options
-        if not self.graph.edges:
-            yield "the instance has no step that could be tried"
-        elif self.done.covered.any() and not self.done.compared.stepped & self._claimed():
+        if self.done.covered.any() and not self.done.compared.stepped & self._claimed():
             yield "the adapter shows nothing that a property reads, so little was compared"
         elif self.done.compared.idle:
             yield "the adapter shows nothing that a step changes, so little was compared"
@@ -305,8 +325,6 @@ class _ConformanceEngine:
             case SearchEnd.MEMORY:
                 yield "the memory limit was reached while exploring"
         match self.ended:
-            case StopReason.LATE if self.graph.reason is not SearchEnd.TIME_LIMIT:
-                yield f"the limit of {counted(options.time_limit or 0, 'second')} was reached"
             case StopReason.INTERRUPTED:
                 yield "interrupted"
             case StopReason.STUCK:

@@ -14,14 +14,21 @@ from ....harness.lockstep.session_run import ALL_EFFECTS, ReasonParts
 from ....harness.replay import IMPLEMENTATION, SPEC
 from ....language.values.core import State
 from ....language.values.labels import Label
-from ....support.omissions import Omission, OmissionKind, sentences
+from ....support.omissions import Omission, OmissionKind, SourceLine, sentences
 from ....support.plurals import counted
 from ....support.results import Status, VerdictEnum
 from ....traces.differences import FieldDiff, unified
-from ....traces.trace import Outcome, Trace
+from ....traces.trace import Outcome, Setting, Trace
+from ..stages import CampaignStage
 
 if TYPE_CHECKING:
     from ..interleaving import Interleaving
+
+_REMARKED = (
+    OmissionKind.UNSCHEDULED,
+    OmissionKind.UNSTARTED_INSTANCE,
+    OmissionKind.UNCALLED_FUNCTION,
+)
 
 
 class CoverageGoal(Enum):
@@ -117,10 +124,22 @@ class OverlapCoverage:
 
 
 @dataclass(frozen=True)
+class DrivenInstance:
+    """An instance of a campaign: the size of its graph, and the edges on which the code agreed."""
+
+    name: str
+    parameters: Mapping[str, Setting]
+    states: int
+    edges: int
+    driven: int
+
+
+@dataclass(frozen=True)
 class Conformance:
     """Coverage and divergences of a conformance check.
 
-    1. `states` and `edges` measure the spec's graph. The implementation agreed on `driven` edges.
+    1. `states` and `edges` measure the spec's graphs. The implementation agreed on `driven` edges.
+       These and the other counts are sums over the `instances`.
     2. `covered` of `wanted` is the progress in edges, actions or edge pairs. `actions` has the
        driven and total edges per action.
     3. `steps`, `sessions` and `seconds` are the cost, without building the graph. `least` is a
@@ -140,6 +159,9 @@ class Conformance:
     12. `pending` names the tasks, timers and threads that were unfinished at the end of a step.
     13. `overlaps` is None unless the adapter is `SCHEDULED` and single steps have agreed.
     14. `early` has the actions whose work was done only some time after they had answered.
+    15. `stages` are those that ran, and `failed_stage` is the one that has the divergences.
+    16. `left_out` has the limits and doubts of the campaign, such as work that was cut short.
+    17. `never_ran` has the functions of the implementation that no stage has called.
     """
 
     cover: CoverageGoal
@@ -171,7 +193,39 @@ class Conformance:
     unjudged: tuple[Omission, ...] = ()
     pending: tuple[str, ...] = ()
     overlaps: OverlapCoverage | None = None
+    instances: tuple[DrivenInstance, ...] = ()
+    stages: tuple[CampaignStage, ...] = (CampaignStage.TRANSITIONS,)
+    failed_stage: CampaignStage | None = None
+    left_out: tuple[Omission, ...] = ()
+    never_ran: tuple[SourceLine, ...] = ()
     early: tuple[str, ...] = ()
+
+    @property
+    def tried(self) -> str:
+        """The work of the stages, in words."""
+        schedules = self.overlaps.search.schedules if self.overlaps else 0
+        parts = [
+            (self.driven, counted(self.driven, "transition")),
+            (self.tears, counted(self.tears, "crash inside a step", "crashes inside steps")),
+            (schedules, counted(schedules, "schedule")),
+        ]
+        return ", ".join(text for number, text in parts if number) or "nothing was tried"
+
+    @property
+    def remarks(self) -> tuple[str, ...]:
+        """The limits that stand beside `tried`, even where other limits are not listed."""
+        found = (one for one in self.omissions(beyond=False) if one.kind in _REMARKED)
+        return () if self.divergences else sentences(found)
+
+    @property
+    def fault_inside_steps(self) -> str:
+        """The words for a divergence that has a timeline, after the name of the code."""
+        return "fails inside a step" if self.failed_stage is CampaignStage.CRASHES else "has a race"
+
+    @property
+    def is_cut_short(self) -> bool:
+        """True if time ran out for work that the verdict can do without."""
+        return any(one.kind is OmissionKind.CUT_SHORT for one in self.left_out)
 
     @property
     def never_shown(self) -> tuple[str, ...]:
@@ -190,7 +244,8 @@ class Conformance:
             is_all = effect == ALL_EFFECTS
             yield OmissionKind.EFFECTS.of() if is_all else OmissionKind.UNCOMPARED_EFFECT.of(effect)
         undriven = (name for name, (driven, _) in self.actions.items() if not driven)
-        yield from OmissionKind.UNDRIVEN_ACTION.each(undriven)
+        if CampaignStage.TRANSITIONS in self.stages:
+            yield from OmissionKind.UNDRIVEN_ACTION.each(undriven)
         yield from OmissionKind.PARTIAL_REFUSAL.each(self.halfway)
         yield from pending_work(self.pending)
         yield from OmissionKind.EARLY_ANSWER.each(self.early)
@@ -199,6 +254,8 @@ class Conformance:
             yield from OmissionKind.UNREFUSED_ACTION.each(unrefused)
         else:
             yield OmissionKind.FORBIDDEN_STEP.of()
+        if self.control is not Control.SCHEDULED:
+            yield OmissionKind.UNSCHEDULED.of("crashes inside steps and " * (not self.tears))
         overlaps = self.overlaps
         if overlaps is None or not overlaps.cases:
             yield OmissionKind.NO_OVERLAP.of()
@@ -209,6 +266,8 @@ class Conformance:
         if overlaps is not None and overlaps.left_out:
             yield OmissionKind.UNGUARDED_OVERLAP.of(counted(overlaps.left_out, "combination"))
         yield from self.unjudged
+        yield from self.left_out
+        yield from OmissionKind.UNCALLED_FUNCTION.each(one.text for one in self.never_ran)
         yield from OmissionKind.BOUND.each(self.not_driven)
         yield from OmissionKind.STOPPED.each(self.reasons)
 
@@ -225,6 +284,6 @@ class Conformance:
             return ConformanceVerdict.ERROR
         if outcomes - {Outcome.INCONCLUSIVE}:
             return ConformanceVerdict.DIVERGED
-        if outcomes or self.reasons or self.covered < self.wanted:
+        if outcomes or self.reasons or (self.covered < self.wanted and not self.is_cut_short):
             return ConformanceVerdict.INCONCLUSIVE
         return ConformanceVerdict.CONFORMS

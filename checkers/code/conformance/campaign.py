@@ -1,0 +1,243 @@
+"""The campaign: the stages of a conformance check over some instances, which share its time."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from ....harness.adapter import Adapter, Control
+from ....harness.coroutines import strict_awaiting
+from ....harness.event_loop.scheduler import AbortKind
+from ....harness.lockstep.coverage import ComparedVariableCounts
+from ....language.instance import Instance
+from ....support.limits import Deadline
+from ....support.omissions import INTERRUPTION, Omission, OmissionKind
+from ....support.plurals import counted
+from ....traces.trace import Outcome
+from ..stages import CampaignCounts, CampaignStage
+from .engine import ConformanceOptions, ExploredInstance, TransitionTester
+from .result import Conformance, DivergenceGroup, OverlapCoverage
+from .timeouts import StopReason
+from .totals import total, total_overlaps
+
+_SHARES = {
+    CampaignStage.TRANSITIONS: 4,
+    CampaignStage.LARGER: 3,
+    CampaignStage.CRASHES: 2,
+    CampaignStage.OVERLAPS: 2,
+}
+"""The weights by which the time that is left is divided among the stages that are left."""
+_UNLIMITED = 120.0  # seconds of a search through schedules, if the campaign has no limit
+_OF_TIME = OmissionKind.STOPPED, OmissionKind.CUT_RUNS
+
+
+@dataclass(frozen=True)
+class CampaignResult:
+    """The result of a campaign, and the instance that its divergences are in.
+
+    That is `about`, or a larger one of its kind. Without divergences, `about` is the instance that
+    the user has named, or else the largest.
+    """
+
+    conformance: Conformance
+    about: ExploredInstance
+    instance: Instance
+
+
+def run_campaign(
+    instances: Sequence[ExploredInstance], adapter: Adapter, options: ConformanceOptions
+) -> CampaignResult:
+    """Run the stages in instances that are given smallest first, until one finds a divergence.
+
+    The verdict needs every transition of the named instance, or else of the smallest. All other
+    work that does not fit into the time limit is a doubt.
+    """
+    spent = min(sum(one.seconds for one in instances), (options.time_limit or math.inf) / 2)
+    campaign = _Campaign(adapter, options, Deadline(options.time_limit, spent))
+    compared = ComparedVariableCounts()
+    campaign.testers += [TransitionTester(one, adapter, options, compared) for one in instances]
+    try:
+        campaign.run()
+    except KeyboardInterrupt:
+        campaign.reasons.append(str(INTERRUPTION))
+    with strict_awaiting(adapter):
+        return campaign.result()
+
+
+@dataclass(frozen=True)
+class _Finding:
+    """A divergence that a stage after the first has found."""
+
+    stage: CampaignStage
+    about: ExploredInstance
+    instance: Instance
+    group: DivergenceGroup
+
+
+@dataclass
+class _Campaign:
+    adapter: Adapter
+    options: ConformanceOptions
+    deadline: Deadline
+    testers: list[TransitionTester] = field(default_factory=list)
+    counts: CampaignCounts = field(default_factory=CampaignCounts.configured)
+
+    ran: list[CampaignStage] = field(default_factory=list)
+    finding: _Finding | None = None
+    overlaps: list[OverlapCoverage] = field(default_factory=list)
+    reasons: list[str] = field(default_factory=list)
+    omissions: list[Omission] = field(default_factory=list)
+
+    def run(self) -> None:
+        """Run the stages. Time that is left goes to the transitions that are left."""
+        work: dict[CampaignStage, Callable[[Deadline], None]] = {}
+        if self.adapter.control is Control.SCHEDULED and self.testers[0].instance.spec is not None:
+            work[CampaignStage.OVERLAPS] = self._overlap
+        later = [one for one in work if one in self.options.stages]
+        self._drive(self._share([CampaignStage.TRANSITIONS, *later]))
+        for at, stage in enumerate(later):
+            if self._can_go_on(stage):
+                self.ran.append(stage)
+                work[stage](self._share(later[at:]))
+        for tester in sorted(self.testers, key=lambda one: one is not self._needed):
+            is_open = self._can_go_on(CampaignStage.TRANSITIONS) and not self.deadline.is_over
+            if is_open and tester.ended is StopReason.LATE:
+                with strict_awaiting(self.adapter):
+                    tester.drive(self.deadline)
+
+    def _share(self, stages: Sequence[CampaignStage]) -> Deadline:
+        """The time of the first of the stages that are left."""
+        part = _SHARES[stages[0]] / sum(_SHARES[one] for one in stages)
+        return Deadline(self.deadline.remaining * part)
+
+    @property
+    def _needed(self) -> TransitionTester:
+        return next((one for one in self.testers if one.explored.is_named), self.testers[0])
+
+    def _can_go_on(self, stage: CampaignStage) -> bool:
+        """False after a divergence. Processes that steering left undecided still run freely."""
+        if self.finding or str(INTERRUPTION) in self.reasons:
+            return False
+        outcomes = {one.outcome for tester in self.testers for one in tester.done.failures}
+        if stage is CampaignStage.OVERLAPS and self.testers[0].instance.processes:
+            outcomes.discard(Outcome.INCONCLUSIVE)
+        return not outcomes and not any(one.is_halted for one in self.testers)
+
+    # -- the stages --------------------------------------------------------------------------------
+
+    def _drive(self, deadline: Deadline) -> None:
+        """Drive the transitions. Keep the instances that were begun, and that the adapter starts."""
+        self.ran += {CampaignStage.TRANSITIONS}.intersection(self.options.stages)
+        begun, unstarted = list[TransitionTester](), list[TransitionTester]()
+        for at, tester in enumerate(self.testers):
+            with strict_awaiting(self.adapter):
+                tester.drive(Deadline(deadline.remaining / (len(self.testers) - at)))
+            is_excused = tester.cannot_start and not (tester.explored.is_named or tester.is_halted)
+            (unstarted if is_excused else begun).append(tester)
+            if not is_excused and (tester.done.failures or tester.is_halted):
+                break
+        self.testers = begun or unstarted[:1]
+        for tester in unstarted if begun else ():
+            name, why = tester.explored.name, tester.done.failures[0].reason
+            self.omissions.append(OmissionKind.UNSTARTED_INSTANCE.of(name, why))
+
+    def _overlap(self, deadline: Deadline) -> None:
+        from .overlap.running import OverlapTester
+
+        left = self.options.schedules or self.counts.schedules
+        undecided = [one for one in self.testers if one.done.failures]
+        for tester, parts in self._divided(undecided or self.testers):
+            with self._searching(tester, "overlapping steps", deadline, parts) as (own, options):
+                found, group = OverlapTester(
+                    tester.instance, self.adapter, self.options.flaws
+                ).searched(tester.spec, max(left // parts, 1), own.remaining, **options)
+            left -= found.search.schedules
+            self.overlaps.append(found)
+            if group is not None:
+                about = tester.explored, tester.instance
+                self.finding = _Finding(CampaignStage.OVERLAPS, *about, group)
+            else:
+                self._note_hindrances(found, own)
+
+    def _divided(
+        self, testers: Sequence[TransitionTester]
+    ) -> Iterator[tuple[TransitionTester, int]]:
+        """Yield each instance with the number of those that are left, until the campaign ends."""
+        for at, tester in enumerate(testers):
+            if not (self.finding or str(INTERRUPTION) in self.reasons):
+                yield tester, len(testers) - at
+
+    @contextmanager
+    def _searching(
+        self, tester: TransitionTester, what: str, deadline: Deadline, parts: int
+    ) -> Iterator[tuple[Deadline, dict[str, Any]]]:
+        """Give a search on the scheduled loop its part of the time, and its options."""
+        options, seconds = self.options, deadline.remaining / parts
+        if seconds == math.inf:
+            seconds = 1e9 if options.schedules else _UNLIMITED
+
+        def progress(runs: str) -> None:
+            options.progress(f"{what}: {runs}")
+
+        given = {"seed": options.seed, "workers": options.workers, "progress": progress}
+        with strict_awaiting(self.adapter):
+            yield Deadline(max(seconds, 1)), given
+
+    def _note_hindrances(self, found: OverlapCoverage, deadline: Deadline) -> None:
+        """A search that was hindered makes the result inconclusive, unless only time was short."""
+        search = found.search
+        if INTERRUPTION in search.omissions:
+            self.reasons.append(str(INTERRUPTION))
+            return
+        if deadline.is_over:
+            self.omissions.append(OmissionKind.CUT_SHORT.of(CampaignStage.OVERLAPS.value))
+            is_late = search.obstacle is not None and search.obstacle.kind is AbortKind.OUT_OF_TIME
+            others = tuple(one for one in search.omissions if one.kind not in _OF_TIME)
+            search = replace(
+                search, omissions=others, obstacle=None if is_late else search.obstacle
+            )
+        self.reasons += [f"while steps overlapped: {one}" for one in search.hindrances]
+
+    # -- the result --------------------------------------------------------------------------------
+
+    def result(self) -> CampaignResult:
+        """Add up what the stages have done."""
+        named = [one for one in self.testers if one.explored.is_named]
+        failed = [one for one in self.testers if one.done.failures]
+        main = (failed or named or self.testers)[-1]
+        result = total([one.result() for one in self.testers])
+        overlaps = total_overlaps(self.overlaps)
+        reasons = [*result.reasons, *self.reasons]
+        if not result.edges:
+            reasons.insert(0, "the instance has no step that could be tried")
+        if overlaps and overlaps.unjudged and not self.finding:
+            pairs = "; ".join(overlaps.unjudged)
+            reasons.append(f"steps overlap only beyond a declared bound, so raise it: {pairs}")
+        if overlaps and overlaps.blind:
+            doubt = OmissionKind.UNJUDGED_OVERLAP.of(counted(overlaps.blind, "combination"))
+            result = replace(result, unjudged=(*result.unjudged, doubt))
+        for tester in (one for one in self.testers if one.ended is StopReason.LATE):
+            if tester is self._needed and not tester.fits:
+                reasons += tester.late()
+            else:
+                what = " of ".join(filter(None, ("transitions", tester.explored.name)))
+                self.omissions.append(OmissionKind.CUT_SHORT.of(what))
+        result = replace(
+            result,
+            reasons=tuple(dict.fromkeys(reasons)),
+            overlaps=overlaps,
+            stages=tuple(self.ran),
+            failed_stage=CampaignStage.TRANSITIONS if failed else None,
+            left_out=tuple(dict.fromkeys(self.omissions)),
+        )
+        if (found := self.finding) is None:
+            return CampaignResult(result, main.explored, main.instance)
+        divergences, groups = (
+            (found.group.first, *result.divergences),
+            (found.group, *result.groups),
+        )
+        result = replace(result, divergences=divergences, groups=groups, failed_stage=found.stage)
+        return CampaignResult(result, found.about, found.instance)

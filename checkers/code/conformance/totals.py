@@ -1,0 +1,76 @@
+"""Adds up what a stage has done in several instances."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from typing import Any
+
+from .result import Conformance, OverlapCoverage
+
+_ADDED = (
+    *("states", "edges", "driven", "wanted", "covered", "steps", "sessions", "graph_seconds"),
+    *("seconds", "attempts", "bounded", "tears"),
+)
+_JOINED = "divergences", "groups", "instances"
+
+
+def total(parts: Sequence[Conformance]) -> Conformance:
+    """The transitions of all instances. These share one record of what was compared."""
+    found: dict[str, Any] = _sums(parts, _ADDED)
+    found |= {name: sum((getattr(one, name) for one in parts), ()) for name in _JOINED}
+    actions: dict[str, tuple[int, int]] = {}
+    refused, excused = Counter[str](), Counter[str]()
+    for one in parts:
+        for name, (driven, there) in one.actions.items():
+            before = actions.get(name, (0, 0))
+            actions[name] = before[0] + driven, before[1] + there
+        refused.update(one.refused)
+        excused.update(one.excused)
+    return replace(
+        parts[-1],
+        **found,
+        actions=actions,
+        refused=dict(refused),
+        excused=excused,
+        least=None if parts[0].least is None else sum(one.least or 0 for one in parts),
+        compared={name: times for one in parts for name, times in one.compared.items()},
+        reasons=tuple(dict.fromkeys(reason for one in parts for reason in one.reasons)),
+        unjudged=tuple(dict.fromkeys(claim for one in parts for claim in one.unjudged)),
+        not_driven=_highest(bound for one in parts for bound in one.not_driven),
+    )
+
+
+def total_overlaps(parts: Sequence[OverlapCoverage]) -> OverlapCoverage | None:
+    """The searches of all instances, with the failure of the last, if it has one.
+
+    A pair of actions is unjudged only if no instance may have judged it.
+    """
+    if not parts:
+        return None
+    searches = [one.search for one in parts]
+    search = replace(
+        searches[-1],
+        **_sums(searches, ("schedules", "different", "seconds")),
+        omissions=tuple(dict.fromkeys(each for one in searches for each in one.omissions)),
+    )
+    unjudged = (pair for pair in parts[0].unjudged if all(pair in one.unjudged for one in parts))
+    sums = _sums(parts, ("cases", "left_out", "blind"))
+    return replace(parts[-1], search=search, unjudged=tuple(unjudged), **sums)
+
+
+def _sums(parts: Sequence[object], names: Iterable[str]) -> dict[str, Any]:
+    return {name: sum(getattr(one, name) for one in parts) for name in names}
+
+
+def _highest(bounds: Iterable[str]) -> tuple[str, ...]:
+    """Keep one of the bounds that differ only in the values of parameters: the highest."""
+    alike: dict[str, list[str]] = {}
+    for text in bounds:
+        alike.setdefault(re.sub(r"=\d+", "=", text), []).append(text)
+    return tuple(
+        max(some, key=lambda text: list(map(int, re.findall(r"=(\d+)", text))))
+        for some in alike.values()
+    )

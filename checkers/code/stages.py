@@ -1,0 +1,58 @@
+"""The stages of a conformance campaign, and their amounts of work. Light enough for any command."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable
+from dataclasses import dataclass, fields
+from enum import Enum
+
+from ...support.errors import UsageError
+from ...support.suggestions import brief, unknown
+
+
+class CampaignStage(Enum):
+    """A stage of a campaign. They run in this order.
+
+    TRANSITIONS: every transition of small instances. LARGER: random runs in larger ones. CRASHES:
+    crashes and cancellations inside steps. OVERLAPS: steps that overlap.
+    """
+
+    TRANSITIONS = "transitions"
+    LARGER = "larger"
+    CRASHES = "crashes"
+    OVERLAPS = "overlaps"
+
+
+def stages_named(names: str | Iterable[str]) -> tuple[CampaignStage, ...]:
+    """Parse a list of stages, or a text with commas between them. Raises UsageError."""
+    given = [one.strip() for one in (names.split(",") if isinstance(names, str) else names)]
+    known = [one.value for one in CampaignStage]
+    for name in given or [""]:
+        if name not in known:
+            raise unknown("stage", name, known)
+    return tuple(one for one in CampaignStage if one.value in given)
+
+
+@dataclass(frozen=True)
+class CampaignCounts:
+    """The amounts of work. Each but the first is divided among the instances."""
+
+    states: int = 5_000
+    """The most states of an instance that counts as small."""
+    runs: int = 900
+    crashes: int = 1_000
+    schedules: int = 1_000
+
+    @classmethod
+    def configured(cls) -> CampaignCounts:
+        """The defaults, changed by `QUORATE_COUNTS=NAME=N,NAME=N`. Raises UsageError."""
+        known, found = [one.name for one in fields(cls)], {}
+        for text in filter(None, os.environ.get("QUORATE_COUNTS", "").split(",")):
+            name, _, number = text.strip().partition("=")
+            if name not in known:
+                raise unknown("count in QUORATE_COUNTS", name, known)
+            if not (number.isdecimal() and len(number) < 10 and int(number)):
+                raise UsageError(f"QUORATE_COUNTS: {brief(text)}: write a whole number from 1")
+            found[name] = int(number)
+        return cls(**found)

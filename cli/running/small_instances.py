@@ -1,0 +1,156 @@
+"""Chooses the instances of a manifest in which code is tested, by measuring their graphs."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+
+from ...checkers.code.conformance.engine import ExploredInstance, explore
+from ...checkers.code.stages import CampaignCounts
+from ...checkers.errors import SpecProblem
+from ...checkers.result import SecondOpinion
+from ...checkers.specs.explorer.bfs.search import SearchEnd
+from ...language.base.diagnostics import SpecErrors
+from ...language.ir.capacity import CapacityLimitReached
+from ...support.errors import UsageError
+from ...support.limits import Deadline
+from ...support.omissions import Omission, OmissionKind
+from ..catalog.manifest import ImplementationEntry
+from ..catalog.registry import Model
+from ..catalog.settings import CheckSettings, assignments, resolve_settings, with_defaults
+from .instances import CORRECT, runnable, size_parameters
+from .second_opinion import confirmed, confirmed_instance
+
+_COMPARED = 100_000
+"""The most states that are explored to learn which of several large instances is the smallest."""
+
+
+@dataclass(frozen=True)
+class ChosenInstance:
+    """An instance that code is tested in, and the word of CPython on its compiled spec."""
+
+    settings: CheckSettings
+    explored: ExploredInstance
+    opinion: SecondOpinion
+
+
+@dataclass
+class InstanceChooser:
+    """Explores instances within the limits of a campaign. `omissions` name those left out."""
+
+    model: Model
+    max_states: int | None
+    time_limit: float | None
+    omissions: dict[str, Omission] = field(default_factory=dict)
+
+    def __post_init__(self) -> None:
+        self._deadline = Deadline(self.time_limit and self.time_limit / 2)
+
+    def given(self, settings: CheckSettings) -> ChosenInstance:
+        """Explore one instance, whatever its size."""
+        instance, opinion = confirmed_instance(self.model, settings)
+        explored = explore(instance, self.max_states, self.time_limit)
+        return ChosenInstance(settings, replace(explored, name=_name(settings)), opinion)
+
+    def listed(self, against: str, flaws: Sequence[str], *, single: bool) -> list[ChosenInstance]:
+        """The instances for an implementation, smallest first. See docs/conformance.md.
+
+        With `single`, only the one that its entry names, or else the largest of them.
+        """
+        assert self.model.manifest is not None
+        name = against.removesuffix(CORRECT).partition("@")[0]
+        entries = self.model.manifest.implementations
+        code = next((one for one in entries if one.name == name), ImplementationEntry(name))
+        candidates = self._candidates(code, flaws)
+        if code.instance:
+            named = self.given(candidates.pop(0))
+            sizes = size_parameters(self.model, named.explored.graph.instance)
+            options = self._values(named.settings, sizes)
+            alike = [one for one in candidates if self._values(one, sizes) == options]
+            found = [named, *self._small([] if single else alike)]
+        else:
+            found = (len(candidates) > 1 and self._small(candidates)) or self._smallest(candidates)
+        found.sort(key=lambda one: (one.explored.graph.edges, one.explored.name))
+        for one in found:
+            self.omissions.pop(one.explored.name, None)
+        return found[-1:] if single else found
+
+    def _candidates(self, code: ImplementationEntry, flaws: Sequence[str]) -> list[CheckSettings]:
+        """The named instance, and then the correct ones that differ, each with the overrides."""
+        correct = (one for one in self.model.instances if not (one.flaws or one.violates))
+        names = [*filter(None, [code.instance]), *sorted(one.name for one in correct)]
+        found: dict[str, CheckSettings] = {}
+        for name in names or [self.model.instances[0].name]:
+            given = assignments(code.parameters)
+            settings = resolve_settings(self.model, instance=name, set_=given, flaws=flaws)
+            found.setdefault(self._values(settings), settings)
+        return list(found.values())
+
+    def _values(self, settings: CheckSettings, without: Sequence[str] = ()) -> str:
+        values = with_defaults(self.model, settings.parameters)
+        return repr(sorted(one for one in values.items() if one[0] not in without))
+
+    def _small(self, candidates: Sequence[CheckSettings]) -> list[ChosenInstance]:
+        most = CampaignCounts.configured().states
+        measured = ((one, self._measured(one, most)) for one in self._by_size(candidates))
+        return [self._confirmed(one, explored) for one, explored in measured if explored]
+
+    def _smallest(self, candidates: Sequence[CheckSettings]) -> list[ChosenInstance]:
+        """The instance with the fewest states; if all have too many to tell, the lowest numbers."""
+        most, best = _COMPARED, self._by_size(candidates)[0]
+        for settings in self._by_size(candidates) if candidates[1:] else ():
+            omissions = dict(self.omissions)
+            if explored := self._measured(settings, most):
+                most, best = explored.graph.states - 1, settings
+            self.omissions = omissions
+        return [self.given(best)]
+
+    def _by_size(self, candidates: Sequence[CheckSettings]) -> list[CheckSettings]:
+        """Sort instances by a guess at their size, so that a time limit drops the large ones."""
+
+        def guess(settings: CheckSettings) -> int:
+            values = with_defaults(self.model, settings.parameters).values()
+            return sum(one for one in values if isinstance(one, int))
+
+        return sorted(candidates, key=guess)
+
+    def _measured(self, settings: CheckSettings, most: int) -> ExploredInstance | None:
+        """The whole graph of an instance, if it has at most so many states."""
+        name, most = _name(settings), int(min(most, self.max_states or math.inf))
+        self.omissions[name] = OmissionKind.LARGE_INSTANCE.of(name)
+        if self._least_states(settings) > most or not most:
+            return None
+        late = OmissionKind.CUT_SHORT.of(f"transitions of {name}")
+        if self._deadline.is_over:
+            self.omissions[name] = late
+            return None
+        try:
+            instance = runnable(self.model, settings.parameters, settings.flaws)
+            explored = explore(instance, most, self.time_limit)
+        except (UsageError, SpecErrors, SpecProblem, CapacityLimitReached) as error:
+            why = str(error).partition("\n")[0]
+            self.omissions[name] = OmissionKind.UNSTARTED_INSTANCE.of(name, why)
+            return None
+        if explored.graph.reason is SearchEnd.TIME_LIMIT:
+            self.omissions[name] = late
+        return explored if explored.graph.reason is SearchEnd.COMPLETE else None
+
+    def _least_states(self, settings: CheckSettings) -> int:
+        """The count in the manifest, which `ci` verifies, if it is about these very settings."""
+        entry = settings.entry
+        assert entry is not None
+        own = replace(settings, parameters=entry.parameters)
+        is_same = self._values(own) == self._values(settings) and not settings.flaws
+        return (entry.distinct or 0) if is_same else 0
+
+    def _confirmed(self, settings: CheckSettings, explored: ExploredInstance) -> ChosenInstance:
+        instance, opinion = confirmed(self.model, settings, explored.graph.instance)
+        if instance is not explored.graph.instance:
+            explored = explore(instance, self.max_states, self.time_limit)
+        explored = replace(explored, name=_name(settings), is_named=False)
+        return ChosenInstance(settings, explored, opinion)
+
+
+def _name(settings: CheckSettings) -> str:
+    return settings.entry.name if settings.entry else ""
