@@ -91,7 +91,7 @@ class OmissionKind(Enum):
     )
     CUT_SHORT = _DOUBT, "cut short by the time limit: {}", "raise --time-limit or `code_time`"
     UNSELECTED_STAGE = _LIMIT, "stages that were not selected: {}", "name them with --stages"
-    LARGE_INSTANCE = _LIMIT, "instances that are not small: {}", "name one with --instance"
+    UNDRIVEN_INSTANCE = _LIMIT, "other instances: {}", "name one with --instance"
     UNSTARTED_INSTANCE = _LIMIT, "instance {}, which cannot be started", "adapt the code to it"
     UNCALLED_FUNCTION = _LIMIT, "functions that never ran: {}", "give the spec steps that call them"
     UNDRIVEN_ACTION = _DOUBT, "actions never taken by the code: {}", "enable them in the instance"

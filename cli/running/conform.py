@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
+from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
@@ -28,10 +28,11 @@ from ..catalog.layers import layer_implementation, select_layer
 from ..catalog.locations import located
 from ..catalog.named_code import replay_command
 from ..catalog.registry import Model
+from ..catalog.remote import RemoteAdapter
 from ..catalog.settings import CheckSettings, instance_options, integer_ranges, stored
 from ..terminal.outputs import DEFAULT_TRACE_DIR, stdout_is_ours
 from ..terminal.progress import ProgressDisplay
-from .instances import build, implementation, size_parameters, under_python
+from .instances import CORRECT, build, implementation, size_parameters, under_python
 from .results import inputs_of, sign
 from .saving import file_name, save
 from .second_opinion import remarks_on
@@ -218,9 +219,8 @@ def run(
     traces = {str(number): group.trace for number, group in enumerate(groups)}
     saved, problem = save(traces, names, lambda _: instance, trace_dir or DEFAULT_TRACE_DIR)
     places = tuple(saved.get(str(number)) for number in range(len(groups)))
-    inputs = model, settings, asked, parameters, replace(result, groups=groups)
-    outputs = places, command, instance, about.opinion, chosen, clock.elapsed
-    return ConformanceReport(*inputs, *outputs), problem
+    inputs = model, settings, asked, parameters, replace(result, groups=groups), places, command
+    return ConformanceReport(*inputs, instance, about.opinion, chosen, clock.elapsed), problem
 
 
 def _campaign(
@@ -229,7 +229,7 @@ def _campaign(
     from ...checkers.code.conformance import CoverageGoal
     from ...checkers.code.conformance.campaign import run_campaign
     from ...checkers.code.conformance.engine import ConformanceOptions
-    from ...checkers.code.places.unreached import recording_functions
+    from ...checkers.code.places.unreached import FunctionRecorder, recording_functions
     from .small_instances import InstanceChooser
 
     kinds = [one.value for one in CoverageGoal]
@@ -253,8 +253,11 @@ def _campaign(
     options = ConformanceOptions(
         cover, flaws, asked.beyond, workers, *limits, progress.say, *sample
     )
-    module = model.adapter_module(asked.against.removesuffix(CORRECT).partition("@")[0])
-    with stdout_is_ours(), recording_functions(module, adapter, model.spec) as recorder:
+    recording: AbstractContextManager[FunctionRecorder] = nullcontext(FunctionRecorder())
+    if not isinstance(adapter, RemoteAdapter):
+        module = model.adapter_module(asked.against.removesuffix(CORRECT))
+        recording = recording_functions(module, adapter, model.spec)
+    with stdout_is_ours(), recording as recorder:
         found = run_campaign(instances, adapter, options)
     result = found.conformance
     unselected = (one.value for one in CampaignStage if asked.stages and one not in asked.stages)

@@ -192,8 +192,6 @@ def _everything(report: ConformanceReport) -> Iterator[Line]:
     yield from _actions(result)
     for number in range(len(result.groups)):
         yield from _group(report, number)
-    if report.asked.by_itself:
-        yield f"\n{_left_out(report)}"
     yield ""
     yield to_copy("again:", report.command)
 
@@ -210,15 +208,6 @@ def _overlapped(overlaps: OverlapCoverage | None) -> Iterator[str]:
         search, cases = overlaps.search, counted(overlaps.cases, "combination")
         runs = f"{counted(search.schedules, 'run')} ({search.different:,} different)"
         yield f"steps overlapped in {runs} of {cases}; that is a sample of the schedules"
-
-
-def _left_out(report: ConformanceReport) -> str:
-    """Name the options that would extend a default run."""
-    driven = {one.name for one in report.result.instances}
-    others = [one.name for one in report.model.instances if not (one.flaws or one.name in driven)]
-    told = f"{', '.join(others[:4])}{', ...' if others[4:] else ''}" if others else ""
-    larger = f"other instances (--instance {told})" if others else "other parameters (--set)"
-    return f"left out: {larger}"
 
 
 def _figures(result: Conformance) -> Iterator[str]:

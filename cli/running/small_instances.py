@@ -63,6 +63,7 @@ class InstanceChooser:
         entries = self.model.manifest.implementations
         code = next((one for one in entries if one.name == name), ImplementationEntry(name))
         candidates = self._candidates(code, flaws)
+        self.omissions = {x: OmissionKind.UNDRIVEN_INSTANCE.of(x) for x in map(_name, candidates)}
         if code.instance:
             named = self.given(candidates.pop(0))
             sizes = size_parameters(self.model, named.explored.graph.instance)
@@ -72,9 +73,10 @@ class InstanceChooser:
         else:
             found = (len(candidates) > 1 and self._small(candidates)) or self._smallest(candidates)
         found.sort(key=lambda one: (one.explored.graph.edges, one.explored.name))
+        found = found[-1:] if single else found
         for one in found:
-            self.omissions.pop(one.explored.name, None)
-        return found[-1:] if single else found
+            del self.omissions[one.explored.name]
+        return found
 
     def _candidates(self, code: ImplementationEntry, flaws: Sequence[str]) -> list[CheckSettings]:
         """The named instance, and then the correct ones that differ, each with the overrides."""
@@ -118,7 +120,6 @@ class InstanceChooser:
     def _measured(self, settings: CheckSettings, most: int) -> ExploredInstance | None:
         """The whole graph of an instance, if it has at most so many states."""
         name, most = _name(settings), int(min(most, self.max_states or math.inf))
-        self.omissions[name] = OmissionKind.LARGE_INSTANCE.of(name)
         if self._least_states(settings) > most or not most:
             return None
         late = OmissionKind.CUT_SHORT.of(f"transitions of {name}")

@@ -72,11 +72,11 @@ def check_walks(instance: Instance, adapter: Any, walks: int, steps: int, seed: 
 
 
 def divergences(name: str, against: str) -> int:
-    """Count the kinds of divergence on the instance that CI uses for an implementation."""
+    """Count the kinds of divergence on the instance that an implementation names."""
     model = registry.find(name)
     assert model.manifest is not None
     (code,) = (one for one in model.manifest.implementations if one.name == against)
-    parameters = {**model.manifest.driven_on(code).parameters, **code.parameters}
+    parameters = {**model.instance(code.instance).parameters, **code.parameters}
     return len(conform(build(model, parameters, ()), model.adapter(against)).groups)
 
 

@@ -129,7 +129,7 @@ class _Campaign:
     # -- the stages --------------------------------------------------------------------------------
 
     def _drive(self, deadline: Deadline) -> None:
-        """Drive the transitions. Keep the instances that were begun, and that the adapter starts."""
+        """Drive the transitions. Keep the instances that were begun, and that can start."""
         self.ran += {CampaignStage.TRANSITIONS}.intersection(self.options.stages)
         begun, unstarted = list[TransitionTester](), list[TransitionTester]()
         for at, tester in enumerate(self.testers):

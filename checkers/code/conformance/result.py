@@ -215,7 +215,7 @@ class Conformance:
     def remarks(self) -> tuple[str, ...]:
         """The limits that stand beside `tried`, even where other limits are not listed."""
         found = (one for one in self.omissions(beyond=False) if one.kind in _REMARKED)
-        return () if self.divergences else sentences(found)
+        return () if self.failed_stage else sentences(found)
 
     @property
     def fault_inside_steps(self) -> str:

@@ -9,10 +9,9 @@ from pathlib import Path
 import pytest
 
 from quorate.cli.catalog import registry
-from quorate.cli.commands.conform import small_instance
 from quorate.cli.running import conform, divergences
 from quorate.tests.cli.conftest import Quorate
-from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
+from quorate.tests.cli.specs import ADAPTER, LOCK, write
 from quorate.tests.cli.terminal.test_interrupts import SAID, interrupted
 
 MOST = 20_000
@@ -161,29 +160,6 @@ def test_interrupts(tmp_path: Path) -> None:
     assert json.loads(out).keys() == meanwhile.keys()
 
 
-def test_by_itself_it_takes_a_small_instance(
-    quorate: Quorate, lock: str, adapter: str, tmp_path: Path
-) -> None:
-    code = f'\n[[implementations]]\nname = "real"\nadapter = "{Path(adapter).stem}:Adapter"\n'
-    large = MANIFEST.replace("distinct = 4", "distinct = 4000")
-    small = '\n[[instances]]\nname = "two"\nparameters = { clients = 2 }\ndistinct = 3\n'
-    write(tmp_path, "manifest.toml", f'{large}{small}provenance = "by hand"\n{code}')
-    for against in ("real", adapter, "real/correct"):
-        ran = quorate("conform", lock, "--against", against, "-v")
-        assert (ran.status, ran.err) == (0, "")
-        assert ran.out.splitlines()[1].endswith("(instance two)")
-        assert "left out: other instances (--instance three)\n" in ran.out
-        again = ran.out.splitlines()[-1]
-        assert again == f"again: quorate conform {lock} --instance two --against {against}"
-    named = quorate("conform", lock, "--against", "real", "--instance", "three", "-v")
-    assert (named.status, "left out" in named.out) == (0, False)
-    given = quorate("conform", lock, "--against", "real", "--set", "clients=4")  # as ever
-    assert given.out.splitlines()[1] == f"{lock} clients=4"
-    flawed = quorate("conform", lock, "--against", "real/correct", "--flaw", "steal")
-    assert flawed.status == 1
-    assert "+steal  (instance two)\n" in flawed.out
-
-
 def test_what_takes_longer_than_a_minute_is_inconclusive(
     quorate: Quorate, lock: str, adapter: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -200,11 +176,10 @@ def test_what_comes_with_quorate_has_a_small_instance() -> None:
     for manifest in registry.manifests().values():
         model = registry.from_manifest(manifest)
         for code in manifest.implementations:
-            name = small_instance(model, code.name)
-            assert name is not None
-            entry = manifest.instance(name)
-            assert not entry.flaws
-            assert (entry.generated or 0) * (6 if entry.symmetry else 1) <= MOST, manifest.name
+            correct = (one for one in model.instances if not (one.flaws or one.violates))
+            entries = [model.instance(code.instance)] if code.instance else correct
+            sizes = [(one.generated or 0) * (6 if one.symmetry else 1) for one in entries]
+            assert min(sizes) <= MOST, manifest.name
 
 
 SEATS = """
