@@ -40,7 +40,8 @@ class CampaignCounts:
 
     states: int = 5_000
     """The most states of an instance that counts as small."""
-    runs: int = 900
+    runs: int | None = None
+    """The random runs. By default their number depends on the kind of code and spec."""
     crashes: int = 1_000
     schedules: int = 1_000
 

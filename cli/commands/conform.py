@@ -95,4 +95,6 @@ def interrupted(model: str, asked: ConformRequest, json: str | None) -> None:
     counts = ("states", "edges", "edges_driven", "wanted", "covered", "steps", "sessions")
     about |= dict.fromkeys((*counts, "attempts", "bounded", "divergences"), 0)
     about |= dict.fromkeys(("graph_seconds", "seconds", "steps_per_second"), 0.0)
-    JsonOutput(json).write({**about, "least_steps": None, "overlaps": None, "command": None})
+    JsonOutput(json).write(
+        {**about, "least_steps": None, "overlaps": None, "larger": None, "command": None}
+    )

@@ -218,7 +218,7 @@ def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: 
         cores=case.cores,
     )
     report, unsaved = conform.run(model, resolve_settings(model), asked, trace_dir, quiet=True)
-    case = replace(case, entry=report.settings.entry or case.entry)
+    case = replace(case, entry=report.about.settings.entry or case.entry)
     result = report.result
     verdict, doubts = result.agreement, (one for one in report.omissions if one.is_doubt)
     if verdict.status is Status.USAGE:

@@ -32,14 +32,14 @@ from ..catalog.remote import RemoteAdapter
 from ..catalog.settings import CheckSettings, instance_options, integer_ranges, stored
 from ..terminal.outputs import DEFAULT_TRACE_DIR, stdout_is_ours
 from ..terminal.progress import ProgressDisplay
-from .instances import CORRECT, build, implementation, size_parameters, under_python
+from .instances import CORRECT, build, implementation, runnable, under_python
 from .results import inputs_of, sign
 from .saving import file_name, save
 from .second_opinion import remarks_on
 
 if TYPE_CHECKING:
     from ...checkers.code.conformance import Conformance, DivergenceGroup
-    from ...checkers.code.conformance.campaign import CampaignResult
+    from ...checkers.code.conformance.campaign import CampaignResult, InstanceFamily
     from ...checkers.code.interleaving import Interleaving
     from ...language.instance import Instance
     from .small_instances import ChosenInstance
@@ -94,7 +94,7 @@ class ConformanceReport:
     """A finished campaign. `saved` has the path of each group's trace, or None.
 
     `settings`, `parameters` and `instance` are those of the divergences, if there are any. `chosen`
-    has all instances, and `seconds` is the time of the whole campaign.
+    has all small instances, `about` the nearest of them, and `seconds` the whole campaign's time.
     """
 
     model: Model
@@ -107,8 +107,15 @@ class ConformanceReport:
     instance: Instance
     opinion: SecondOpinion
     """The word of CPython on the compiled spec."""
-    chosen: Sequence[ChosenInstance] = ()
-    seconds: float = 0.0
+    chosen: Sequence[ChosenInstance]
+    about: ChosenInstance
+    seconds: float
+
+    @property
+    def raised(self) -> dict[str, Setting]:
+        """The parameters in which the instance of a divergence differs from a small one."""
+        small = stored(self.about.explored.graph.instance.parameters)
+        return {name: one for name, one in self.parameters.items() if one != small.get(name)}
 
     @cached_property
     def omissions(self) -> tuple[Omission, ...]:
@@ -208,6 +215,8 @@ def run(
     about = next(one for one in chosen if one.explored is found.about)
     command = _command(model, settings, asked, about, result)
     settings, parameters = about.settings, stored(instance.parameters)
+    if parameters != stored(found.about.graph.instance.parameters):
+        settings = replace(settings, parameters=parameters, entry=None)
     groups = tuple(
         replace(one, trace=sign(one.trace, model, settings, parameters, command))
         for one in result.groups
@@ -220,7 +229,9 @@ def run(
     saved, problem = save(traces, names, lambda _: instance, trace_dir or DEFAULT_TRACE_DIR)
     places = tuple(saved.get(str(number)) for number in range(len(groups)))
     inputs = model, settings, asked, parameters, replace(result, groups=groups), places, command
-    return ConformanceReport(*inputs, instance, about.opinion, chosen, clock.elapsed), problem
+    return ConformanceReport(
+        *inputs, instance, about.opinion, chosen, about, clock.elapsed
+    ), problem
 
 
 def _campaign(
@@ -258,7 +269,7 @@ def _campaign(
         module = model.adapter_module(asked.against.removesuffix(CORRECT))
         recording = recording_functions(module, adapter, model.spec)
     with stdout_is_ours(), recording as recorder:
-        found = run_campaign(instances, adapter, options)
+        found = run_campaign(instances, adapter, options, _family(model, chosen))
     result = found.conformance
     unselected = (one.value for one in CampaignStage if asked.stages and one not in asked.stages)
     left_out = *chooser.omissions.values(), *OmissionKind.UNSELECTED_STAGE.each(unselected)
@@ -267,15 +278,37 @@ def _campaign(
     return chosen, replace(found, conformance=result)
 
 
+def _family(model: Model, chosen: Sequence[ChosenInstance]) -> InstanceFamily:
+    """The spec in any size. It must keep the claims that all small instances make."""
+    from ...checkers.code.conformance.campaign import InstanceFamily
+
+    small, flaws = [one.explored.graph.instance for one in chosen], chosen[0].settings.flaws
+    built = runnable if all(one.compiled for one in small) else under_python
+
+    def make(parameters: Mapping[str, Setting]) -> Instance:
+        known = (one for one in small if stored(one.parameters) == parameters)
+        return next(known, None) or built(model, parameters, flaws)
+
+    claimed = [one.settings.properties for one in chosen if one.settings.properties is not None]
+    kept = [name for name in model.properties if all(name in one for one in claimed)]
+    return InstanceFamily(model.name, make, () if flaws else kept if claimed else None)
+
+
 def _workers(asked: ConformRequest, adapter: Adapter) -> int:
     is_scheduled = adapter.control is Control.SCHEDULED
     return asked.workers or (min(asked.cores or usable_cores(), _CORES) if is_scheduled else 1)
 
 
 def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instance | None:
-    """Build the instance with the largest bounds that are valid together."""
-    make, sizes = build if instance.compiled else under_python, size_parameters(model, instance)
-    far = {name: high for name, (_, high) in integer_ranges(model).items() if name in sizes}
+    """Build the instance with the largest bounds that are valid together.
+
+    A declared size stays: a step that overfills it is one that the code must refuse.
+    """
+    from ...language.bound_parameters import bound_names
+
+    make = build if instance.compiled else under_python
+    names = bound_names(model.spec)
+    far = {n: high for n, (_, high) in integer_ranges(model).items() if names.cuts_steps(n)}
     with suppress(UsageError):
         return make(model, {**settings.parameters, **far}, settings.flaws)
     found, chosen = None, dict(settings.parameters)

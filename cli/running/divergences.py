@@ -19,6 +19,7 @@ from ...traces.display.fitting import Line
 from ...traces.display.render import trace_lines
 from ...traces.formatting import step_text
 from ...traces.trace import Outcome
+from ..catalog.settings import assignments
 from ..terminal.detail import is_verbose
 from ..terminal.screen import ScreenSection, heading, more, to_copy, window
 from .causes import DivergenceCause, cause_of
@@ -28,7 +29,7 @@ from .second_opinion import remarks_on
 
 if TYPE_CHECKING:
     from ...checkers.code.conformance import Conformance, DivergenceGroup
-    from ...checkers.code.conformance.result import Divergence, OverlapCoverage
+    from ...checkers.code.conformance.result import Divergence
     from ...harness.replay import ReplayResult
 
 _COVERED = {"edges": "transitions", "actions": "actions", "paths": "pairs of transitions"}
@@ -55,7 +56,7 @@ def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
         yield from _one_divergence(report, first)
     else:
         yield _coverage(result)
-        yield from _overlapped(result.overlaps)
+        yield from _sampled(result)
         yield from result.remarks
         limits = map(str, limits_among(report.omissions))
         yield f"not checked: {'; '.join(one for one in limits if one not in result.remarks)}"
@@ -93,7 +94,8 @@ def summary(report: ConformanceReport) -> str:
         return reasons or f"{name} agreed with the spec after every step: {result.tried}"
     if result.agreement.status is Status.USAGE:
         return group.first.reason
-    return f"{name} {_does(group, result)}"
+    raised = " ".join(assignments(report.raised))
+    return f"{name} {_does(group, result)}" + f", in a larger instance with {raised}" * bool(raised)
 
 
 def _does(group: DivergenceGroup, result: Conformance) -> str:
@@ -186,7 +188,7 @@ def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterat
 def _everything(report: ConformanceReport) -> Iterator[Line]:
     result = report.result
     yield _coverage(result)
-    yield from _overlapped(result.overlaps)
+    yield from _sampled(result)
     yield from _figures(result)
     yield from (f"not checked: {one}" for one in limits_among(report.omissions))
     yield from _actions(result)
@@ -202,8 +204,14 @@ def _coverage(result: Conformance) -> str:
     return f"{told}, between {states}; {result.graph_seconds + result.seconds:.1f} s"
 
 
-def _overlapped(overlaps: OverlapCoverage | None) -> Iterator[str]:
-    """Say how far races were looked for."""
+def _sampled(result: Conformance) -> Iterator[str]:
+    """Say how far the random runs went, and how far races were looked for."""
+    if (larger := result.larger) is not None and larger.runs:
+        sizes = " ".join(assignments(larger.reached))
+        yield f"the random runs took {counted(larger.steps, 'step')}" + f", up to {sizes}" * bool(
+            sizes
+        )
+    overlaps = result.overlaps
     if overlaps is not None and overlaps.cases:
         search, cases = overlaps.search, counted(overlaps.cases, "combination")
         runs = f"{counted(search.schedules, 'run')} ({search.different:,} different)"

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -10,7 +9,6 @@ from ...harness.adapter import Adapter
 from ...language.base.diagnostics import SpecErrors
 from ...language.cpython_fallback import NotCompiled, under_cpython
 from ...language.instance import Instance, instantiate
-from ...language.ir.bounds import bounds
 from ...support.errors import UsageError
 from ...traces.trace import Setting, stored
 from ..catalog.registry import Model
@@ -69,20 +67,6 @@ def _given(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Any]:
         needed = f"{model.spec.__name__} needs {what} {', '.join(missing)}"
         raise UsageError(f"{needed}: {options}")
     return given
-
-
-def size_parameters(model: Model, instance: Instance) -> list[str]:
-    """The node sets and the bounds among the parameters.
-
-    A bound is a number that a `within` reads, or that is called `max_...`. Other numbers, such as
-    the size of a quorum, belong to the protocol.
-    """
-    named = set(re.findall(r"(\w+)=-?\d", " ".join(bounds(instance.ir))))
-    return [
-        name
-        for name, one in model.parameters.items()
-        if one.kind == "nodes" or (one.kind == "int" and (name in named or name.startswith("max_")))
-    ]
 
 
 def without_flaws(model: Model, flawed: Instance) -> Instance:

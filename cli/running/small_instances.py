@@ -12,6 +12,7 @@ from ...checkers.errors import SpecProblem
 from ...checkers.result import SecondOpinion
 from ...checkers.specs.explorer.bfs.search import SearchEnd
 from ...language.base.diagnostics import SpecErrors
+from ...language.bound_parameters import bound_names
 from ...language.ir.capacity import CapacityLimitReached
 from ...support.errors import UsageError
 from ...support.limits import Deadline
@@ -19,7 +20,7 @@ from ...support.omissions import Omission, OmissionKind
 from ..catalog.manifest import ImplementationEntry
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings, assignments, resolve_settings, with_defaults
-from .instances import CORRECT, runnable, size_parameters
+from .instances import CORRECT, runnable
 from .second_opinion import confirmed, confirmed_instance
 
 _COMPARED = 100_000
@@ -66,7 +67,7 @@ class InstanceChooser:
         self.omissions = {x: OmissionKind.UNDRIVEN_INSTANCE.of(x) for x in map(_name, candidates)}
         if code.instance:
             named = self.given(candidates.pop(0))
-            sizes = size_parameters(self.model, named.explored.graph.instance)
+            sizes = self._sizes()
             options = self._values(named.settings, sizes)
             alike = [one for one in candidates if self._values(one, sizes) == options]
             found = [named, *self._small([] if single else alike)]
@@ -88,6 +89,17 @@ class InstanceChooser:
             settings = resolve_settings(self.model, instance=name, set_=given, flaws=flaws)
             found.setdefault(self._values(settings), settings)
         return list(found.values())
+
+    def _sizes(self) -> list[str]:
+        """The node sets and the bounds."""
+        is_bound, model = bound_names(self.model.spec).is_bound, self.model
+        names = {*model.parameters, *(name for one in model.instances for name in one.parameters)}
+        found = (model.parameters.get(name) or model.settable(name) for name in names)
+        return [
+            one.name
+            for one in found
+            if one and (one.kind == "nodes" or (one.kind == "int" and is_bound(one.name)))
+        ]
 
     def _values(self, settings: CheckSettings, without: Sequence[str] = ()) -> str:
         values = with_defaults(self.model, settings.parameters)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from typing import Any
@@ -16,10 +16,10 @@ from ....language.instance import Instance
 from ....support.limits import Deadline
 from ....support.omissions import INTERRUPTION, Omission, OmissionKind
 from ....support.plurals import counted
-from ....traces.trace import Outcome
+from ....traces.trace import Outcome, Setting
 from ..stages import CampaignCounts, CampaignStage
 from .engine import ConformanceOptions, ExploredInstance, TransitionTester
-from .result import Conformance, DivergenceGroup, OverlapCoverage
+from .result import Conformance, DivergenceGroup, LargerCoverage, OverlapCoverage
 from .timeouts import StopReason
 from .totals import total, total_overlaps
 
@@ -32,6 +32,15 @@ _SHARES = {
 """The weights by which the time that is left is divided among the stages that are left."""
 _UNLIMITED = 120.0  # seconds of a search through schedules, if the campaign has no limit
 _OF_TIME = OmissionKind.STOPPED, OmissionKind.CUT_RUNS
+
+
+@dataclass(frozen=True)
+class InstanceFamily:
+    """A spec in any size: its name in commands, its builder, and its claims (None: all)."""
+
+    model: str
+    make: Callable[[Mapping[str, Setting]], Instance]
+    properties: Collection[str] | None
 
 
 @dataclass(frozen=True)
@@ -48,15 +57,18 @@ class CampaignResult:
 
 
 def run_campaign(
-    instances: Sequence[ExploredInstance], adapter: Adapter, options: ConformanceOptions
+    instances: Sequence[ExploredInstance],
+    adapter: Adapter,
+    options: ConformanceOptions,
+    family: InstanceFamily | None = None,
 ) -> CampaignResult:
     """Run the stages in instances that are given smallest first, until one finds a divergence.
 
     The verdict needs every transition of the named instance, or else of the smallest. All other
-    work that does not fit into the time limit is a doubt.
+    work that does not fit into the time limit is a doubt. Larger instances need a `family`.
     """
     spent = min(sum(one.seconds for one in instances), (options.time_limit or math.inf) / 2)
-    campaign = _Campaign(adapter, options, Deadline(options.time_limit, spent))
+    campaign = _Campaign(adapter, options, family, Deadline(options.time_limit, spent))
     compared = ComparedVariableCounts()
     campaign.testers += [TransitionTester(one, adapter, options, compared) for one in instances]
     try:
@@ -81,12 +93,15 @@ class _Finding:
 class _Campaign:
     adapter: Adapter
     options: ConformanceOptions
+    family: InstanceFamily | None
     deadline: Deadline
     testers: list[TransitionTester] = field(default_factory=list)
     counts: CampaignCounts = field(default_factory=CampaignCounts.configured)
 
     ran: list[CampaignStage] = field(default_factory=list)
     finding: _Finding | None = None
+    larger: LargerCoverage | None = None
+    tears: int = 0
     overlaps: list[OverlapCoverage] = field(default_factory=list)
     reasons: list[str] = field(default_factory=list)
     omissions: list[Omission] = field(default_factory=list)
@@ -94,6 +109,8 @@ class _Campaign:
     def run(self) -> None:
         """Run the stages. Time that is left goes to the transitions that are left."""
         work: dict[CampaignStage, Callable[[Deadline], None]] = {}
+        if self.family is not None:
+            work[CampaignStage.LARGER] = self._run_larger
         if self.adapter.control is Control.SCHEDULED and self.testers[0].instance.spec is not None:
             work[CampaignStage.OVERLAPS] = self._overlap
         later = [one for one in work if one in self.options.stages]
@@ -143,6 +160,39 @@ class _Campaign:
         for tester in unstarted if begun else ():
             name, why = tester.explored.name, tester.done.failures[0].reason
             self.omissions.append(OmissionKind.UNSTARTED_INSTANCE.of(name, why))
+
+    def _run_larger(self, deadline: Deadline) -> None:
+        from .larger import run_larger
+
+        options, family = self.options, self.family
+        assert family is not None
+        found = run_larger(
+            family.make,
+            [one.parameters for one in self.testers],
+            self.adapter,
+            options.flaws,
+            runs=self.counts.runs,
+            deadline=deadline,
+            seed=options.seed,
+            workers=options.workers,
+            progress=options.progress,
+            step_limit=options.step_limit,
+            properties=family.properties,
+            model=family.model,
+        )
+        sizes = found.reached, found.node_sets
+        self.larger = LargerCoverage(found.runs, found.steps, *sizes, found.actions)
+        self.tears = found.tears
+        self.testers[0].compared.add(found.compared)
+        self.omissions += [one for one in found.omissions if one.kind is not OmissionKind.STOPPED]
+        if INTERRUPTION in found.omissions:
+            self.reasons.append(str(INTERRUPTION))
+        elif not found.is_complete:
+            self.omissions.append(OmissionKind.CUT_SHORT.of("runs in larger instances"))
+        if found.finding is not None:
+            given = found.finding.group.trace.meta.parameters.items()
+            nearest = max(self.testers, key=lambda one: len(one.parameters.items() & given))
+            self.finding = _Finding(CampaignStage.LARGER, nearest.explored, *found.finding)
 
     def _overlap(self, deadline: Deadline) -> None:
         from .overlap.running import OverlapTester
@@ -228,6 +278,8 @@ class _Campaign:
         result = replace(
             result,
             reasons=tuple(dict.fromkeys(reasons)),
+            larger=self.larger,
+            tears=result.tears + self.tears,
             overlaps=overlaps,
             stages=tuple(self.ran),
             failed_stage=CampaignStage.TRANSITIONS if failed else None,

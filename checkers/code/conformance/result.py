@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 _REMARKED = (
     OmissionKind.UNSCHEDULED,
     OmissionKind.UNSTARTED_INSTANCE,
+    OmissionKind.FIXED_SIZE,
     OmissionKind.UNCALLED_FUNCTION,
 )
 
@@ -124,6 +125,26 @@ class OverlapCoverage:
 
 
 @dataclass(frozen=True)
+class LargerCoverage:
+    """The random runs in larger instances.
+
+    `reached` has the highest value of each parameter that was raised, and `node_sets` names those
+    that count nodes. `actions` counts the steps of each action on which the code agreed.
+    """
+
+    runs: int
+    steps: int
+    reached: Mapping[str, int]
+    node_sets: tuple[str, ...]
+    actions: Mapping[str, int]
+
+    def __str__(self) -> str:
+        nodes = " and ".join(f"{self.reached[name]} {name}" for name in self.node_sets)
+        bounds = ", ".join(f"{name}={value}" for name, value in self.reached.items())
+        return counted(self.runs, "run") + f" with up to {nodes or bounds}" * bool(bounds)
+
+
+@dataclass(frozen=True)
 class DrivenInstance:
     """An instance of a campaign: the size of its graph, and the edges on which the code agreed."""
 
@@ -162,6 +183,7 @@ class Conformance:
     15. `stages` are those that ran, and `failed_stage` is the one that has the divergences.
     16. `left_out` has the limits and doubts of the campaign, such as work that was cut short.
     17. `never_ran` has the functions of the implementation that no stage has called.
+    18. `larger` is None unless that stage ran.
     """
 
     cover: CoverageGoal
@@ -198,6 +220,7 @@ class Conformance:
     failed_stage: CampaignStage | None = None
     left_out: tuple[Omission, ...] = ()
     never_ran: tuple[SourceLine, ...] = ()
+    larger: LargerCoverage | None = None
     early: tuple[str, ...] = ()
 
     @property
@@ -206,6 +229,7 @@ class Conformance:
         schedules = self.overlaps.search.schedules if self.overlaps else 0
         parts = [
             (self.driven, counted(self.driven, "transition")),
+            (self.larger and self.larger.runs, str(self.larger)),
             (self.tears, counted(self.tears, "crash inside a step", "crashes inside steps")),
             (schedules, counted(schedules, "schedule")),
         ]
@@ -243,8 +267,9 @@ class Conformance:
         for effect in self.overlooked:
             is_all = effect == ALL_EFFECTS
             yield OmissionKind.EFFECTS.of() if is_all else OmissionKind.UNCOMPARED_EFFECT.of(effect)
-        undriven = (name for name, (driven, _) in self.actions.items() if not driven)
-        if CampaignStage.TRANSITIONS in self.stages:
+        taken = self.larger.actions if self.larger else {}
+        undriven = (n for n, (driven, _) in self.actions.items() if not (driven or taken.get(n)))
+        if {CampaignStage.TRANSITIONS, CampaignStage.LARGER}.intersection(self.stages):
             yield from OmissionKind.UNDRIVEN_ACTION.each(undriven)
         yield from OmissionKind.PARTIAL_REFUSAL.each(self.halfway)
         yield from pending_work(self.pending)
