@@ -49,9 +49,9 @@ class Watching(Adapter):
 """
     against = f"{write(tmp_path, 'watching.py', source)}:Watching"
     ran = quorate("conform", lock, "--against", against, "--json", "out.json")
-    verdict, pending, _, _, limits, *_ = ran.out.splitlines()
+    verdict, pending, *_ = ran.out.splitlines()
     assert verdict.startswith("conforms")
-    assert "races: steps never overlapped" in limits
+    assert "races: steps never overlapped" in " ".join(ran.out.split())
     assert pending.startswith("doubt: still pending at the end of a step: task watch (watching.py:")
     document = json.loads(Path("out.json").read_text())
     assert document["steps_overlapped"] is False
