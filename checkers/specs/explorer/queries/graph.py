@@ -7,13 +7,12 @@ are computed on demand.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
-from functools import cached_property
+from functools import cached_property, lru_cache
 
 import numpy as np
-from numpy.typing import NDArray
 
 from .....language.instance import Instance
 from .....language.ir.nodes import TrapKind
@@ -29,6 +28,7 @@ from .labelled import LabelledStepper
 from .visited import plain_search
 
 _PART = 1 << 12  # states that are expanded before their successors are looked up
+_BLOCK = 16  # states that are expanded together for their labels: one alone costs half as much
 
 
 @dataclass(frozen=True)
@@ -82,7 +82,19 @@ class StateGraph:
         start, end = self.first[number], self.first[number + 1]
         if start == end:
             return []
-        return self._expansion.labels(self._rows[number], self.action[start:end].tolist())
+        labelled = self._expansion.labelled
+        if labelled is None:
+            steps = self._expansion.evaluator.successors(self.state(number))
+            return [step.label for step in steps]
+        base = self.first[block := number - number % _BLOCK]
+        successors = self._successors(block)[start - base : end - base].tolist()
+        return list(map(labelled.label, self.action[start:end].tolist(), successors))
+
+    @cached_property
+    def _successors(self) -> Callable[[int], Rows]:
+        """The successors of the block of states that begins at a number."""
+        expand, rows = self._expansion, self._rows[: self.expanded]
+        return lru_cache(_PART // _BLOCK)(lambda first: expand(rows[first : first + _BLOCK])[0])
 
     def noted(self, native: NativeSpec) -> Iterator[Rows]:
         """All steps once more, some at a time, as code takes them that notes something of each.
@@ -167,22 +179,13 @@ class _EdgeEnumerator:
 
     def __init__(self, compiled: CompiledCheck, labelled: LabelledStepper | None) -> None:
         self.compiled = compiled
-        self._labelled = labelled
+        self.labelled = labelled
         self._expand = StateExpander(labelled.native if labelled else compiled.native)
-        self._evaluator = compiled.instance.evaluator()
+        self.evaluator = compiled.instance.evaluator()
 
     def __call__(self, rows: Rows) -> tuple[Rows, Numbers]:
         """The successors of states, one state after another, and how many each action has."""
         return self._expand(rows)
-
-    def labels(self, row: NDArray[np.uint64], actions: Sequence[int]) -> list[Label]:
-        """The labels of the steps out of a state, whose actions are known."""
-        if self._labelled is None:
-            steps = self._evaluator.successors(self.compiled.unpack(row.tolist()))
-            return [step.label for step in steps]
-        successors, _ = self(row[np.newaxis])
-        both = zip(actions, successors.tolist(), strict=True)
-        return [self._labelled.label(action, words) for action, words in both]
 
 
 class _StateNumbering:

@@ -26,6 +26,8 @@ from .layout import (
     ValueLayout,
 )
 
+_KEPT = 1 << 14  # decoded values
+
 
 class StateCodec:
     """Packs and unpacks states; the values are those of the universe."""
@@ -63,6 +65,8 @@ class ValuePacker:
         self._names = {made: name for name, made in universe.records.items()}
         self._domains: dict[types.Type, list[Value]] = {}
         self._ranks: dict[types.Type, dict[Value, int]] = {}
+        self._known: dict[tuple[int, ...], tuple[Value, ValueLayout]] = {}
+        """Values by the `id` of their layout, which is kept alive here, and their words."""
 
     def _domain(self, kind: types.Type) -> list[Value]:
         """All values of a small type, in canonical order."""
@@ -192,13 +196,19 @@ class ValuePacker:
                 return self._scalar(layout, code)
             case NullableLayout(inner=inner):
                 return None if code == 0 else self.value(inner, code - 1)
-            case BitLayout():
-                return self._members(layout, code)
-            case StructLayout() | ArrayLayout():
+            case BitLayout() | StructLayout() | ArrayLayout():
                 return self._wide(layout, [code])
         raise AssertionError(layout)
 
     def _wide(self, layout: ValueLayout, words: Sequence[int]) -> Value:
+        """The value of words. States share most of their parts, so those are decoded once."""
+        if (known := self._known.get(key := (id(layout), *words))) is None:
+            if len(self._known) >= _KEPT:
+                self._known.clear()
+            known = self._known[key] = self._decoded(layout, words), layout
+        return known[0]
+
+    def _decoded(self, layout: ValueLayout, words: Sequence[int]) -> Value:
         match layout:
             case BitLayout():
                 mask = sum(word << (WORD * index) for index, word in enumerate(words))
