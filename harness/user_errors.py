@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import inspect
+import os
 import sys
 import sysconfig
 import traceback
@@ -15,9 +16,11 @@ from typing import Any
 from ..language import Spec
 from .adapter import AnyAdapter, Control
 
-_CALLERS = [Path(__file__).with_name(one) for one in ("coroutines", "lockstep", "event_loop")]
-"""Places whose frames only forward an adapter's exceptions."""
 _OURS = Path(__file__).parents[1]
+_PACKAGES = tuple(f"{mark.parent}/" for mark in _OURS.glob("*/py.typed"))
+_CALLERS = tuple(f"{_OURS}/harness/{one}/" for one in ("coroutines", "lockstep", "event_loop"))
+"""Places whose frames only forward an adapter's exceptions."""
+_PYTHON = f"{sysconfig.get_path('stdlib')}/"
 _INSTALLED = {"site-packages", "dist-packages", f"{sys.implementation.cache_tag}-{sys.platform}"}
 """Folders of libraries. The last has the releases that Quorate itself installs."""
 
@@ -129,21 +132,20 @@ def place(file: str, line: int | None) -> str:
 @cache
 def is_users(file: str) -> bool:
     """Return False for a file of the standard library, or one that only calls adapters."""
-    path = Path(file)
-    if file.startswith("<frozen") or any(map(path.is_relative_to, _CALLERS)):
+    if file.startswith(("<frozen", *_CALLERS)):
         return False
-    installed = not {"site-packages", "dist-packages"}.isdisjoint(path.parts)
-    return installed or not path.is_relative_to(sysconfig.get_path("stdlib"))
+    installed = not {"site-packages", "dist-packages"}.isdisjoint(file.split("/"))
+    return installed or not file.startswith(_PYTHON)
 
 
 @cache
 def is_own(file: str) -> bool:
     """True for a file of the program itself: not Python's, an installed library's, or ours."""
-    return is_foreign(file) and _INSTALLED.isdisjoint(Path(file).parts)
+    return is_foreign(file) and _INSTALLED.isdisjoint(file.split("/"))
 
 
 @cache
 def is_foreign(file: str) -> bool:
     """True for a file of the program or of an installed library: not Python's, and not ours."""
-    ours = any(Path(file).is_relative_to(mark.parent) for mark in _OURS.glob("*/py.typed"))
-    return is_users(file) and not (ours or Path(file).parent == _OURS or file.startswith("<"))
+    is_ours = file.startswith(_PACKAGES) or os.path.dirname(file) == str(_OURS)
+    return is_users(file) and not (is_ours or file.startswith("<"))

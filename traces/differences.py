@@ -7,12 +7,14 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from ..language.cpython.views import ObjectView, as_viewed
-from ..language.values.core import FrozenBag, Value
-from ..language.values.frozen_dicts import OrderedItems
+from ..language.values.core import FrozenBag, FrozenMap, Value
+from ..language.values.frozen_dicts import BoxedDict, FrozenDict, OrderedItems, SparseDict
 from ..language.values.mutable_records import original_class
 from ..language.values.tuples import is_row
 from .formatting import FEW, record_fields, record_name, show, sorted_values
 from .partial_states import IGNORE, AnyOf, Named
+
+_PLAIN_MAPS = {dict, FrozenMap, FrozenDict, BoxedDict, SparseDict}  # no bags, and no order
 
 
 @dataclass(frozen=True)
@@ -72,8 +74,22 @@ def differences(left: Value, right: Value, field: str) -> Iterator[FieldDiff]:
 
 def state_differences(left: Named, right: Named) -> tuple[FieldDiff, ...]:
     """The fields in which two states differ; a variable that `right` leaves out is not compared."""
-    found = (differences(value, right.get(name, IGNORE), name) for name, value in left.items())
-    return tuple(one for some in found for one in some)
+    found: list[FieldDiff] = []
+    for name, value in left.items():
+        if (theirs := right.get(name, IGNORE)) is not IGNORE and not is_same(value, theirs):
+            found += differences(value, theirs, name)
+    return tuple(found)
+
+
+def is_same(left: Value, right: Value) -> bool:
+    """True if two values are equal, but for lists in place of tuples: a quick `differences`."""
+    if left == right:
+        return True
+    if type(right) is list:
+        return type(left) is tuple and len(left) == len(right) and all(map(is_same, left, right))
+    if type(right) is dict and type(left) in _PLAIN_MAPS and len(left) == len(right):
+        return all(is_same(value, right.get(key, IGNORE)) for key, value in left.items())
+    return False
 
 
 def first_text(value: object) -> str | None:

@@ -109,7 +109,7 @@ class AsyncCaller:
     def result(self, function: Callable[[], Any]) -> Any:
         """Call a function and return its result, awaited if necessary."""
         found = function()
-        if found is not None and inspect.isawaitable(found):
+        if found is not None and type(found) is not dict and inspect.isawaitable(found):
             found = self._run(_finished(found))
         _require_awaited()
         return found

@@ -12,6 +12,7 @@ import weakref
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import Context
+from dataclasses import dataclass
 from select import POLLIN, POLLOUT
 from typing import Any
 
@@ -37,13 +38,24 @@ from .sockets import FIRST_FD, SimulatedNetwork, SimulatedSocket
 _TURN = 10e-6
 """The time of a turn. It is added in hundreds, and only to a loop that does not rest."""
 _SPINNING = 2000  # turns
+PATIENCE = 600.0
+"""Virtual seconds after which a step counts as blocked, unless a longer timer is running."""
+
+
+@dataclass(eq=False, slots=True)
+class _Idler:
+    """A call of `SimulatedLoop.idle`. `limit` is set once its task is seen to wait."""
+
+    future: asyncio.Future[None]
+    task: asyncio.Task[Any] | None
+    limit: float = 0.0
 
 
 class DeterministicTask(asyncio.Task[Any]):
     """A task with a name and a hash that are the same in every run."""
 
     label: str
-    number: int
+    number: int = 0
     group: TaskGroup | None = None
 
     def __hash__(self) -> int:
@@ -86,6 +98,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
     _ready: Any
     _scheduled: list[asyncio.TimerHandle]
     _stopping: bool
+    _asyncgens: Any
 
     def __init__(self, chooser: DelayChooser) -> None:
         self.scheduler = Scheduler(chooser)
@@ -99,7 +112,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.durations: dict[float, None] = {}
         """The times for which timers were set."""
         self.before_turn: Callable[[], None] | None = None
-        self._idlers: list[asyncio.Future[None]] = []
+        self._idlers: list[_Idler] = []
         self.hidden: object = None
         """A task that only drives the program, and is left out of tables."""
         self.parks = False
@@ -127,11 +140,12 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         scheduler.since += 1
         if not self._restless % 100:
             scheduler.now += 100 * _TURN
-            while self._idlers and not self._restless % _SPINNING:
-                self._wake_idler()
+            while not self._restless % _SPINNING and self._wake_idler(scheduler.now):
+                pass
         if self.before_turn is not None:
             self.before_turn()
-        self._decide(f"{scheduler.last} +{scheduler.since}", timer=False)
+        if not scheduler.fault_free:
+            self._decide(f"{scheduler.last} +{scheduler.since}", timer=False)
         while True:
             scheduler.complete()
             timer = self._scheduled[0] if self._scheduled else None
@@ -145,26 +159,45 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             found = ready() if self.network.stirred else []
             if found or fires or self._ready or self._stopping:
                 return found
-            if self._idlers and scheduler.wake_at == math.inf:
-                self._wake_idler()
+            when = math.inf if timer is None else timer.when()
+            if self._idlers and scheduler.wake_at == math.inf and self._wake_idler(when):
                 return []
             self._restless *= scheduler.wake_at <= scheduler.now
             try:
-                scheduler.advance(math.inf if timer is None else timer.when())
+                scheduler.advance(when)
             except Deadlocked:
                 if not gc.collect(1):  # a finalizer may yet release something
                     raise
 
-    def idle(self) -> asyncio.Future[None]:
-        """A future that is done once only a timer can change anything, or the loop only spins."""
-        self._idlers.append(self.create_future())
-        self._restless = 0
-        return self._idlers[-1]
+    def idle(self, task: asyncio.Task[Any] | None = None) -> asyncio.Future[None]:
+        """A future that is done once only a timer can change anything, or the loop only spins.
 
-    def _wake_idler(self) -> None:
+        With a task, timers fire until it is done, or has waited longer than `PATIENCE`.
+        """
+        self._idlers.append(idler := _Idler(asyncio.Future(loop=self), task))
+        self._restless = 0
+        return idler.future
+
+    def _wake_idler(self, next_timer: float) -> bool:
         """Wake only one: what it goes on to do ends the idleness that the others wait for."""
-        if not (idler := self._idlers.pop()).done():
-            idler.set_result(None)
+        for idler in reversed(self._idlers):
+            if idler.task is not None and not idler.task.done():
+                idler.limit = idler.limit or self.patience_limit()
+                if next_timer < idler.limit:
+                    continue
+            self._idlers.remove(idler)
+            if not idler.future.done():
+                idler.future.set_result(None)
+            return True
+        return False
+
+    def patience_limit(self) -> float:
+        """The time at which a task that waits now counts as blocked."""
+        return max(self.scheduler.now + PATIENCE, max(self.deadlines(), default=0) + 1)
+
+    def is_resting(self) -> bool:
+        """True if nothing is under way: what waits now will wait until it is called."""
+        return not (self._ready or self.scheduler.is_busy or self.deadlines())
 
     def _decide(self, key: str, *, timer: bool) -> None:
         scheduler = self.scheduler
@@ -194,6 +227,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
 
     def deadlines(self, group: TaskGroup | None = None) -> list[float]:
         """The times at which timers fire: all, or those that a group has set."""
+        if not self._scheduled:
+            return []
         last, timers = self.scheduler.now + NEVER, list[Any](self._scheduled)
         timers = [one for one in timers if group is None or one._context.get(TASK_GROUP) is group]
         return [one.when() for one in timers if not one.cancelled() and one.when() < last]
@@ -230,10 +265,14 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         task.label = self.scheduler.numbered(f"{function}#")
         options["name"] = options.get("name") or f"Task-{task.number}"
         DeterministicTask.__init__(task, self.faults.hosted(coro, task.label), loop=self, **options)
-        task.add_done_callback(self._ended, context=Context())
-        self.tasks[task] = None
+        self.adopt(task)
         self.faults.started(task, options.get("context"))
         return task
+
+    def adopt(self, task: DeterministicTask) -> None:
+        """Count a task among `tasks` until it is done."""
+        task.add_done_callback(self._ended, context=Context())
+        self.tasks[task] = None
 
     def _ended(self, task: Any) -> None:
         """Let go of a task as asyncio does, so that what it holds is freed."""
@@ -283,7 +322,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
 
     def find_unretrieved(self) -> None:
         """End the run for a task whose exception nobody read, or whose assertion was dropped."""
-        for task in [*self._failed, *filter(_has_raised, self.tasks)]:
+        for task in [*(self._failed or ()), *filter(_has_raised, self.tasks)]:
             if task.group is not None and task.group.held:  # its parent has had no chance to ask
                 continue
             unread, error = getattr(task, "_log_traceback", False), task.exception()
@@ -301,6 +340,10 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         mine = mine or {name: at for name, at in lines.items() if innermost_line(at) != IN_PYTHON}
         tasks = [f"{name} ({innermost_line(found)})" for name, found in mine.items()]
         return [*tasks, *self.threads.waiting()]
+
+    def has_leftovers(self) -> bool:
+        """True if `cancel_all` has anything to wind up."""
+        return bool(self._asyncgens or self.threads.jobs) or not all(t.done() for t in self.tasks)
 
     async def cancel_all(self) -> None:
         """Wind up as `asyncio.run` does."""

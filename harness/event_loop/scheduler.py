@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import math
 import threading
-from collections import Counter
 from collections.abc import Callable, Hashable
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from enum import Enum
+from functools import cached_property
 from operator import attrgetter
 from random import Random
 from typing import Any, NoReturn
@@ -133,7 +133,6 @@ class Scheduler:
     def __init__(self, chooser: DelayChooser) -> None:
         self.chooser = chooser
         self.now = self.began = float(chooser.schedule.monotonic)
-        self.entropy = Random(f"{chooser.schedule.seed} {chooser.schedule.wall}")
         self.ending: AbortReason | None = None
         self.taken: list[tuple[ScheduleDecision, str]] = []
         """The decisions so far, each with a description."""
@@ -153,7 +152,17 @@ class Scheduler:
         self.wake_at = math.inf
         """The time at which the next event completes, as of the last pass."""
         self._fresh: list[PendingEvent] = []
-        self._counts: Counter[str] = Counter()
+        self._counts: dict[str, int] = {}
+
+    @cached_property
+    def entropy(self) -> Random:
+        """The source of `os.urandom`, and of the seeds that the program does not give."""
+        return Random(f"{self.chooser.schedule.seed} {self.chooser.schedule.wall}")
+
+    @property
+    def is_busy(self) -> bool:
+        """True if an event is under way, or a thread sleeps."""
+        return bool(self._fresh or self.pending) or self.wake_at < math.inf
 
     def time(self) -> float:
         """Read the monotonic clock."""
@@ -162,8 +171,8 @@ class Scheduler:
 
     def numbered(self, name: str) -> str:
         """The name with the number of times that it was asked for."""
-        self._counts[name] += 1
-        return f"{name}{self._counts[name]}"
+        count = self._counts[name] = self._counts.get(name, 0) + 1
+        return f"{name}{count}"
 
     def issue(self, event: PendingEvent) -> None:
         """Begin an event. It completes in the next pass at the earliest."""

@@ -5,11 +5,15 @@ from __future__ import annotations
 import asyncio
 import inspect
 from collections.abc import Collection, Coroutine, Mapping
+from contextlib import suppress
 from contextvars import copy_context
 from copy import deepcopy
-from typing import Any
+from enum import Enum
+from typing import Any, cast
 
+from ...language.cpython.library import is_frozen
 from ...language.declare.processes import ProcessStep
+from ...language.values.core import Node
 from ...language.values.labels import Label
 from ...traces.differences import state_differences
 from ...traces.formatting import show
@@ -17,24 +21,24 @@ from ...traces.partial_states import Named
 from ...traces.trace import Setting
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused
 from .frames import await_stack, innermost_line
+from .loop import PATIENCE as PATIENCE
 from .loop import SimulatedLoop
 from .scheduler import TASK_GROUP, TaskGroup
 
-PATIENCE = 600.0
-"""Virtual seconds after which a step counts as blocked, unless a longer timer is running."""
 LATE = 2.0
 """Virtual seconds for which work is watched that goes on after a step has answered."""
+_ATOMS = {int, bool, str, float, bytes, type(None), Node}
 
 
 class SessionDriver:
     """Calls the methods of one session, and knows when all that they caused has been done.
 
     `early` has the actions whose work was done only some time after they had answered. If the last
-    step never came to agree, `disagreed` is the state right after it.
+    step has read the state, `seen` is the one that agreed, or else the one right after the step.
     """
 
     session: Any = None
-    disagreed: Named | None = None
+    seen: Named | None = None
 
     def __init__(self, loop: SimulatedLoop) -> None:
         self.loop = loop
@@ -44,7 +48,8 @@ class SessionDriver:
         self, adapter: AnyAdapter, parameters: Mapping[str, Setting], flaws: tuple[str, ...]
     ) -> None:
         """Make the session."""
-        self.session = await _result(adapter.start(dict(parameters), flaws))
+        made: Any = adapter.start(dict(parameters), flaws)
+        self.session = await made if _is_awaitable(made) else made
 
     def has(self, method: str) -> bool:
         """True if the session has a method."""
@@ -52,7 +57,8 @@ class SessionDriver:
 
     async def call(self, method: str, *args: Any) -> Any:
         """Call a method of the session."""
-        return await _result(getattr(self.session, method)(*args))
+        found = getattr(self.session, method)(*args)
+        return await found if _is_awaitable(found) else found
 
     async def begin(self, initial: Named) -> None:
         """Put the session into its initial state."""
@@ -68,7 +74,7 @@ class SessionDriver:
     async def shown(self) -> Named:
         """The state, in a copy that the code cannot change."""
         found: Named = await self.call("project")
-        return deepcopy(dict(found)) if isinstance(found, Mapping) else found
+        return cast(Named, _snapshot(dict(found))) if isinstance(found, Mapping) else found
 
     async def settle(self) -> bool:
         """Wait until the loop is idle, and the session `quiet`. Return True if that took time.
@@ -76,6 +82,9 @@ class SessionDriver:
         Several tasks may do so at once.
         """
         await self.loop.idle()
+        return await self._until_quiet()
+
+    async def _until_quiet(self) -> bool:
         limit, waited = self.loop.time() + PATIENCE, False
         while self.has("quiet") and not await self.call("quiet"):
             if not await self.next_timer(limit):
@@ -88,13 +97,14 @@ class SessionDriver:
         limit = self.loop.scheduler.now + LATE
         if min(self.loop.deadlines(), default=limit) >= limit:
             return False
-        if not differs(expected, first := await self.shown()):
+        self.seen = await self.shown()
+        if not differs(expected, self.seen):
             return False
         while await self.next_timer(limit):
             await self.settle()
-            if not differs(expected, await self.shown()):
+            if not differs(expected, shown := await self.shown()):
+                self.seen = shown
                 return True
-        self.disagreed = first
         return False
 
     async def next_timer(self, limit: float) -> bool:
@@ -130,24 +140,23 @@ class SessionDriver:
         """Wait until tasks are done or blocked, or one has raised."""
         await self.loop.idle()
         if not all(one.done() for one in tasks):
-            far = max(self.loop.deadlines(), default=0) - self.loop.time()
-            seconds = max(PATIENCE, far + 1)
+            seconds = self.loop.patience_limit() - self.loop.time()
             await asyncio.wait(tasks, timeout=seconds, return_when=asyncio.FIRST_EXCEPTION)
 
     async def step(self, label: Label, before: Named, after: Named) -> Any:
         """Take a step by itself. One that blocks is refused, and one that is late may catch up."""
-        self.disagreed = None
+        self.seen = None
         task = self.spawn(self.call("apply", label, dict(before), dict(after)), label.action)
-        await self.finished([task])
+        await self.loop.idle(task)
         if not task.done():
             line = innermost_line(await_stack(task.get_coro()))
             task.cancel()
             await self.loop.idle()
             raise StepRefused(f"it waits for ever ({line})")
         result = task.result()
-        waited = await self.settle()
+        waited = await self._until_quiet()
         # A step that must change nothing has no work to finish: time would only undo a mistake.
-        if (before != after and await self.catch_up(after)) or waited:
+        if (self.loop.deadlines() and before != after and await self.catch_up(after)) or waited:
             self.early.add(label.action)
         return result
 
@@ -162,5 +171,23 @@ def process_name(move: ProcessStep) -> str:
     return f"{move.process.name}({', '.join(map(show, move.arguments))})"
 
 
-async def _result(found: Any) -> Any:
-    return await found if inspect.isawaitable(found) else found
+def _is_awaitable(found: Any) -> bool:
+    return found is not None and type(found) is not dict and inspect.isawaitable(found)
+
+
+def _snapshot(value: Any) -> Any:
+    """A quick `deepcopy`. It shares the keys of dicts, and frozen records that can be hashed."""
+    kind = type(value)
+    if kind is dict:
+        copied = value.copy()
+        for key, one in value.items():
+            if type(one) not in _ATOMS:
+                copied[key] = _snapshot(one)
+        return copied
+    if kind in (list, tuple, set, frozenset):
+        return kind([one if type(one) in _ATOMS else _snapshot(one) for one in value])
+    if isinstance(value, (tuple, Node, Enum)) or is_frozen(kind):
+        with suppress(TypeError):
+            hash(value)
+            return value
+    return deepcopy(value)

@@ -8,10 +8,12 @@ from dataclasses import dataclass, field
 
 from ...language.values.core import Value
 from ...support.omissions import Omission, OmissionKind
-from ...traces.differences import FieldDiff, differences, state_differences
+from ...traces.differences import FieldDiff, differences, is_same, state_differences
 from ...traces.formatting import record_fields, show
 from ...traces.partial_states import IGNORE, AnyOf, Named
 from ..coroutines.background import listed
+
+_NOTHING = frozenset[str]()
 
 
 @dataclass
@@ -47,7 +49,8 @@ class ComparedVariableCounts:
 
     def note_step(self, before: Named, after: Named, shown: Named) -> None:
         """Take note of a step after which the states agree."""
-        self.stepped.update(n for n in shown.keys() - self.stepped if shows_anything(shown[n]))
+        if new := shown.keys() - self.stepped:
+            self.stepped.update(name for name in new if shows_anything(shown[name]))
         if not self.moved and before != after:
             self.changed, self.moved = True, bool(state_differences(before, shown))
 
@@ -63,8 +66,8 @@ class ComparedVariableCounts:
             theirs = shown.get(name, IGNORE)
             if theirs is IGNORE:
                 continue
-            if value == theirs:
-                self._note(name, frozenset())
+            if is_same(value, theirs):
+                self.times[name], self.hidden[name] = self.times.get(name, 0) + 1, _NOTHING
                 continue
             found += differences(value, theirs, name)
             if shows_anything(theirs):

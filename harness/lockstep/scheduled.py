@@ -26,7 +26,7 @@ from ...traces.partial_states import Named
 from ...traces.trace import Setting
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused
 from ..event_loop.intercepting import intercepting
-from ..event_loop.loop import SimulatedLoop
+from ..event_loop.loop import DeterministicTask, SimulatedLoop
 from ..event_loop.schedule import Schedule
 from ..event_loop.scheduler import AbortKind, Deadlocked, DelayChooser, RunAborted, TaskGroup
 from ..event_loop.sessions import LATE, PATIENCE, SessionDriver, differs, process_name
@@ -60,41 +60,70 @@ class _ReplayAttempt:
     is_cut: bool = False
     """True if a process was given up on that might still have come to agree."""
 
+    is_resting: bool = False
+    """True if nothing was under way at the end of the last call."""
+
     def __post_init__(self) -> None:
-        self.driver, self.loop.parks = SessionDriver(self.loop), True
-        self._chance = random.Random(0).getstate()
+        """Give the session a state of `random` that is the same in every run."""
+        self.driver, self.loop.scheduler.fault_free = SessionDriver(self.loop), True
+        self._outer_random = random.getstate()
+        random.seed(0)
 
     def run(self, work: Callable[[], Awaitable[T]]) -> T:
-        """Run the loop until some work is done. It has a state of `random` to itself."""
+        """Run the loop until some work is done."""
+        loop, self.is_resting, self.driver.seen = self.loop, False, None
 
         async def working() -> T:
-            return await work()
+            try:
+                return await work()
+            finally:
+                if task not in loop.tasks:  # One that was given up may end in a later call.
+                    self.is_resting = loop.is_resting()
+                    loop.stop()
 
-        loop, outer = self.loop, random.getstate()
-        random.setstate(self._chance)
+        # The loop learns of this task only if it is left over: its bookkeeping is costly.
+        task = DeterministicTask(working(), loop=loop)
+        task.label = "the adapter"
         try:
-            with loop.entered():
-                task = self.driver.spawn(working(), "the adapter")
-                with suppress(RunAborted):
-                    loop.run_until_complete(task)
-                    loop.find_unretrieved()
+            with loop.entered(), suppress(RunAborted):
+                try:
+                    loop.run_forever()
+                finally:
+                    if not task.done():
+                        loop.adopt(task)
+                task.result()
+                loop.find_unretrieved()
         except Deadlocked:
             raise NondeterministicStep(f"it waits for ever{self.driver.pending()}") from None
-        finally:
-            self._chance = random.getstate()
-            random.setstate(outer)
         ending, loop.scheduler.ending = loop.scheduler.ending, None
         if ending is None:
             return task.result()  # type: ignore[no-any-return]
         failure = UnhandledTaskError if ending.kind is AbortKind.RAISED else NondeterministicStep
         raise failure(ending.text)
 
+    async def begin(self, initial: Named) -> None:
+        """Put the session into its initial state, and read it."""
+        await self.driver.begin(initial)
+        await self.look()
+
+    async def step(self, label: Label, before: Named, after: Named) -> None:
+        """Take a step that is no process's, and read the state."""
+        await self.driver.step(label, before, after)
+        await self.look()
+
+    async def look(self) -> None:
+        """Have the state in `driver.seen`. If no code can run, it needs no copy."""
+        if (driver := self.driver).seen is None:
+            driver.seen = await (
+                driver.call("project") if self.loop.is_resting() else driver.shown()
+            )
+
     async def steer(self, step: _ReplayedSpecStep, extra: int) -> bool:
         """Take a step of a process, and then `extra` moves; False if the states do not agree."""
         assert step.move is not None
         key, driver = (step.move.process.name, step.move.arguments), self.driver
         if key not in self.processes:
-            group = TaskGroup(process_name(step.move), held=True)
+            group, self.loop.parks = TaskGroup(process_name(step.move), held=True), True
             self.processes[key] = group, driver.spawn(driver.process(*key), group.name, group)
             await self.loop.idle()
         (group, task), limit = self.processes[key], self.loop.time() + PATIENCE
@@ -175,7 +204,8 @@ class _ReplayAttempt:
         self.let_go()
         for _, task in self.processes.values():
             task.cancel()
-        await self.loop.idle()
+        if self.processes:
+            await self.loop.idle()
         await self.driver.close()
 
     def close(self) -> None:
@@ -183,9 +213,13 @@ class _ReplayAttempt:
         try:
             self.run(self.wind_up)
         finally:
-            with suppress(NondeterministicStep):
-                self.run(self.loop.cancel_all)
-            self.loop.close()
+            try:
+                if not self.is_resting or self.loop.has_leftovers():
+                    with suppress(NondeterministicStep):
+                        self.run(self.loop.cancel_all)
+            finally:
+                self.loop.close()
+                random.setstate(self._outer_random)
 
 
 class ScheduledSession:
@@ -226,13 +260,12 @@ class ScheduledSession:
     def begin(self, initial: Named) -> None:
         """See `TakesInitialState`."""
         self._initial = initial
-        self._now.run(partial(self._now.driver.begin, initial))
+        self._now.run(partial(self._now.begin, initial))
 
     def project(self) -> Named:
         """See `Session`. After a step that failed, the state right then."""
         driver = self._now.driver
-        earlier, driver.disagreed = driver.disagreed, None
-        return self._now.run(driver.shown) if earlier is None else earlier
+        return self._now.run(driver.shown) if driver.seen is None else driver.seen
 
     @property
     def early(self) -> set[str]:
@@ -240,13 +273,19 @@ class ScheduledSession:
         return self._now.driver.early
 
     def pending(self) -> list[str]:
-        """Name the tasks and threads that wait, but for the spec's processes."""
+        """Name the tasks and threads that wait, but for the spec's processes, unless all rest."""
+        if self._now.is_resting:
+            return []
         steered = tuple(f"{group.name} " for group, _ in self._now.processes.values())
         return [f"task {one}" for one in self._now.loop.waiting() if not one.startswith(steered)]
 
     def linger(self) -> None:
         """Let pending work run on after the last step."""
-        self._now.run(partial(asyncio.sleep, LATE))
+        now, self._now.driver.seen = self._now, None
+        if now.is_resting:
+            now.loop.scheduler.now += LATE
+        else:
+            now.run(partial(asyncio.sleep, LATE))
 
     def violates(self, name: str) -> bool | None:
         """See `JudgesProperty`. A deadlock of processes is looked for in the code itself."""
@@ -259,6 +298,9 @@ class ScheduledSession:
     def apply(self, label: Label, before: Named, after: Named) -> None:
         """See `Session`. A step that does not agree is noticed by the caller."""
         if label.action == ALL_ENDED:
+            return
+        if not self._tables:
+            self._now.run(partial(self._now.step, label, before, after))
             return
         step = _ReplayedSpecStep(label, before, after, move_of(self._tables, label, after))
         if self._extended(step) or step.move is None:
@@ -274,8 +316,8 @@ class ScheduledSession:
         now.crash(step, self._tables)
         if step.move is not None:
             return now.run(partial(now.steer, step, extra))
-        now.run(partial(now.driver.step, step.label, step.before, step.after))
-        return now.driver.disagreed is None and not differs(step.after, now.run(now.driver.shown))
+        now.run(partial(now.step, step.label, step.before, step.after))
+        return not differs(step.after, self.project())
 
     def _extended(self, step: _ReplayedSpecStep) -> bool:
         """Take one more step, with other choices for the earlier ones if need be."""

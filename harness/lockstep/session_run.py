@@ -53,7 +53,8 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 _Calls = queue.SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None]
 
-_APPLY = "apply "
+Call = str | Label
+"""A call of a session, for messages: a name, or the step that is applied."""
 UNAIMED = Kind.DELIVER, Kind.TIMEOUT
 """Kinds of step that may trigger another step of the same kind, because several actions share one
 timer or message. All other steps must happen exactly as labelled.
@@ -111,7 +112,7 @@ class ReplayStopped(Exception):
 class CallExecutor(Protocol):
     """An executor for the methods of a session."""
 
-    def __call__(self, what: str, function: Callable[[], T]) -> T:
+    def __call__(self, what: Call, function: Callable[[], T]) -> T:
         """Return the function's result. Raises ReplayStopped if it fails or hangs."""
 
     def pause(self, seconds: float) -> None:
@@ -128,20 +129,25 @@ class CallExecutor(Protocol):
 class InlineExecutor:
     """Makes calls in the current thread. This is fast, but the caller must enforce time limits.
 
-    `number` counts the calls, and `doing` describes the latest.
+    `number` counts the calls.
     """
 
     stuck = False
 
     def __init__(self) -> None:
         self.number = 0
-        self.doing = ""
+        self._what: Call = ""
         self._waiter = AsyncCaller()
 
-    def __call__(self, what: str, function: Callable[[], T]) -> T:
+    @property
+    def doing(self) -> str:
+        """The latest call, in words."""
+        return _described(self._what)
+
+    def __call__(self, what: Call, function: Callable[[], T]) -> T:
         """Call it."""
         self.number += 1
-        self.doing = what
+        self._what = what
         try:
             return cast(T, self._waiter.result(function))
         except BaseException as error:  # noqa: BLE001 - whatever an adapter raises
@@ -167,7 +173,7 @@ class ThreadExecutor:
         # A daemon: an adapter that never returns must not keep the process from ending.
         threading.Thread(target=_serve, args=(self._calls, self._waiter), daemon=True).start()
 
-    def __call__(self, what: str, function: Callable[[], T]) -> T:
+    def __call__(self, what: Call, function: Callable[[], T]) -> T:
         """Have it called, and wait."""
         future: Future[T] = Future()
         self._calls.put((function, future))
@@ -175,7 +181,7 @@ class ThreadExecutor:
         if not wait([future], self._limit).done:
             future.cancel()
             self.stuck = not self._answers()
-            reason = f"{what} did not return within {counted(self._limit, 'second')}"
+            reason = f"{_described(what)} did not return within {counted(self._limit, 'second')}"
             raise ReplayStopped(Outcome.INCONCLUSIVE, reason)
         self.stuck = False
         if (error := future.exception()) is not None:
@@ -284,10 +290,10 @@ class SessionRun:
         """Take a step without comparing the resulting state."""
         if label.action == ALL_ENDED and before == after:  # No code stands for it.
             return
-        session, text = self._given(), step_text(label)
+        session = self._given()
         self.background.enter()
-        self._work(_APPLY + text, lambda: session.apply(label, dict(before), dict(after)))
-        self._settle(text)
+        self._work(label, lambda: session.apply(label, dict(before), dict(after)))
+        self._settle(label)
 
     def finish(self, last: Named, seconds: float, *, passive: bool) -> None:
         """Let pending work run on after the last step, in which the spec reached `last`.
@@ -391,9 +397,9 @@ class SessionRun:
     def project(self) -> Named:
         """The implementation's state."""
         shown = self._call("project", self._given().project)
-        if not isinstance(shown, Mapping):
+        if type(shown) is not dict and not isinstance(shown, Mapping):
             raise ReplayStopped(Outcome.ADAPTER_ERROR, f"project returned {shown!r}, not a mapping")
-        if unknown := sorted(str(name) for name in shown if name not in self._variables):
+        if unknown := sorted(map(str, shown.keys() - self._variables)):
             known = ", ".join(self._variables)
             reason = f"project gives {', '.join(unknown)}; the spec's variables are {known}"
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
@@ -468,7 +474,7 @@ class SessionRun:
         assert self._session is not None, "start comes first"
         return self._session
 
-    def _call(self, what: str, function: Callable[[], T]) -> T:
+    def _call(self, what: Call, function: Callable[[], T]) -> T:
         """Make a call of the session. An exception that comes from the code is a divergence."""
         try:
             return self.calls(what, function)
@@ -479,7 +485,7 @@ class SessionRun:
             self.has_raised |= stopped.outcome is Outcome.RAISED
             raise
 
-    def _work(self, what: str, function: Callable[[], object]) -> None:
+    def _work(self, what: Call, function: Callable[[], object]) -> None:
         """Make a call that does work. If it fails, a task that has raised is the likelier cause."""
         try:
             _done(what, self._call(what, function))
@@ -517,7 +523,7 @@ class SessionRun:
                 return True
         return False
 
-    def _settle(self, what: str) -> None:
+    def _settle(self, what: Call) -> None:
         """End a step: wait until the session is quiet, and check its background work."""
         if self._settles is not None:
             self._await_quiet(self._settles, what)
@@ -528,13 +534,14 @@ class SessionRun:
             self._require_sound()
             self.compared.pending.update(self.background.pending())
 
-    def _await_quiet(self, session: ReportsQuiescence, what: str) -> None:
+    def _await_quiet(self, session: ReportsQuiescence, what: Call) -> None:
         deadline = Deadline(self._patience)
         pause, longest = _PAUSES
         while not (quiet := self._call("quiet", session.quiet)):
             self._require_sound()
             if deadline.is_over:
-                reason = f"not quiet within {counted(self._patience, 'second')} after {what}"
+                after = _described(what, "")
+                reason = f"not quiet within {counted(self._patience, 'second')} after {after}"
                 raise ReplayStopped(Outcome.INCONCLUSIVE, ReasonParts(reason, self.still_running()))
             self.calls.pause(pause)
             pause = min(2 * pause, longest)
@@ -583,10 +590,16 @@ def _having(session: Any, method: str) -> Any:
     return session if callable(getattr(session, method, None)) else None
 
 
-def _done(what: str, result: object) -> None:
+def _described(what: Call, method: str = "apply ") -> str:
+    return what if isinstance(what, str) else method + step_text(what)
+
+
+def _done(what: Call, result: object) -> None:
     """Raise ReplayStopped if a method returned without running its body, as a generator does."""
     if kind := never_ran(result):
-        raise ReplayStopped(Outcome.ADAPTER_ERROR, f"{what} is a {kind} that is never run")
+        raise ReplayStopped(
+            Outcome.ADAPTER_ERROR, f"{_described(what)} is a {kind} that is never run"
+        )
 
 
 def call_limit(seconds: float, adapter: AnyAdapter, processes: Sequence[ProcessTable]) -> float:
@@ -629,7 +642,7 @@ def _serve(calls: _Calls, waiter: AsyncCaller) -> None:
             waiter.serve(*call)
 
 
-def _stopped(what: str, error: BaseException) -> ReplayStopped:
+def _stopped(what: Call, error: BaseException) -> ReplayStopped:
     """Translate a session's exception into an outcome."""
     match error:
         case StepRefused():
@@ -640,7 +653,7 @@ def _stopped(what: str, error: BaseException) -> ReplayStopped:
         case NondeterministicStep():
             return ReplayStopped(Outcome.INCONCLUSIVE, f"not under the adapter's control: {error}")
     advice = "; only methods with `async def` run on the event loop" if lacks_loop(error) else ""
-    reason = f"{what.removeprefix(_APPLY)} raised {error_line(error)}{advice}"
+    reason = f"{_described(what, '')} raised {error_line(error)}{advice}"
     stopped = ReplayStopped(Outcome.ADAPTER_ERROR, reason)
     stopped.error = error
     return stopped

@@ -179,6 +179,8 @@ class FrozenMap(Mapping[K, V]):
         return len(self._items)
 
     def __eq__(self, other: object) -> bool:
+        if type(other) is dict:  # `isinstance` of an abstract class is slow
+            return self._items == other
         if isinstance(other, FrozenMap):
             return self._items == other._items
         return isinstance(other, Mapping) and self._items == dict(other)
