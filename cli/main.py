@@ -14,6 +14,7 @@ from .terminal.interrupts import hold
 
 _NO_MEMORY = 3, b"out of memory: inconclusive\n"
 _M_ARENA_MAX = -8  # of mallopt
+_RUN_CODE = {"conform", "replay", "ci", "report"}
 
 
 def main() -> None:
@@ -24,6 +25,7 @@ def main() -> None:
 
         answer(shell, " ".join(sys.argv[1:]))
         return
+    _fix_hash_seed()
     hold()
     gc.set_threshold(20_000)  # imports and translation make many objects, but few cycles
     limited = True
@@ -40,6 +42,15 @@ def main() -> None:
         if limited and isinstance(error, MemoryError | ImportError | OSError | SystemError):
             _end(*_NO_MEMORY)
         _end(4, f"internal error: {error!a}\n".encode())
+
+
+def _fix_hash_seed() -> None:
+    """Start a command that runs code again, so that its sets of strings have a known order."""
+    if _RUN_CODE.intersection(sys.argv[1:2]) and not os.environ.get("PYTHONHASHSEED"):
+        is_script = sys.orig_argv[len(sys.orig_argv) - len(sys.argv) + 1 :] == sys.argv[1:]
+        with contextlib.suppress(OSError):
+            if is_script:  # and not a program that has set `sys.argv` itself
+                os.execve(sys.executable, sys.orig_argv, {**os.environ, "PYTHONHASHSEED": "0"})
 
 
 def _end(status: int, message: bytes) -> NoReturn:

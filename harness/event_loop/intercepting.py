@@ -31,6 +31,7 @@ from typing import Any
 from ..user_errors import is_own
 from . import threads
 from .scheduler import Scheduler, here
+from .set_order import hash_by_number
 from .sockets import FIRST_FD, SimulatedSocket, SocketEndpoint, is_local
 
 _MISSING, _HEAP_TYPE = object(), 1 << 9
@@ -112,6 +113,7 @@ def _install() -> None:
     _replace(new, [*functions, queue.SimpleQueue])
     _replace_locks()
     _replace_now()
+    hash_by_number(_set)
     _undo.callback(_forget_methods)
     _forget_methods()
 

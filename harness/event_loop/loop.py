@@ -7,6 +7,7 @@ import errno
 import gc
 import math
 import selectors
+import sys
 import traceback
 import weakref
 from collections.abc import Callable, Iterator
@@ -33,6 +34,7 @@ from .scheduler import (
     TaskGroup,
     here,
 )
+from .set_order import NumberedFuture
 from .sockets import FIRST_FD, SimulatedNetwork, SimulatedSocket
 
 _TURN = 10e-6
@@ -108,7 +110,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.tasks: dict[DeterministicTask, None] = {}
         """The tasks that are not done."""
         self._failed = weakref.WeakKeyDictionary[DeterministicTask, DeterministicTask | None]()
-        self.turns = self.timers = self._made = self._restless = 0
+        self.turns = self.timers = self._made = self._futures = self._restless = 0
         self.durations: dict[float, None] = {}
         """The times for which timers were set."""
         self.before_turn: Callable[[], None] | None = None
@@ -254,6 +256,14 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         elif threads.local.thread is not None:
             threads.local.thread.pause("calls the loop", acts=False)
         return super().call_soon_threadsafe(callback, *args, **options)
+
+    def create_future(self) -> asyncio.Future[Any]:
+        """Make a future. One for the program has a hash that is the same in every run."""
+        if not is_own(sys._getframe(1).f_code.co_filename):
+            return asyncio.Future(loop=self)
+        future = NumberedFuture(loop=self)
+        future.number = self._futures = self._futures + 1
+        return future
 
     def create_task(self, coro: Any, **options: Any) -> Any:
         """Start a task. It is known by its name, or by its function and a number."""

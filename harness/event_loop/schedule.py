@@ -42,6 +42,11 @@ class Schedule:
     wall: int = field(default_factory=lambda: math.ceil(time.time()))
     monotonic: int = field(default_factory=lambda: math.ceil(time.monotonic()))
 
+    @classmethod
+    def fixed(cls, seed: int = 0) -> Self:
+        """A schedule whose clocks start alike on every machine, and later than its real ones."""
+        return cls(seed=seed, wall=2_000_000_000, monotonic=100_000_000)
+
     @property
     def delay(self) -> float:
         """The seconds of all decisions together."""

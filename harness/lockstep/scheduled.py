@@ -54,7 +54,9 @@ class _ReplayedSpecStep(NamedTuple):
 class _ReplayAttempt:
     """One session on a loop of its own. `moved` has the extra moves of each step so far."""
 
-    loop: SimulatedLoop = field(default_factory=lambda: SimulatedLoop(DelayChooser(Schedule())))
+    loop: SimulatedLoop = field(
+        default_factory=lambda: SimulatedLoop(DelayChooser(Schedule.fixed()))
+    )
     processes: dict[Any, tuple[TaskGroup, asyncio.Task[Any]]] = field(default_factory=dict)
     moved: list[int] = field(default_factory=list)
     is_cut: bool = False

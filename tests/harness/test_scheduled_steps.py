@@ -2,6 +2,11 @@
 
 import asyncio
 import math
+import random
+import subprocess
+import sys
+import time
+import uuid
 
 import pytest
 
@@ -91,6 +96,51 @@ def test_a_step_that_never_agrees_shows_the_state_right_after_it(started):
 def test_time_does_not_undo_a_forbidden_step(started):
     with pytest.raises(ReplayStopped, match="the spec does not allow add"):
         started(Counter((0, 1), (1, -1))).attempt(ADD, {"count": 0}, lambda shown: False)
+
+
+class Peer:
+    def __init__(self, name):
+        self.name = name
+
+
+class Recorder(Counter):
+    """Shows all that differs from run to run on plain asyncio."""
+
+    def apply(self, label, before, after):
+        peers = [Peer(name) for name in range(30)]
+        futures = {asyncio.get_running_loop().create_future(): name for name in range(30)}
+        orders = [one.name for one in set(peers)], [futures[one] for one in set(futures)]
+        self.seen = orders, random.random(), uuid.uuid4(), time.time(), time.monotonic()
+        self.kept = peers, futures  # so that the next session gets other addresses
+
+
+def test_a_session_repeats_exactly_and_leaves_random_alone():
+    adapters, state = [Recorder(), Recorder()], random.getstate()
+    for adapter in adapters:
+        session = SessionRun(adapter, ("count",), InlineExecutor(), 1)
+        session.start({}, (), {"count": 0})
+        session.step(ADD, {"count": 0}, {"count": 0})
+        assert session.close() == ""
+    assert adapters[0].seen == adapters[1].seen
+    assert round(adapters[0].seen[3]) == Schedule.fixed().wall
+    assert random.getstate() == state
+
+
+@pytest.mark.parametrize(("given", "used"), [("", "0"), ("7", "7")])
+def test_the_command_fixes_the_order_of_sets_of_strings(tmp_path, monkeypatch, given, used):
+    (tmp_path / "spec.py").write_text("import os; print('seed', os.environ['PYTHONHASHSEED'])")
+    monkeypatch.setenv("PYTHONHASHSEED", given)
+    command = [sys.executable, "-c", "from quorate.cli.main import main; main()", "conform"]
+    ran = subprocess.run([*command, "spec.py"], cwd=tmp_path, capture_output=True, text=True)
+    assert f"seed {used}" in ran.stdout + ran.stderr
+
+
+def test_an_idle_worker_is_no_pending_work_but_one_that_sleeps_is(started):
+    pending = []
+    for adapter in (Counter((0, 1)), Counter((0, 1), (60, 0))):
+        (session := started(adapter)).step(ADD, {"count": 0}, {"count": 1})
+        pending.append([one.partition("#")[0] for one in session.compared.pending])
+    assert pending == [[], ["task Counter.serve"]]
 
 
 def test_several_tasks_settle_at_once():

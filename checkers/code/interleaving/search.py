@@ -23,6 +23,7 @@ from typing import Any, TypeVar
 from ....harness.event_loop.intercepting import intercepting
 from ....harness.event_loop.schedule import CANCEL, CRASH, FAULTS, PARTITION, Schedule, duration
 from ....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser
+from ....harness.event_loop.set_order import hash_by_number
 from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
 from ....support.memory import usable_cores
@@ -31,7 +32,6 @@ from ....support.plurals import counted
 from ....support.processes import ProcessDied, ProcessPool
 from .result import Interleaving, SavedSchedule
 from .running import Program, ScheduledRun, run
-from .set_order import hash_by_number
 from .shrinking import shrunk
 from .strategies import strategy
 
@@ -79,7 +79,7 @@ def interleave(
 
     def searching(_: None) -> Interleaving:
         with intercepting():
-            hash_by_number()
+            hash_by_number()  # also for classes that are newer than an outer interception
             gc.disable()  # `run` collects at fixed points
             gc.freeze()
             # Only now the time begins: in a large process, the above takes seconds.

@@ -6,39 +6,54 @@ differ from run to run. Here such objects are numbered when they are first hashe
 
 from __future__ import annotations
 
+import asyncio
 import gc
 import sys
 import weakref
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from functools import partialmethod
 from typing import Any
 
-from ....harness.event_loop.frames import is_own
-from ....harness.event_loop.scheduler import here
+from ..user_errors import is_own
+from .scheduler import here
 
 _HEAP_TYPE, _IMMUTABLE = 1 << 9, 1 << 8
 _hashes: dict[int, int] = {}
 _references: dict[int, weakref.ref[Any]] = {}
 
 
-def hash_by_number() -> None:
-    """Change the classes of asyncio and of the program, for the rest of this process."""
+class NumberedFuture(asyncio.Future[Any]):
+    """A future of the program. asyncio's own class cannot be changed."""
+
+    number = 0
+
+    def __hash__(self) -> int:
+        return self.number
+
+
+def hash_by_number(assign: Callable[[type, str, Any], None] = setattr) -> None:
+    """Change the classes of asyncio and of the program. An object keeps its number for life."""
     classes = set(filter(_is_plain, _subclasses(object)))
-    for one in gc.get_objects():
-        if type(one) in classes:  # it may be in a set already
+    for one in gc.get_objects() if classes else ():
+        if type(one) in classes and id(one) not in _hashes:  # it may be in a set already
             _keep(one, object.__hash__(one))
     for cls in classes:
-        cls.__hash__ = _hash_of(cls, classes)
+        # A spec may share the class, and a plain function would be read as its own method.
+        assign(cls, "__hash__", partialmethod(_hash_of(cls, classes)))
 
 
 def _subclasses(base: type) -> Iterator[Any]:
-    for one in list[Any](type.__subclasses__(base)):
-        if one.__base__ is base:
-            yield from (one, *_subclasses(one))
+    found: list[Any] = [base]
+    for parent in found:
+        found += [one for one in list[Any](type.__subclasses__(parent)) if one.__base__ is parent]
+    return iter(found[1:])
 
 
 def _is_plain(cls: Any) -> bool:
     module = sys.modules.get(name := str(vars(cls).get("__module__")))
     if not (name.startswith("asyncio.") or is_own(getattr(module, "__file__", None) or "<")):
+        return False
+    if issubclass(cls, asyncio.AbstractEventLoop):  # it is hashed for every step of a task
         return False
     changeable = cls.__flags__ & (_HEAP_TYPE | _IMMUTABLE) == _HEAP_TYPE
     return bool(changeable and cls.__weakrefoffset__ and cls.__hash__ is object.__hash__)
@@ -50,7 +65,7 @@ def _hash_of(cls: Any, classes: set[type]) -> Any:
             return int(super(cls, self).__hash__())
         if id(self) not in _hashes:
             scheduler = here.scheduler
-            _keep(self, id(self) if scheduler is None else int(scheduler.numbered(" ")))
+            _keep(self, int(scheduler.numbered(" ")) if scheduler else object.__hash__(self))
         return _hashes[id(self)]
 
     return numbered
