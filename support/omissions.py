@@ -109,7 +109,7 @@ class OmissionKind(Enum):
     EARLY_ANSWER = (
         _DOUBT,
         "a crash or a request right after {}, whose work goes on after its answer",
-        "run `quorate conform` with all its stages",
+        "add crashes and overlaps to --stages",
     )
 
     # Of runs in larger instances

@@ -35,8 +35,8 @@ os.environ.setdefault("QUORATE_CACHE", str(Path(__file__).parent.parent / ".pyte
 # Most checks here are about something else, and would each spend up to a second on it.
 os.environ.setdefault("QUORATE_CONFIRM", "none")
 
-# The same goes for most campaigns on code.
-os.environ.setdefault("QUORATE_COUNTS", "runs=4,crashes=20")
+# The same goes for campaigns on code, where each larger instance has to be compiled.
+os.environ.setdefault("QUORATE_COUNTS", "runs=0,crashes=20")
 
 # Output is fitted to the window, and that of the person who runs the tests must not matter.
 for _name in ("COLUMNS", "LINES"):

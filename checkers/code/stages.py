@@ -36,14 +36,19 @@ def stages_named(names: str | Iterable[str]) -> tuple[CampaignStage, ...]:
 
 @dataclass(frozen=True)
 class CampaignCounts:
-    """The amounts of work. Each but the first is divided among the instances."""
+    """The amounts of work. Each but the first is divided among the instances; 0 skips its stage."""
 
     states: int = 5_000
     """The most states of an instance that counts as small."""
     runs: int | None = None
-    """The random runs. By default their number depends on the kind of code and spec."""
-    crashes: int = 1_000
-    schedules: int = 1_000
+    """None, here and below, stands for the default of the stage."""
+    crashes: int | None = None
+    schedules: int | None = None
+
+    def skips(self, stage: CampaignStage) -> bool:
+        """True if the count of a stage is 0."""
+        counts = None, self.runs, self.crashes, self.schedules
+        return dict(zip(CampaignStage, counts, strict=True))[stage] == 0
 
     @classmethod
     def configured(cls) -> CampaignCounts:
@@ -53,7 +58,7 @@ class CampaignCounts:
             name, _, number = text.strip().partition("=")
             if name not in known:
                 raise unknown("count in QUORATE_COUNTS", name, known)
-            if not (number.isdecimal() and len(number) < 10 and int(number)):
-                raise UsageError(f"QUORATE_COUNTS: {brief(text)}: write a whole number from 1")
+            if not (number.isdecimal() and len(number) < 10):
+                raise UsageError(f"QUORATE_COUNTS: {brief(text)}: write a whole number")
             found[name] = int(number)
         return cls(**found)

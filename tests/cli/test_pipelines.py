@@ -38,7 +38,8 @@ def project(quorate: Quorate, monkeypatch: pytest.MonkeyPatch) -> Quorate:
     return quorate
 
 
-def test_the_output_in_the_document(project: Quorate) -> None:
+def test_the_output_in_the_document(project: Quorate, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=6")
     words, output = block("output", "ci", CI)
     ran = project(words, "--no-cache")
     assert ran.status == 0

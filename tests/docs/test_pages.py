@@ -19,7 +19,6 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.code.conformance.overlap import running
 from quorate.tests.cli.conftest import Quorate, own_imports, quorate
 from quorate.tests.depth import by_depth
 
@@ -29,7 +28,8 @@ DOCS = Path(__file__).parents[2] / "docs"
 BLOCK = re.compile(
     r"(?:<!-- (?:file|spec): (\S+) -->\n)?^```(\w+)\n(.*?)^```", re.DOTALL | re.MULTILINE
 )
-MEASURED = re.compile(r"\d[\d.,]* ?(?:s|[MG]iB|steps/s|/s)\b")
+SAMPLED = r"(?<= transitions, )\d(?:.|\n  (?!\S+: ))*"  # of a campaign, whose counts are small here
+MEASURED = re.compile(rf"\d[\d.,]* ?(?:s|[MG]iB|steps/s|/s)\b|{SAMPLED}")
 
 
 def files(page: str) -> Iterator[tuple[str, str]]:
@@ -101,7 +101,7 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
 def test_a_page_is_true(page: str, before: str | None, quorate: Quorate, monkeypatch) -> None:
     monkeypatch.delenv("QUORATE_CONFIRM")
     monkeypatch.delenv("COLUMNS")
-    monkeypatch.setattr(running, "SCHEDULES", by_depth(40, running.SCHEDULES))
+    monkeypatch.setenv("QUORATE_COUNTS", by_depth("runs=6,crashes=20,schedules=40", ","))
     for name, text in files(before) if before else ():
         write(name, text)
     executed = 0

@@ -113,7 +113,7 @@ class _Campaign:
             work[CampaignStage.LARGER] = self._run_larger
         if self.adapter.control is Control.SCHEDULED and self.testers[0].instance.spec is not None:
             work[CampaignStage.OVERLAPS] = self._overlap
-        later = [one for one in work if one in self.options.stages]
+        later = [one for one in work if one in self.options.stages and not self.counts.skips(one)]
         self._drive(self._share([CampaignStage.TRANSITIONS, *later]))
         for at, stage in enumerate(later):
             if self._can_go_on(stage):
@@ -195,9 +195,9 @@ class _Campaign:
             self.finding = _Finding(CampaignStage.LARGER, nearest.explored, *found.finding)
 
     def _overlap(self, deadline: Deadline) -> None:
-        from .overlap.running import OverlapTester
+        from .overlap.running import SCHEDULES, OverlapTester
 
-        left = self.options.schedules or self.counts.schedules
+        left = self.options.schedules or self.counts.schedules or SCHEDULES
         undecided = [one for one in self.testers if one.done.failures]
         for tester, parts in self._divided(undecided or self.testers):
             with self._searching(tester, "overlapping steps", deadline, parts) as (own, options):

@@ -273,7 +273,8 @@ class Conformance:
             yield from OmissionKind.UNDRIVEN_ACTION.each(undriven)
         yield from OmissionKind.PARTIAL_REFUSAL.each(self.halfway)
         yield from pending_work(self.pending)
-        yield from OmissionKind.EARLY_ANSWER.each(self.early)
+        if not {CampaignStage.CRASHES, CampaignStage.OVERLAPS}.issubset(self.stages):
+            yield from OmissionKind.EARLY_ANSWER.each(self.early)
         if beyond:
             unrefused = (name for name, times in self.refused.items() if not times)
             yield from OmissionKind.UNREFUSED_ACTION.each(unrefused)

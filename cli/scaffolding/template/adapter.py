@@ -1,5 +1,7 @@
 """The adapter: makes the code take the steps of the spec, and reports the code's state."""
 
+import asyncio
+
 from election import Ask, Vote
 from server import Server
 
@@ -25,6 +27,7 @@ class Session:
         """Start a server from its disk."""
 
         async def save(vote):
+            await asyncio.sleep(0.001)  # a disk takes its time, and a crash may come first
             self.disks[name] = vote
 
         def send(kind, to):  # the message waits until the spec delivers it
@@ -70,13 +73,12 @@ class Session:
 
 
 class Adapter:
-    """Runs one step at a time.
+    """Runs the code on Quorate's event loop, which crashes it inside steps and overlaps them.
 
-    For code that sleeps or has races, take `Control.SCHEDULED`. Add `concurrent = True` if a
-    server handles several events at once.
+    Add `concurrent = True` if a server handles several events at once.
     """
 
-    control = Control.IN_PROCESS
+    control = Control.SCHEDULED
     trusted = ("answer", "count", "reboot")  # up to the environment: the code cannot refuse them
 
     def start(self, parameters, flaws):

@@ -10,5 +10,5 @@ def test_an_instance_is_as_the_manifest_expects(check_instance):
 
 
 def test_the_server_does_what_the_spec_does(check_code):
-    """Drives the code through every step of the spec, and compares their states."""
+    """Compares code and spec in every step, in larger clusters, under crashes and in races."""
     check_code("election", against="server")

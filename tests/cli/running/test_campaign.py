@@ -1,0 +1,262 @@
+"""The campaign: its instances, its stages and their time, and what its verdict says."""
+
+from __future__ import annotations
+
+import json
+import shlex
+from pathlib import Path
+from uuid import uuid4
+
+import pytest
+
+from quorate.checkers.code.conformance import engine, larger
+from quorate.checkers.code.conformance.timeouts import StopReason
+from quorate.cli.testing import UnexpectedResult, conformed
+from quorate.tests.cli.specs import write
+from quorate.tests.depth import when_deep
+
+SHELF = """
+from quorate.language import *
+
+class Shelf(Spec):
+    max_items: int = parameter(1)
+    max_clears: int = parameter(1)
+    wide: bool = parameter(False)
+    items: int = 0
+    clears: int = 0
+
+    @request
+    def add(self) -> None:
+        within(self.items < self.max_items, "more items")
+        self.items += 1
+
+    @request
+    def clear(self) -> None:
+        within(self.clears < self.max_clears, "more clears")
+        self.clears += 1
+        self.items = 0
+
+    @invariant
+    def sane(self) -> bool:
+        return self.items >= 0
+"""
+STORE = """
+class Store:
+    items = 0
+
+    def add(self):
+        self.items += 1
+
+    def clear(self):
+        self.items = 0
+
+    def repair(self):
+        self.items = abs(self.items)
+"""
+ADAPTER = """
+from store import Store
+from quorate.harness import Control
+
+class Session:
+    def __init__(self): self.store = Store()
+    def apply(self, label, before, after): getattr(self.store, label.action)()
+    def project(self): return {"items": self.store.items}
+    def close(self): ...
+
+class Adapter:
+    control = Control.IN_PROCESS
+
+    def start(self, parameters, flaws):
+        return Session()
+"""
+INSTANCES = {
+    "many": "max_items = 6, max_clears = 0",
+    "clearing": "max_items = 1, max_clears = 1",
+    "wide": "max_items = 2, max_clears = 0, wide = true",
+    "large": "max_items = 40, max_clears = 1",
+    "huge": "max_items = 30, max_clears = 3",
+}
+WRONG_CLEAR = STORE.replace("self.items = 0", "self.items = -1")
+KEEPS_ONE = STORE.replace("+= 1", "= 1")
+
+
+@pytest.fixture(autouse=True)
+def few_states(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "states=50,runs=0")
+
+
+def put(*names, entry="", store=STORE, adapter=ADAPTER, settings=""):
+    manifest = '[model]\nname = "shelf"\nspec = "shelf:Shelf"\ntitle = "A shelf"\n'
+    for name in names:
+        manifest += f'[[instances]]\nname = "{name}"\nparameters = {{ {INSTANCES[name]} }}\n'
+    manifest += f'[[implementations]]\nname = "code"\nadapter = "adapter:Adapter"\n{entry}\n'
+    write(Path(), "pyproject.toml", f'[tool.quorate]\nmanifests = ["."]\n{settings}\n')
+    files = {"manifest.toml": manifest, "shelf.py": SHELF, "store.py": store, "adapter.py": adapter}
+    for name, text in files.items():
+        write(Path(), name, text)
+
+
+def conform(quorate, *words):
+    return quorate("conform", "shelf", *words, "--json", "-").json
+
+
+def said(document, kind):
+    return [
+        one["subject"] for one in document["doubts"] + document["limits"] if one["kind"] == kind
+    ]
+
+
+@pytest.mark.parametrize(
+    ("names", "entry", "words", "driven"),
+    [
+        (["large", "many", "clearing", "wide"], "", [], ["wide", "clearing", "many"]),
+        (["huge", "large"], "", [], ["large"]),
+        (["wide", "huge", "large", "many"], 'instance = "large"', [], ["many", "large"]),
+        (["many", "large"], "parameters = { max_items = 2 }", [], ["many", "large"]),
+        (["clearing", "many", "large"], "", ["--cover", "edges"], ["many"]),
+        (["clearing", "many"], "", ["--instance", "clearing"], ["clearing"]),
+    ],
+)
+def test_the_instances_are_chosen_by_their_size(quorate, names, entry, words, driven):
+    put(*names, entry=entry)
+    found = conform(quorate, *words)
+    assert (found["verdict"], [one["name"] for one in found["instances"]]) == ("conforms", driven)
+    assert found["edges_driven"] == sum(one["edges"] for one in found["instances"])
+    left_out = set() if "--instance" in words else set(names) - set(driven)
+    assert set(said(found, "undriven_instance")) == left_out
+
+
+@pytest.mark.parametrize("names", [("many", "clearing"), *when_deep(("clearing", "many"))])
+def test_an_action_of_another_instance_is_tested(quorate, names):
+    put(*names, store=WRONG_CLEAR)
+    ran = quorate("ci")
+    assert ran.status == 1
+    assert ran.out.startswith("failed: shelf/clearing: code differs from the spec at step 1, clear")
+    assert "store.py:9" in ran.out
+    assert "--instance clearing --against code" in ran.out
+
+
+def test_an_action_is_a_doubt_until_some_instance_or_stage_takes_it(quorate, monkeypatch):
+    put("many", "wide")
+    assert said(conform(quorate), "undriven_action") == ["clear"]
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=6")
+    assert said(conform(quorate), "undriven_action") == []
+    assert said(conform(quorate, "--stages", "transitions"), "undriven_action") == ["clear"]
+
+
+def test_a_mistake_beyond_the_bounds_is_found_repeated_and_replayed(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=12")
+    put("clearing", store=KEEPS_ONE)
+    ran = quorate("ci", "--seed", 7, "--json", "out.json")
+    assert ran.status == 1
+    assert "at step 2, add(), in a larger instance with max_items=2\n" in ran.out
+    found = json.loads(Path("out.json").read_text())["implementations"][0]["result"]
+    assert (found["stage"], found["parameters"]["max_items"]) == ("larger", 2)
+    assert found["command"].endswith("--seed 7")
+    again = quorate(*shlex.split(found["command"])[1:], "--json", "-").json
+    assert again["groups"] == found["groups"]
+    assert quorate(*shlex.split(found["groups"][0]["replay"])[1:]).status == 1
+    for words in (["--instance", "clearing"], ["--set", "max_items=1"], ["--cover", "paths"]):
+        assert conform(quorate, *words)["stages"] == ["transitions"]
+    assert conform(quorate, "--set", "max_items=1", "--stages", "larger")["stage"] == "larger"
+
+
+def test_the_fixture_runs_the_campaign_also_without_a_manifest(quorate, monkeypatch, tmp_path):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=12")
+    put(store=KEEPS_ONE)
+    Path("manifest.toml").unlink()
+    options = {"instance": None, "parameters": {}, "flaws": (), "time_limit": None}
+    options |= {"against": "adapter.py:Adapter", "trace_dir": tmp_path}
+    with pytest.raises(UnexpectedResult, match="in a larger instance with max_items=2"):
+        conformed("shelf.py", **options)
+    with pytest.warns(UserWarning, match="never shown"):
+        assert conformed("shelf.py", **options, stages=["transitions"]).tried == "4 transitions"
+
+
+def test_an_instance_that_cannot_start_is_a_limit_unless_it_is_needed(quorate):
+    narrow = ADAPTER.replace("return Session()", "assert not parameters['wide']; return Session()")
+    put("wide", "many", adapter=narrow)
+    found = conform(quorate)
+    assert (found["verdict"], said(found, "unstarted_instance")) == ("conforms", ["wide"])
+    put("wide", "many", adapter=narrow, entry='instance = "wide"')
+    assert conform(quorate)["verdict"] == "error"
+    put("wide", adapter=narrow)
+    assert conform(quorate)["verdict"] == "error"
+
+
+def test_every_form_says_what_was_tried(quorate):
+    put("many", "clearing")
+    ran = quorate("ci", "--junit", "out.xml", "--markdown", "out.md", "--json", "out.json")
+    assert quorate("report", "--out", "out.html", "--trials", 0).status == ran.status == 0
+    assert "shelf  2 as expected, code conforms: 10 transitions\n" in ran.out
+    files = (Path(f"out.{one}").read_text() for one in ("xml", "md", "json", "html"))
+    for text in (ran.out, quorate("conform", "shelf").out, *files):
+        assert "10 transitions" in text
+        assert "Store.repair" in text
+        assert "overlaps need an adapter with" in text
+    assert ran.out.count("never shown by the adapter") == 1
+
+
+def test_the_cache_knows_the_instances_the_stages_and_the_seed(quorate):
+    def is_cached(*words):
+        return quorate("ci", *words, "--json", "-").json["implementations"][0]["cached"]
+
+    store = f"{STORE}\nNEW = {uuid4().int}\n"  # the cache outlives a test
+    put("many", store=store)
+    assert [is_cached(), is_cached(), is_cached("--seed", 1)] == [False, True, False]
+    put("many", store=store, settings='stages = ["transitions"]')
+    assert not is_cached()
+    put("many", "clearing", store=store)
+    assert not is_cached()
+
+
+@pytest.mark.parametrize(
+    ("settings", "words", "message"),
+    [
+        ("", ["conform", "shelf", "--stages", "crash"], "did you mean 'crashes'?"),
+        ("", ["ci", "--stages", ""], "unknown stage"),
+        ("stages = []", ["ci"], "stages: unknown stage"),
+        ("seed = -1", ["ci"], "seed"),
+    ],
+)
+def test_wrong_options(quorate, settings, words, message):
+    put("many", settings=settings)
+    ran = quorate(*words)
+    assert (ran.status, message in ran.err) == (2, True), ran.err
+
+
+@pytest.mark.parametrize(
+    ("names", "seconds", "verdict", "cut_short"),
+    [
+        (["clearing", "large"], 100, "conforms", ["transitions of large"]),
+        (["large"], 100, "inconclusive", []),
+        (["large"], 60, "conforms", []),
+        (["large"], 42, "conforms", ["transitions of large"]),
+    ],
+)
+def test_the_stages_share_the_time(
+    quorate, monkeypatch, manual_clock, names, seconds, verdict, cut_short
+):
+    """The 41 walks of `large` take a second each, or ten; the larger instances take five."""
+
+    def driven(drive, walks, *, deadline, **_):
+        for walk in walks:
+            if deadline.is_over:
+                return StopReason.LATE
+            drive([walk])
+            manual_clock.advance((10 if seconds == 100 else 1) * (drive.spec.graph.states > 50))
+        return StopReason.DONE
+
+    def run_larger(*_, deadline, **__):
+        assert deadline.remaining > 5
+        manual_clock.advance(5)
+        return larger.LargerRuns(runs=3)
+
+    monkeypatch.setenv("QUORATE_COUNTS", "")
+    monkeypatch.setattr(engine, "run_with_timeouts", driven)
+    monkeypatch.setattr(larger, "run_larger", run_larger)
+    put(*names)
+    found = conform(quorate, "--time-limit", seconds)
+    assert (found["verdict"], said(found, "cut_short")) == (verdict, cut_short)
+    assert found["larger"]["runs"] == 3
+    assert (found["covered"] == found["wanted"]) is (seconds == 60)
