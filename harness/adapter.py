@@ -208,6 +208,15 @@ class ConcurrentAdapter(Protocol):
 
 
 @runtime_checkable
+class CancellableAdapter(Protocol):
+    """A scheduled adapter of code whose requests may be cancelled, as when a client hangs up."""
+
+    @property
+    def cancellable(self) -> bool:
+        """True to cancel `apply` of a request at each await. It must do all or nothing."""
+
+
+@runtime_checkable
 class DeclaresVariables(Protocol):
     """An adapter that declares its model, so that use with another one can be refused."""
 

@@ -81,7 +81,7 @@ class OmissionKind(Enum):
     )
     UNGUARDED_OVERLAP = (
         _DOUBT,
-        "no race was tried in {} in which a step disables another that the code then takes",
+        "no race was tried in {} in which the code takes a step that the spec forbids",
         "let the code refuse a step that is disabled",
     )
     UNJUDGED_OVERLAP = (
@@ -94,6 +94,16 @@ class OmissionKind(Enum):
     UNDRIVEN_INSTANCE = _LIMIT, "other instances: {}", "name one with --instance"
     UNSTARTED_INSTANCE = _LIMIT, "instance {}, which cannot be started", "adapt the code to it"
     UNCALLED_FUNCTION = _LIMIT, "functions that never ran: {}", "give the spec steps that call them"
+    UNJUDGED_FAULT = (
+        _DOUBT,
+        "a fault within {} was not judged",
+        "let the adapter take it at any await",
+    )
+    UNPLACED_CRASH = (
+        _DOUBT,
+        "crashes that struck no step, since the node's code was not recognised: {}",
+        "let the adapter replace the node's object when it crashes or restarts",
+    )
     UNDRIVEN_ACTION = _DOUBT, "actions never taken by the code: {}", "enable them in the instance"
     UNREFUSED_ACTION = _DOUBT, "actions never refused: {}", "use an instance that forbids them"
     PARTIAL_REFUSAL = _DOUBT, "refused after a change of state: {}", "refuse before any change"

@@ -97,14 +97,21 @@ class TrapStep:
 class StepOverlap:
     """Steps that code has run at the same time, from the state with the index `start`.
 
-    The steps of each of the `lanes` follow each other. With `strict`, a forbidden step had to be
-    refused. `schedule` is the saved schedule, as JSON.
+    1. The steps of each of the `lanes` follow each other. With `strict`, a forbidden step had to be
+       refused. `schedule` is the saved schedule, as JSON.
+    2. The other lanes begin at that `moment` of the first step, counted from 1; else with it.
+    3. At that moment a `fault` may strike the first step instead: `crash` or `cancel`.
+    4. The steps of `then` follow once all has ended. `messages` are the variables of the network.
     """
 
     start: int
     lanes: tuple[tuple[Label, ...], ...]
     strict: bool
     schedule: Mapping[str, Any]
+    moment: int = 0
+    fault: str = ""
+    then: tuple[Label, ...] = ()
+    messages: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

@@ -165,7 +165,7 @@ def _run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
 
 def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
     """Run steps that overlapped under their saved schedule, if the spec still has the trace."""
-    from ...checkers.code.conformance.overlap.running import OverlapTester
+    from ...checkers.code.conformance.overlap import tester_of
 
     ended = _run(loaded, None)
     if ended.outcome is not Outcome.REPRODUCED:
@@ -173,14 +173,18 @@ def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -
     if adapter.control is not Control.SCHEDULED:
         raise UsageError(f"{loaded.path}: its steps overlap, which needs `Control.SCHEDULED`")
     try:
-        found, group = OverlapTester(loaded.instance, adapter, flaws).repeated(loaded.trace)
+        found, group = tester_of(loaded.trace, loaded.instance, adapter, flaws).repeated(
+            loaded.trace
+        )
     except ValueError as error:
         raise TraceError(f"{loaded.path}: #meta, overlap, schedule: {error}") from None
     ended = replace(ended, on=IMPLEMENTATION, control=adapter.control, notes=found.notes)
     if found.obstacle is not None:
         return replace(ended, outcome=Outcome.INCONCLUSIVE, reason=found.obstacle.text)
     if group is None:
-        return replace(ended, reason="the steps overlap, and the spec explains what the code does")
+        fault = loaded.trace.meta.overlap and loaded.trace.meta.overlap.fault
+        what = "the fault strikes the step" if fault else "the steps overlap"
+        return replace(ended, reason=f"{what}, and the spec explains what the code does")
     first, notes = group.first, tuple(filter(None, found.course()))
     ended = replace(ended, outcome=first.outcome, differences=first.differences)
     return replace(ended, reason=first.reason, notes=notes)

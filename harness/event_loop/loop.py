@@ -109,6 +109,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.faults = FaultTargets(self.network, self)
         self.tasks: dict[DeterministicTask, None] = {}
         """The tasks that are not done."""
+        self.killed: list[DeterministicTask] = []
+        """Tasks that stand still in mid-course. If they were freed, their `finally` would run."""
         self._failed = weakref.WeakKeyDictionary[DeterministicTask, DeterministicTask | None]()
         self.turns = self.timers = self._made = self._futures = self._restless = 0
         self.durations: dict[float, None] = {}
@@ -372,7 +374,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.scheduler.end(AbortReason(AbortKind.STUCK, "the loop is closed"))
         self.threads.end()
         with self.entered():
-            for task in list[Any](self.tasks):
+            for task in list[Any]((*self.tasks, *self.killed)):
                 task._log_destroy_pending = False
                 with suppress(BaseException):
                     task.get_coro().close()

@@ -30,6 +30,10 @@ LATE = 2.0
 _ATOMS = {int, bool, str, float, bytes, type(None), Node}
 
 
+class StepBlocked(StepRefused):
+    """A step is refused by waiting for ever."""
+
+
 class SessionDriver:
     """Calls the methods of one session, and knows when all that they caused has been done.
 
@@ -143,8 +147,14 @@ class SessionDriver:
             seconds = self.loop.patience_limit() - self.loop.time()
             await asyncio.wait(tasks, timeout=seconds, return_when=asyncio.FIRST_EXCEPTION)
 
-    async def step(self, label: Label, before: Named, after: Named) -> Any:
-        """Take a step by itself. One that blocks is refused, and one that is late may catch up."""
+    async def step(
+        self, label: Label, before: Named, after: Named, *, expected: Named | None = None
+    ) -> Any:
+        """Take a step by itself. One that blocks is refused.
+
+        One that is late may catch up with the state `after` it, or with another that is `expected`.
+        """
+        expected = after if expected is None else expected
         self.seen = None
         task = self.spawn(self.call("apply", label, dict(before), dict(after)), label.action)
         await self.loop.idle(task)
@@ -152,11 +162,12 @@ class SessionDriver:
             line = innermost_line(await_stack(task.get_coro()))
             task.cancel()
             await self.loop.idle()
-            raise StepRefused(f"it waits for ever ({line})")
+            raise StepBlocked(f"it waits for ever ({line})")
         result = task.result()
         waited = await self._until_quiet()
         # A step that must change nothing has no work to finish: time would only undo a mistake.
-        if (self.loop.deadlines() and before != after and await self.catch_up(after)) or waited:
+        may_lag = self.loop.deadlines() and before != expected
+        if (may_lag and await self.catch_up(expected)) or waited:
             self.early.add(label.action)
         return result
 

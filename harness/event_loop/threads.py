@@ -44,6 +44,8 @@ class ThreadScheduler:
         self.alive: dict[threading.Thread, ScheduledThread] = {}
         self.jobs: list[Future[Any]] = []
         self.started: dict[str, None] = {}
+        self.dropped: set[str] = set()
+        """The tasks that were killed with their process. Their jobs no longer begin."""
         self.running: ScheduledThread | None = None
         self.pooling = self.ended = False
         self.hook = threading.excepthook
@@ -235,7 +237,7 @@ def submit(
         thread.name, thread.actor, thread.group = name, owner, side
         try:
             thread.pause("runs")
-            return function(*args, **options)
+            return None if owner in threads.dropped else function(*args, **options)
         finally:
             if not threads.ended:
                 thread.pause("is reported done", acts=False)

@@ -40,7 +40,7 @@ def is_covered(crash: TornStep, states: Iterable[Named]) -> bool:
     whole = (*crash.before, *crash.after)
     torn = {n: v for n, v in crash.shown.items() if any(one.get(n) != v for one in whole)}
     return any(
-        not state_differences(state, torn) and all(_has(state, one) for one in crash.sent)
+        not state_differences(state, torn) and all(holds_message(state, one) for one in crash.sent)
         for state in states
     )
 
@@ -55,8 +55,8 @@ def described(crash: TornStep) -> tuple[str, tuple[FieldDiff, ...]]:
     return reason, state_differences(crash.after[-1], crash.shown)
 
 
-def _has(value: Value, message: Value) -> bool:
+def holds_message(value: Value, message: Value) -> bool:
     """True if a message is anywhere in a value: a set, a bag, channels."""
     if isinstance(value, Mapping):
-        return message in value or any(_has(one, message) for one in value.values())
+        return message in value or any(holds_message(one, message) for one in value.values())
     return isinstance(value, frozenset | tuple) and message in value

@@ -79,7 +79,19 @@ def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> St
         raise fail(f"{where}, lanes", "lists of steps", lanes)
     steps = tuple(tuple(label(one, f"{where}, lanes") for one in lane) for lane in lanes)
     schedule = object_at(item.get("schedule"), f"{where}, schedule")
-    return StepOverlap(cast(int, start), steps, item.get("strict") is True, schedule)
+    moment, fault = item.get("moment", 0), item.get("fault", "")
+    then, messages = item.get("then", []), item.get("messages", [])
+    if not is_index(moment):
+        raise fail(f"{where}, moment", "a number from 0", moment)
+    if fault not in ("", "crash", "cancel"):
+        raise fail(f"{where}, fault", '"crash", "cancel" or ""', fault)
+    if type(then) is not list or (fault == "crash" and not then):
+        raise fail(f"{where}, then", "a list of steps", then)
+    if type(messages) is not list or not all(type(one) is str for one in messages):
+        raise fail(f"{where}, messages", "a list of variables", messages)
+    last = tuple(label(one, f"{where}, then") for one in then)
+    about = cast(int, start), steps, item.get("strict") is True, schedule
+    return StepOverlap(*about, cast(int, moment), fault, last, tuple(messages))
 
 
 def _trap(item: Mapping[str, Json], where: str) -> Trap:

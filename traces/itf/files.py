@@ -84,7 +84,8 @@ def _encode_meta(meta: TraceMeta, ir: SpecIR, codec: ValueCodec) -> dict[str, Js
         item["forbidden"] = _encode_label(meta.forbidden, ir, codec)
     if (overlap := meta.overlap) is not None:
         lanes = [[_encode_label(one, ir, codec) for one in lane] for lane in overlap.lanes]
-        item["overlap"] = {**vars(overlap), "lanes": lanes}
+        then = [_encode_label(one, ir, codec) for one in overlap.then]
+        item["overlap"] = {**vars(overlap), "lanes": lanes, "then": then}
     if isinstance(ir, SpecOutline):  # Its values describe themselves.
         return item | {UNTYPED: True}
     item["varTypes"] = {one.name: apalache_type(one.type) for one in ir.variables}

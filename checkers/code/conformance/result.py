@@ -156,6 +156,15 @@ class DrivenInstance:
 
 
 @dataclass(frozen=True)
+class CrashCoverage:
+    """The crashes and the cancellations that were judged inside steps, and what was left out."""
+
+    crashes: int = 0
+    cancellations: int = 0
+    omissions: tuple[Omission, ...] = ()
+
+
+@dataclass(frozen=True)
 class Conformance:
     """Coverage and divergences of a conformance check.
 

@@ -1,5 +1,24 @@
-"""Steps that overlap, on the scheduled loop, with the spec as the oracle.
+"""Things that happen within a step, on the scheduled loop, with the spec as the oracle.
 
-`cases` picks the steps, `running` runs them under the search of `checkers/code/interleaving`, and
-`judging` asks if some order of the spec's steps explains what the code has returned and shown.
+`sampling` picks `cases` from a state graph, and `probing` runs a step alone to find its awaits.
+`running` lets other steps begin there, and `judging` asks if some order of the spec's steps
+explains the result. `crashes` crashes a node or cancels a request there, and `atomicity` asks if
+the step has happened wholly or not at all. `runner` has what both share.
 """
+
+from __future__ import annotations
+
+from .....harness.adapter import AnyAdapter
+from .....language.instance import Instance
+from .....traces.trace import Trace
+from .crashes import CrashTester
+from .runner import CaseRunner
+from .running import OverlapTester
+
+
+def tester_of(
+    trace: Trace, instance: Instance, adapter: AnyAdapter, flaws: tuple[str, ...]
+) -> CaseRunner:
+    """The tester that repeats a trace with `meta.overlap`."""
+    has_fault = trace.meta.overlap is not None and trace.meta.overlap.fault
+    return (CrashTester if has_fault else OverlapTester)(instance, adapter, flaws)

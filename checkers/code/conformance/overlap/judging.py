@@ -22,6 +22,7 @@ from ...histories.history import Operation
 from ...histories.limits import HistoryBudget
 from ...histories.models import NOTHING, Outcome
 from ...histories.specs import SpecModel
+from .cases import OverlappingStep
 
 REFUSED = object()
 """The result of a step that the code refuses or blocks, or that the spec forbids."""
@@ -43,6 +44,8 @@ class ObservedCall:
     ended: int = 0
     result: Any = REFUSED
     is_of_spec: bool = False
+    error: Exception | None = None
+    """The adapter's exception, which counts as a refusal."""
 
 
 class SpecOracle(SpecModel):
@@ -53,6 +56,9 @@ class SpecOracle(SpecModel):
         super().__init__(instance.spec, instance.parameters, instance.flaws)
         self._strict, self._has_left = True, False
         self._steps: dict[Hashable, list[Outcome]] = {}
+        self._arrivals: dict[Hashable, frozenset[Any]] = {}
+        with self._machine.entered():
+            self._first = self._machine.initial_states()
         self._successors: dict[Any, list[tuple[str, Any]]] = {}
         self._own = {name for table in instance.processes for name in table.actions}
         timeouts = {one.name for one in instance.ir.actions if one.kind is Kind.TIMEOUT}
@@ -71,6 +77,20 @@ class SpecOracle(SpecModel):
             except LimitReached as error:
                 raise UsageError(str(error)) from None
 
+    def start_after(self, first: Named, steps: Sequence[OverlappingStep]) -> None:
+        """Let all further histories begin at the end of a path of the spec."""
+        looks = [(None, first), *((one.label, one.after) for one in steps)]
+        with self._machine.entered():
+            states = frozenset[Any](filter(self._is_state, self._first))
+            for label, named in looks:
+                key = states, label, tuple(named.values())
+                if key not in self._arrivals:
+                    calls = [ObservedCall(label, 0)] if label else []
+                    look = ObservedCall(None, 0, 0, named, is_of_spec=True)
+                    self._arrivals[key] = frozenset(self._ends(set(states), [*calls, look]))
+                states = self._arrivals[key]
+        self._closures[self.initial] = list(states)
+
     def returns(self, action: str) -> bool:
         """True if an action has a result."""
         return action not in self._silent
@@ -83,10 +103,10 @@ class SpecOracle(SpecModel):
         """The steps of the call's action; or the state itself, if it is as the call saw it."""
         return self._outcomes(state, one.value)
 
-    def can_leave(self, path: Sequence[ObservedCall], orders: Iterable[Sequence[Label]]) -> bool:
-        """True if, after a way, the steps leave the spec's types in one of some orders."""
+    def can_leave(self, orders: Iterable[Sequence[Label]]) -> bool:
+        """True if the steps leave the spec's types in one of some orders."""
         with self._machine.entered():
-            starts = self._ends({self.initial}, path)
+            starts = {self.initial}
             ends = (self._ends(starts, [ObservedCall(label, 0) for label in one]) for one in orders)
             return any(_BEYOND in one for one in ends)
 
@@ -136,7 +156,7 @@ class SpecOracle(SpecModel):
             return True
         return next(differences(result, theirs, ""), None) is None
 
-    def follows(self, path: Sequence[ObservedCall], seen: Sequence[Named], end: str) -> bool | None:
+    def follows(self, seen: Sequence[Named], end: str) -> bool | None:
         """True if processes and time-outs can lead through the states that were seen.
 
         The `end` is `ended` if all processes have, `stuck` if none can go on, `idle` if they change
@@ -145,8 +165,6 @@ class SpecOracle(SpecModel):
         """
         with self._machine.entered():
             starts = self._closure(self.initial)
-            for call in path:
-                starts = [after for state in starts for _, after in self._after(state, call)]
             numbers = count()
             queue = [(0, next(numbers), 0, state) for state in starts]
             known = {(0, state) for state in starts}

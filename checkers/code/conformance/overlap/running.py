@@ -1,288 +1,407 @@
-"""Runs cases on the code, under many schedules."""
+"""Lets steps overlap: one begins at each await of another, and then under random delays."""
 
 from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Hashable, Iterator, Sequence
 from copy import deepcopy
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import partial
-from itertools import count, takewhile
-from typing import Any, cast
+from itertools import count
+from random import Random
+from typing import Any
 
-from .....harness.adapter import AnyAdapter, ConcurrentAdapter, NondeterministicStep, StepRefused
-from .....harness.event_loop.loop import SimulatedLoop
-from .....harness.event_loop.schedule import Schedule
-from .....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser, PendingEvent
+from .....harness.adapter import (
+    ConcurrentAdapter,
+    NondeterministicStep,
+    StepRefused,
+    TrustingAdapter,
+)
+from .....harness.event_loop.moments import StepMoments
+from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import LATE, SessionDriver, process_name
-from .....harness.lockstep.session_run import is_passive
+from .....harness.lockstep.session_run import BY_ENVIRONMENT, is_passive
+from .....harness.user_errors import raised_by_code
 from .....language.declare.processes import move_of
-from .....language.instance import Instance
+from .....language.ir.nodes import Kind
+from .....language.values.core import State
 from .....language.values.labels import Label
-from .....support.limits import Deadline
+from .....support.limits import NO_DEADLINE, Deadline
 from .....support.omissions import OmissionKind
-from .....support.processes import ProcessPool
-from .....traces.differences import FieldDiff, state_differences
+from .....traces.differences import state_differences
 from .....traces.display.events import SYSTEM
 from .....traces.formatting import show, step_text
 from .....traces.partial_states import Named
-from .....traces.trace import Outcome, StepOverlap, Trace, TraceMeta, stored
 from ...interleaving import Interleaving, interleave
-from ...interleaving.result import SavedSchedule
-from ...interleaving.running import run
-from ...interleaving.search import SEEDS, run_silenced
 from ..graph import SpecGraph
-from ..result import Divergence, DivergenceGroup, OverlapCoverage
-from .cases import LabelFollower, OverlapCase, OverlappingStep, OverlapSampler, client, orders
+from ..result import DivergenceGroup, OverlapCoverage
+from .atomicity import AtomicityJudge
+from .cases import OverlapCase, OverlappingStep, client, orders
 from .judging import REFUSED, ObservedCall, SpecOracle, told
+from .probing import StepProber
+from .runner import CaseRunner, ClosestOrder, begun, fields_of, is_answer, lane_name, until
+from .sampling import OverlapSampler, spread
 
 SCHEDULES, SECONDS = 1000, 120.0
 _DELAY = 0.05
 """The seconds of all delays in a run. More would let the code's leases run out unasked."""
 _RESTS = 40  # times that the state of free processes is read
-
-
-@dataclass(frozen=True)
-class _ClosestStepOrder:
-    """The order of the steps that comes nearest to what the code did, and the differences."""
-
-    order: tuple[Label, ...] = ()
-    differences: tuple[FieldDiff, ...] = ()
+_EARLY = 100  # positions in a history before its first call
 
 
 @dataclass
-class OverlapTester:
-    """An adapter with `Control.SCHEDULED`, and the instance that is its oracle."""
-
-    instance: Instance
-    adapter: AnyAdapter
-    flaws: tuple[str, ...]
-    cases: list[OverlapCase] = field(default_factory=list)
+class OverlapTester(CaseRunner):
+    """Looks for races between the steps of an instance."""
 
     def __post_init__(self) -> None:
-        self._oracle, self._paths = SpecOracle(self.instance), LabelFollower(self.instance)
+        super().__post_init__()
+        self._oracle = SpecOracle(self.instance)
+        self._concurrent = isinstance(self.adapter, ConcurrentAdapter) and self.adapter.concurrent
 
     def searched(
         self, spec: SpecGraph, schedules: int, seconds: float, **options: Any
     ) -> tuple[OverlapCoverage, DivergenceGroup | None]:
         """Search a sample of the cases of a graph. The options are those of `interleave`."""
-        deadline = Deadline(seconds)
-        concurrent = isinstance(self.adapter, ConcurrentAdapter) and bool(self.adapter.concurrent)
-        cases = OverlapSampler(spec, options["seed"], concurrent=concurrent)
-        each = partial(self._each, workers=options["workers"], deadline=deadline)
+        deadline, concurrent, is_late = Deadline(seconds), bool(self._concurrent), False
+        sampler = OverlapSampler(spec, options["seed"], concurrent=concurrent)
+
+        def each(work: Callable[[OverlapCase], Any], cases: Sequence[OverlapCase]) -> list[Any]:
+            nonlocal is_late
+            found = self._each(work, cases, options["workers"], deadline)
+            is_late |= len(found) < len(cases)
+            return found
+
         returns = any(self._oracle.returns(one.name) for one in self.instance.ir.actions)
-        walks, chosen = list(cases.walks()) if returns else [], cases.chosen()[:schedules]
-        answered = each(self._wrong_result, walks)
-        wrong = sorted(filter(None, answered), key=lambda one: len(one.labels))[:1]
-        fair = wrong or each(self._fair, chosen)
-        self.cases = [one for one in fair if one is not None]
-        found, most = Interleaving(), min(schedules, 200 * len(self.cases))
-        if self.cases:
-            left = max(deadline.remaining, 1)
+        failed = [*filter(None, each(self._wrong_result, [*sampler.walks()] if returns else []))]
+        pairs = [] if failed else sampler.pairs(schedules // 2)
+        meetings = (one for some in each(self._meetings, pairs) for one in some)
+        aimed = spread(meetings, Random(options["seed"]))[: schedules * 3 // 4]
+        judged = each(self._judged, aimed)
+        failed += [case for case, has_failed in judged if case and has_failed]
+        left_out = [one for one, (case, _) in zip(aimed, judged, strict=False) if not case]
+        ran = [case for case, _ in judged if case]
+        if failed:
+            found = self._shown_again(min(failed, key=lambda one: len(one.labels)))
+            if found.failure is None:
+                text = f"{self.cases[0].actions} failed when they overlapped, but not a second time"
+                found = replace(found, omissions=(OmissionKind.UNREPEATED_FAILURE.of(text),))
+        else:
+            rest = schedules - len(ran)
+            plain = [one for one in pairs if self._begin_together(one)][: 1 + rest // 8]
+            chosen = [*sampler.of_processes(), *plain, *sampler.longer(1 + rest // 8)][:rest]
+            fair = each(self._fair, chosen)
+            left_out += [one for one, case in zip(chosen, fair, strict=False) if not case]
+            self.cases = [*filter(None, fair), *[x for x in ran if not x.is_blind][: rest // 8]]
+            found = self._with_delays(rest, deadline, options)
+            ran += [one for one in self.cases[: found.schedules] if len(one.lanes) > 1]
+            is_late |= bool(found) and found.schedules < min(rest, len(self.cases))
+        late = [OmissionKind.STOPPED.of("the time limit was reached")] * is_late
+        runs = sum(bool(case) for case, _ in judged)
+        counts = found.schedules + runs, found.different + runs
+        found = replace(found, schedules=counts[0], different=counts[1])
+        found = replace(found, omissions=(*found.omissions, *late), seconds=deadline.elapsed)
+        return self._coverage(found, ran, left_out), self._group(found)
+
+    def _with_delays(self, most: int, deadline: Deadline, options: dict[str, Any]) -> Interleaving:
+        """Run the cases under random delays. One that fails without overlap too is no race."""
+        while self.cases:
+            runs, left = min(most, 200 * len(self.cases)), max(deadline.remaining, 1)
             found = interleave(
-                self.overlap, schedules=most, time_limit=left, max_delay=_DELAY, **options
+                self.overlap, schedules=runs, time_limit=left, max_delay=_DELAY, **options
             )
-        is_unfinished = len(answered) < len(walks) or len(fair) < len(chosen)
-        if is_unfinished or found.schedules < len(self.cases):
-            late = OmissionKind.STOPPED.of("the time limit was reached")
-            found = replace(found, omissions=(*found.omissions, late))
-        ran = [one for one in self.cases[: found.schedules] if len(one.lanes) > 1]
-        pairs = [one for one in ran if len(one.steps) == 2]
-        never = {one.actions for one in pairs} - {one.actions for one in pairs if not one.is_blind}
-        blind = sum(one.is_blind for one in ran), tuple(sorted(never))
-        left_out = len(fair) - len(self.cases)
-        return OverlapCoverage(found, len(ran), left_out, *blind, concurrent), self._group(found)
+            case = found.failure and self._case_of(found.failure.schedule)
+            if not case or self._each(partial(self._fair, every=True), [case], 1, NO_DEADLINE)[0]:
+                return found
+            self.cases = [one for one in self.cases if one.actions != case.actions]
+        return Interleaving()
 
-    def _each(
-        self,
-        work: Callable[[OverlapCase], OverlapCase | None],
-        cases: list[OverlapCase],
-        workers: int,
-        deadline: Deadline,
-    ) -> list[OverlapCase | None]:
-        """Work on cases in other processes, for as many as there is time."""
+    def _coverage(
+        self, found: Interleaving, ran: Sequence[OverlapCase], left_out: Sequence[OverlapCase]
+    ) -> OverlapCoverage:
+        cases = {(one.states[-1], one.lanes): one for one in ran}.values()
+        pairs = [one for one in cases if len(one.steps) == 2 and self._begin_together(one)]
+        never = {one.actions for one in pairs} - {one.actions for one in cases if not one.is_blind}
+        blind = sum(one.is_blind for one in cases), tuple(sorted(never))
+        trusted = {*(self.adapter.trusted if isinstance(self.adapter, TrustingAdapter) else ())}
+        # Nobody can deliver a message before it is sent, and nobody takes a trusted step unasked.
+        unguarded = {
+            (one.states[-1], one.lanes)
+            for one in left_out
+            if not {one.steps[-1].kind, one.steps[-1].action} & trusted
+            if self._begin_together(one) or one.steps[-1].kind is not Kind.DELIVER
+        }
+        return OverlapCoverage(found, len(cases), len(unguarded), *blind, bool(self._concurrent))
 
-        def share(first: int) -> list[OverlapCase | None]:
-            early = takewhile(lambda _: not deadline.is_over, cases[first::workers])
-            return list(map(work, early))
+    def _begin_together(self, case: OverlapCase) -> bool:
+        """True if the first step of each lane is possible at the start, and may run beside all."""
+        firsts = [lane[0] for lane in case.lanes]
+        is_open = all(self._paths.taken(case.states[-1], [one]) for one in firsts)
+        return is_open and firsts[0].kind not in BY_ENVIRONMENT and not self._take_turns(case)
 
-        at_last = Deadline(deadline.remaining + 2 * SECONDS)
-        pool = ProcessPool(workers, ordered=True, deadline=at_last)
-        tasks = range(workers if cases else 0)
-        shares = [one.result() for one in pool.run(partial(run_silenced, share), tasks)]
-        return [one[at] for at in range(len(cases)) for one in shares if at < len(one)]
+    def _take_turns(self, case: OverlapCase) -> bool:
+        nodes = [client(lane[0]) for lane in case.lanes]
+        return not self._concurrent and nodes[0] != SYSTEM and nodes[0] in nodes[1:]
 
-    def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
-        """Run the overlap that a trace has saved. Raises ValueError if that is damaged."""
-        overlap = trace.meta.overlap
-        assert overlap is not None
-        states, labels = trace.states[: overlap.start + 1], trace.labels[: overlap.start]
-        self.cases = [OverlapCase(states, labels, overlap.lanes, overlap.strict)]
-        found = interleave(self.overlap, saved=SavedSchedule.of(overlap.schedule))
-        return found, self._group(found)
-
-    # -- in the processes of the search ------------------------------------------------------------
-
-    def _wrong_result(self, walk: OverlapCase) -> OverlapCase | None:
-        """The part of a walk up to the first step whose result is not the spec's."""
-        labels, calls = (*walk.labels, *walk.steps), list[ObservedCall]()
-        self._ran(walk, self._paths.lane(walk.states[-1], walk.steps), calls)
-        if self._oracle.explains(calls, strict=True):
-            return None
-        explains = partial(self._oracle.explains, strict=True)
-        wrong = (at for at in range(len(labels)) if not explains(calls[: 2 * at + 2]))
-        at = next(wrong, len(labels) - 1)
-        return OverlapCase(walk.states[: at + 1], labels[:at], ((labels[at],),))
-
-    def _ran(
-        self, case: OverlapCase, order: Sequence[OverlappingStep], calls: list[ObservedCall]
-    ) -> bool:
-        """Take steps one by one; False if the code fails on the way."""
-        program = partial(self._one_by_one, case, order, calls)
-        ran = run(program, DelayChooser(Schedule()), patience=math.inf, limit=SECONDS)
-        return ran.ending is None
-
-    def _fair(self, case: OverlapCase) -> OverlapCase | None:
-        """The case as it can be judged; None if the code fails it even one step at a time.
-
-        That happens if one step disables another, and the adapter relies on the spec's guard.
-        """
-        if self._is_of_processes(case):
-            return case
-        every = list(orders([self._paths.lane(case.states[-1], lane) for lane in case.lanes]))
-        for order in every:
-            if len(self._paths.taken(case.states[-1], (one.label for one in order))) == len(order):
-                continue
-            calls: list[ObservedCall] = []
-            ran = self._ran(case, order, calls)
-            if ran and self._oracle.explains(calls, strict=case.strict):
-                continue
-            if not (ran and self._oracle.explains(calls, strict=False)):
-                return None
-            case = replace(case, strict=False)
-        path = [ObservedCall(None, 0, 0, self._paths.named(case.states[0]), is_of_spec=True)]
-        for step in self._paths.steps(case.states, case.labels):
-            path.append(ObservedCall(step.label, 0))
-            path.append(ObservedCall(None, 0, 0, step.after, is_of_spec=True))
-        labels = ([one.label for one in order] for order in every)
-        return replace(case, is_blind=self._oracle.can_leave(path, labels))
-
-    async def _one_by_one(
-        self, case: OverlapCase, order: Sequence[OverlappingStep], calls: list[ObservedCall]
-    ) -> None:
-        driver, clock = await self._arrive(case, calls), count(2 * len(calls))
-        for step in order:
-            await _called(step, driver.step, clock, calls)
-        calls.append(ObservedCall(None, next(clock), next(clock), await driver.shown()))
-        await driver.close()
-
-    async def _arrive(self, case: OverlapCase, calls: list[ObservedCall]) -> SessionDriver:
-        """Start a session, and take it to the state of a case."""
-        driver, clock = SessionDriver(cast(SimulatedLoop, asyncio.get_running_loop())), count()
-        driver.loop.scheduler.fault_free = True
-        await driver.start(self.adapter, stored(self.instance.parameters), self.flaws)
-        await driver.begin(first := self._paths.named(case.states[0]))
-        calls.append(ObservedCall(None, next(clock), next(clock), first, is_of_spec=True))
-        for step in self._paths.steps(case.states, case.labels):
-            await _called(step, driver.step, clock, calls)
-            calls.append(ObservedCall(None, next(clock), next(clock), step.after, is_of_spec=True))
-        return driver
-
-    def _case_of(self, schedule: Schedule) -> OverlapCase:
-        return self.cases[schedule.seed % SEEDS % len(self.cases)]
+    def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
+        if ending.data is None and not self._is_of_processes(case):
+            return f"{ending.text}, while {' and '.join(map(step_text, case.steps))} overlap"
+        return ending.text
 
     def _is_of_processes(self, case: OverlapCase) -> bool:
         return move_of(self.instance.processes, case.lanes[0][0]) is not None
 
-    async def overlap(self) -> None:
-        """The program of the search: the seed of a run picks its case."""
+    # -- in the workers ----------------------------------------------------------------------------
+
+    def _start(self, case: OverlapCase) -> None:
+        steps = self._paths.steps(case.states, case.labels)
+        self._oracle.start_after(self._paths.named(case.states[0]), steps)
+
+    def _wrong_result(self, walk: OverlapCase) -> OverlapCase | None:
+        """The part of a walk up to the first step whose result is not the spec's."""
+        labels, start = (*walk.labels, *walk.steps), OverlapCase(walk.states[:1], (), ())
+        steps = [*self._paths.steps(walk.states, walk.labels), *self._paths.lanes(walk)[0]]
+        calls, clock = list[ObservedCall](), count()
+
+        async def follow(driver: SessionDriver) -> None:
+            for step in steps:
+                await self._call(step.label, partial(driver.step, *step), clock, calls)
+                calls.append(ObservedCall(None, next(clock), next(clock), step.after, True))
+
+        self._ran(start, follow)
+        self._start(start)
+        explains = partial(self._oracle.explains, strict=True)
+        if explains(calls):
+            return None
+        wrong = (at for at in range(len(labels)) if not explains(calls[: 2 * at + 2]))
+        at = next(wrong, len(labels) - 1)
+        return OverlapCase(walk.states[: at + 1], labels[:at], ((labels[at],),))
+
+    def _meetings(self, case: OverlapCase) -> list[tuple[Hashable, OverlapCase]]:
+        """A case for each moment of the first step, with the awaits that meet in it."""
+        (first,), (second,) = self._paths.lanes(replace(case, moment=1))
+
+        async def probe(driver: SessionDriver) -> list[tuple[Hashable, OverlapCase]]:
+            moments = (await StepProber(driver, first).for_overlap()).moments
+            moments = tuple(x for x in moments if x.is_answered or not self._take_turns(case))
+            awaits: Hashable = None
+            if moments and second.before == first.after:
+                awaits = tuple(
+                    x.awaits for x in (await StepProber(driver, second).for_overlap()).moments
+                )
+            return [
+                ((case.kind, one.awaits, one.is_repeat, awaits), replace(case, moment=one.number))
+                for one in moments
+                if one.awaits or one.is_answered
+            ]
+
+        return self._ran(case, probe)[0] or []
+
+    def _judged(self, case: OverlapCase) -> tuple[OverlapCase | None, bool]:
+        """Run a case without delays. Return it as it can be judged, and True if it fails."""
+        if self._ran(case, partial(self._test, case))[1] is None:
+            return self._with_sight(case), False
+        fair = self._fair(case, every=True)
+        if fair is None or fair.strict == case.strict:
+            return fair, True
+        return fair, self._ran(fair, partial(self._test, fair))[1] is not None
+
+    def _fair(self, case: OverlapCase, *, every: bool = False) -> OverlapCase | None:
+        """The case as it can be judged; None if the code fails it even one step at a time.
+
+        That happens if the adapter relies on a guard of the spec, so the orders with a forbidden
+        step are tried. It also happens if it relies on the state that it is told: see `every`.
+        """
+        if self._is_of_processes(case) or len(case.lanes) < 2:
+            return case
+        for order in orders(self._paths.lanes(case)):
+            taken = self._paths.taken(case.states[-1], (one.label for one in order))
+            if every or len(taken) < len(order):
+                calls, ending = self._ran(case, partial(self._one_by_one, case, order))
+                self._start(case)
+                if calls is None or ending or not self._oracle.explains(calls, strict=False):
+                    return None
+                case = replace(
+                    case, strict=self._oracle.explains(calls, strict=case.strict) and case.strict
+                )
+        return self._with_sight(case)
+
+    def _with_sight(self, case: OverlapCase) -> OverlapCase:
+        self._start(case)
+        every = ([one.label for one in order] for order in orders(self._paths.lanes(case)))
+        return replace(case, is_blind=self._oracle.can_leave(every))
+
+    async def _one_by_one(
+        self, case: OverlapCase, order: Sequence[OverlappingStep], driver: SessionDriver
+    ) -> list[ObservedCall]:
+        calls, clock, state = list[ObservedCall](), count(), case.states[-1]
+        for step in order:
+            (true,) = self._paths.lane(state, [step.label])
+            expected = step.before if true.before == true.after else true.after
+            await self._call(
+                step.label, partial(driver.step, *step, expected=expected), clock, calls
+            )
+            state = next((after for _, after in self._paths.taken(state, [step.label])), state)
+        calls.append(ObservedCall(None, next(clock), next(clock), await driver.shown()))
+        return calls
+
+    async def _call(
+        self,
+        label: Label,
+        take: Callable[[], Awaitable[Any]],
+        clock: Iterator[int],
+        calls: list[ObservedCall],
+    ) -> ObservedCall:
+        """Take a step. Its call is added to `calls` as it begins."""
+        calls.append(call := ObservedCall(label, next(clock)))
         try:
-            await self._overlap()
-        except NondeterministicStep as error:
-            _not_controlled(cast(SimulatedLoop, asyncio.get_running_loop()), error)
+            call.result = deepcopy(await take())
+        except StepRefused:
+            pass
+        except Exception as error:
+            if isinstance(error, NondeterministicStep) or raised_by_code(error, self.adapter):
+                raise
+            call.error = error
+        call.ended = next(clock)
+        return call
 
-    async def _overlap(self) -> None:
-        calls: list[ObservedCall] = []
-        scheduler = cast(SimulatedLoop, asyncio.get_running_loop()).scheduler
-        case = self._case_of(schedule := scheduler.chooser.schedule)
-        if schedule.seed % SEEDS < len(self.cases):  # each case first runs without delays
-            scheduler.chooser = DelayChooser(schedule)
-        driver = await self._arrive(case, calls)
-        scheduler.fault_free, driver.loop.hidden = False, asyncio.current_task()
+    async def _test(self, case: OverlapCase, driver: SessionDriver) -> None:
+        self._start(case)
+        driver.loop.scheduler.fault_free = False
         work = self._free_processes if self._is_of_processes(case) else self._lanes
-        for task in await work(driver, case, calls):
+        for task in await work(case, driver):
             task.cancel()
-        await driver.loop.idle()
-        await driver.close()
 
-    async def _lanes(
-        self, driver: SessionDriver, case: OverlapCase, calls: list[ObservedCall]
-    ) -> list[asyncio.Task[Any]]:
-        clock, path = count(2 * len(calls)), len(calls)
-        lanes = [self._paths.lane(case.states[-1], lane) for lane in case.lanes]
+    async def _lanes(self, case: OverlapCase, driver: SessionDriver) -> list[asyncio.Task[Any]]:
+        clock, calls, unanswered = count(_EARLY), list[ObservedCall](), list[ObservedCall]()
+        starts: list[Callable[[], None]] = []
 
-        async def apply(*step: Any) -> Any:
-            result = await driver.call("apply", *step)
-            if driver.has("quiet"):  # its work may go on after it has returned
-                await driver.settle()
-            return result
+        def start_others(moment: int) -> None:
+            while starts and moment >= case.moment:
+                moments.end()
+                starts.pop(0)()
 
         async def lane(steps: list[OverlappingStep]) -> None:
-            for step in steps:
-                await _called(step, apply, clock, calls)
+            if starts:
+                moments.begin()
+            for label, before, after in steps:
+                take = partial(driver.call, "apply", label, dict(before), dict(after))
+                call = await self._call(label, take, clock, calls)
+                if call.result is not REFUSED and not is_answer(driver, label, call.result):
+                    unanswered.append(call)  # its work may go on after it has returned
+                    if label is not steps[-1].label and driver.has("quiet"):
+                        await driver.settle()
+                        unanswered.remove(call)
+                        call.ended = next(clock)
 
-        names = [_name(case.lanes, at) for at in range(len(case.lanes))]
-        tasks = [_begun(driver, n, partial(lane, one)) for n, one in zip(names, lanes, strict=True)]
+        moments, tasks = StepMoments(driver.loop, start_others), list[asyncio.Task[Any]]()
+        for at, steps in enumerate(self._paths.lanes(case)):
+            later = [starts.append] if at and case.moment else []
+            tasks.append(begun(driver, lane_name(case.lanes, at), partial(lane, steps), *later))
+        if starts:
+            moments.others.update(tasks[1:])
+            await driver.finished(tasks[:1])
+            await driver.settle() if starts else None
+            await until(driver, lambda _: not starts)
+            start_others(case.moment)
         await driver.finished(tasks)
         driver.loop.scheduler.fault_free = True
         driver.loop.find_unretrieved()
         await driver.settle()
-        last = next(clock)
-        for at, one in enumerate(calls[path:]):
-            if not one.ended:  # it is blocked, so the spec must forbid it in the end
-                one.began, one.ended = last + 2 * at + 1, last + 2 * at + 2
-        shown, end = await driver.shown(), last + 2 * len(calls)
-        look = ObservedCall(None, end, end + 1, shown)
-        if not self._oracle.explains([*calls, look], strict=case.strict):
-            self._diverge(driver, case, lanes, calls[path:], shown)
-        elif is_passive(self.instance.ir) and all(one.done() for one in tasks):
+        _close(calls, unanswered, clock)
+        await self._judge(case, driver, calls, clock, is_done=all(one.done() for one in tasks))
+        return tasks
+
+    async def _judge(
+        self,
+        case: OverlapCase,
+        driver: SessionDriver,
+        calls: list[ObservedCall],
+        clock: Iterator[int],
+        *,
+        is_done: bool,
+    ) -> None:
+        """End the run unless the spec explains the calls, the state and what follows them."""
+        history = [*calls]
+
+        def explains(shown: Named) -> bool:
+            look = ObservedCall(None, next(clock), next(clock), shown)
+            return self._oracle.explains([*history, look], strict=case.strict)
+
+        agrees, shown = await until(driver, explains)
+        if not agrees:
+            if not self._is_dropped(case, calls, shown):
+                self._diverge(case, driver, calls, shown)
+        elif is_done and case.then:
+            history.append(ObservedCall(None, next(clock), next(clock), shown))
+            fitting = self._nearest(case, shown, ())[1]
+            for step in self._paths.lane(fitting, case.then):
+                await self._call(step.label, partial(driver.step, *step), clock, history)
+            agrees, shown = await until(driver, explains)
+            if not agrees:
+                self._diverge(case, driver, calls, shown, history[len(calls) + 1 :])
+        elif is_done and is_passive(self.instance.ir):
             pending = driver.pending()
             await asyncio.sleep(LATE)
             if found := state_differences(shown, await driver.shown()):
-                steps = " and ".join(step_text(one) for lane in case.lanes for one in lane)
-                text = f"{_fields(found)} changed after {steps} had ended{pending}"
-                data = _ClosestStepOrder(case.steps, found)
+                steps = " and ".join(map(step_text, case.steps))
+                text = f"{fields_of(found)} changed after {steps} had ended{pending}"
+                data = ClosestOrder(case.steps, found)
                 driver.loop.scheduler.end(AbortReason(AbortKind.RAISED, text, "late", data=data))
-        return tasks
+
+    def _is_dropped(self, case: OverlapCase, calls: list[ObservedCall], shown: Named) -> bool:
+        """True if a node that was still starting has dropped a message or a request."""
+        if case.steps[0].kind not in BY_ENVIRONMENT or calls[-1].result not in (None, REFUSED):
+            return False
+        judge = AtomicityJudge(self.instance, case.steps[-1], case.messages)
+        started = self._paths.ends(case.states[-1], case.steps[:1])
+        return any(not judge.differences(one, shown) for one in started)
+
+    def _nearest(
+        self, case: OverlapCase, shown: Named, then: Sequence[Label]
+    ) -> tuple[ClosestOrder, State]:
+        """The order of the steps whose last state is most like the code's, and that state."""
+        found = []
+        for order in orders(self._paths.lanes(case)):
+            taken = self._paths.taken(case.states[-1], (*(one.label for one in order), *then))
+            last = taken[-1][1] if taken else case.states[-1]
+            differences = state_differences(self._paths.named(last), shown)
+            found.append((ClosestOrder(tuple(one for one, _ in taken), differences), last))
+        return min(found, key=lambda one: len(one[0].differences))
 
     def _diverge(
         self,
-        driver: SessionDriver,
         case: OverlapCase,
-        lanes: list[list[OverlappingStep]],
+        driver: SessionDriver,
         calls: list[ObservedCall],
         shown: Named,
+        then: Sequence[ObservedCall] = (),
     ) -> None:
-        found = []
-        for order in orders(lanes):
-            taken = self._paths.taken(case.states[-1], (one.label for one in order))
-            last = self._paths.named(taken[-1][1] if taken else case.states[-1])
-            labels = tuple(one for one, _ in taken)
-            found.append(_ClosestStepOrder(labels, state_differences(last, shown)))
-        nearest = min(found, key=lambda one: len(one.differences))
-        answers = list(told(calls, self._oracle))
-        steps = [step_text(label) + result for label, result in answers]
-        fields = _fields(nearest.differences)
-        what = "what the code answered" if any(text for _, text in answers) else "the state"
+        for one in (*calls, *then):
+            if one.label is not None and one.error is not None:
+                lanes = (at for at, lane in enumerate(case.lanes) if one.label in lane)
+                name = next(map(partial(lane_name, case.lanes), lanes), one.label.action)
+                return driver.loop.raised(name, one.error, handled=True)
+        nearest, _ = self._nearest(case, shown, case.then if then else ())
+        answers, later = list(told(calls, self._oracle)), list(told(then, self._oracle))
+        steps = " and ".join(step_text(label) + result for label, result in answers)
+        fields = fields_of(nearest.differences)
+        is_told = any(text for _, text in (*answers, *later))
+        what = "what the code answered" if is_told else "the state"
         what = f"the state ({fields})" if fields else what
-        how = "overlap, and no order of them explains" if lanes[1:] else "ran; the spec differs in"
-        text = f"{' and '.join(steps)} {how} {what}"
-        ending = AbortReason(AbortKind.RAISED, text, f"unexplained {fields}", data=nearest)
-        driver.loop.scheduler.end(ending)
+        what += f" after {', '.join(step_text(a) + b for a, b in later)}" if later else ""
+        how = (
+            "overlap, and no order of them explains"
+            if case.lanes[1:]
+            else "ran; the spec differs in"
+        )
+        ending = AbortReason(
+            AbortKind.RAISED, f"{steps} {how} {what}", f"unexplained {fields}", data=nearest
+        )
+        return driver.loop.scheduler.end(ending)
 
     async def _free_processes(
-        self, driver: SessionDriver, case: OverlapCase, calls: list[ObservedCall]
+        self, case: OverlapCase, driver: SessionDriver
     ) -> list[asyncio.Task[Any]]:
         """Let processes run, and read the state whenever all of them sleep or wait."""
         loop, tasks, seen = driver.loop, list[asyncio.Task[Any]](), list[Named]()
@@ -290,7 +409,7 @@ class OverlapTester:
             move = move_of(self.instance.processes, label)
             assert move is not None
             work = partial(driver.process, move.process.name, move.arguments)
-            tasks.append(_begun(driver, process_name(move), work))
+            tasks.append(begun(driver, process_name(move), work))
         await loop.idle()
         end = ""
         for rest in range(_RESTS + 1):
@@ -308,7 +427,7 @@ class OverlapTester:
                 await loop.idle()
         loop.scheduler.fault_free = True
         demanded = end if case.strict else "idle" * (end == "stuck")
-        follows = self._oracle.follows(calls, seen, demanded) if seen else True
+        follows = self._oracle.follows(seen, demanded) if seen else True
         if not follows:
             state = ", ".join(f"{name}={show(value)}" for name, value in seen[-1].items())
             how = {"ended": "end with", "stuck": "wait for ever with", "": "come to"}[end]
@@ -316,79 +435,24 @@ class OverlapTester:
             text += driver.pending() if end == "stuck" else ""
             kind = AbortKind.RAISED if follows is False else AbortKind.OUT_OF_TIME
             text += "" if follows is False else ", as far as it was searched"
-            nearest = _ClosestStepOrder(case.steps)
+            nearest = ClosestOrder(case.steps)
             loop.scheduler.end(AbortReason(kind, text, f"unexplained {end}", data=nearest))
         return tasks
 
-    # -- the finding -------------------------------------------------------------------------------
 
-    def _group(self, found: Interleaving) -> DivergenceGroup | None:
-        if found.failure is None or found.ending is None or found.saved is None:
-            return None
-        case, ending = self._case_of(found.failure.schedule), found.ending
-        nearest = ending.data or _ClosestStepOrder(case.steps)
-        taken = self._paths.taken(case.states[-1], nearest.order)
-        reason = "; ".join([ending.text, *ending.details[:3]])
-        if ending.data is None and not self._is_of_processes(case):
-            reason += f", while {' and '.join(map(step_text, case.steps))} overlap"
-        meta = TraceMeta(
-            model=self.instance.name,
-            parameters=stored(self.instance.parameters),
-            flaws=self.instance.flaws,
-            engine="conform",
-            processes=self.instance.processes,
-            note=reason,
-            overlap=StepOverlap(len(case.labels), case.lanes, case.strict, found.saved.document()),
-        )
-        states = (*case.states, *(state for _, state in taken))
-        names = tuple(one.name for one in self.instance.ir.variables)
-        trace = Trace(names, states, (*case.labels, *(label for label, _ in taken)), meta)
-        outcome = Outcome.RAISED if ending.data is None else Outcome.STATE_MISMATCH
-        label = taken[-1][0] if taken else case.lanes[0][0]
-        first = Divergence(case.states[-1], label, outcome, reason, nearest.differences)
-        return DivergenceGroup(first, 1, trace, found)
-
-
-async def _called(
-    step: OverlappingStep, apply: Callable[..., Any], clock: count[int], calls: list[ObservedCall]
-) -> None:
-    """Take a step. Its call is added to `calls` as it begins."""
-    calls.append(call := ObservedCall(step.label, next(clock)))
-    try:
-        call.result = deepcopy(await apply(step.label, dict(step.before), dict(step.after)))
-    except StepRefused:
-        call.result = REFUSED
-    call.ended = next(clock)
-
-
-def _begun(driver: SessionDriver, name: str, work: Callable[[], Any]) -> asyncio.Task[Any]:
-    """Start a task whose beginning is an event, which can be late."""
-    go = asyncio.Event()
-    driver.loop.scheduler.issue(PendingEvent(f"{name} begins", name, f"{name} begins", go.set))
-
-    async def when_due() -> None:
-        await go.wait()
-        try:
-            await work()
-        except NondeterministicStep as error:
-            _not_controlled(driver.loop, error)
-        except Exception as error:  # noqa: BLE001 - whatever the code raises
-            driver.loop.raised(name, error, handled=True)
-
-    return driver.spawn(when_due(), name)
-
-
-def _not_controlled(loop: SimulatedLoop, error: NondeterministicStep) -> None:
-    loop.scheduler.end(AbortReason(AbortKind.ESCAPED, f"not under the adapter's control: {error}"))
-
-
-def _fields(found: Sequence[FieldDiff]) -> str:
-    return ", ".join(dict.fromkeys(one.field for one in found))
-
-
-def _name(lanes: Sequence[Sequence[Label]], number: int) -> str:
-    """The name of a lane's task: its nodes, with its number where others have them too."""
-    names = ["+".join(dict.fromkeys(x for x in map(client, one) if x != SYSTEM)) for one in lanes]
-    if names[number] and names.count(names[number]) == 1:
-        return names[number]
-    return f"{names[number] or lanes[number][0].action}#{number + 1}"
+def _close(calls: list[ObservedCall], unanswered: list[ObservedCall], clock: Iterator[int]) -> None:
+    """Give each call the stretch of the history in which it may have taken effect."""
+    blocked = [one for one in calls if not one.ended]
+    for one in (*unanswered, *blocked):
+        one.ended = next(clock)
+    # A refusal may stem from the half of another step, such as a message that it has taken.
+    refused = [one for one in calls if one.result is REFUSED and one not in blocked]
+    beside = [
+        a
+        for a in refused
+        if any(a is not b and a.began < b.ended and b.began < a.ended for b in calls)
+    ]
+    for at, one in enumerate(beside):
+        one.began, one.ended = at, next(clock)
+    for one in blocked:  # the spec must forbid it in the end
+        one.began, one.ended = next(clock), next(clock)

@@ -1,0 +1,252 @@
+"""Crashes a node at each await of its steps, or cancels a request there."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+from typing import NamedTuple
+
+from .....harness.adapter import CancellableAdapter, NondeterministicStep, StepRefused
+from .....harness.event_loop.frames import innermost_line
+from .....harness.event_loop.schedule import CANCEL, CRASH, ScheduleDecision
+from .....harness.event_loop.scheduler import AbortKind, AbortReason
+from .....harness.event_loop.sessions import SessionDriver, StepBlocked
+from .....harness.user_errors import error_line, raised_by_code
+from .....support.limits import NO_DEADLINE, Deadline
+from .....support.omissions import Omission, OmissionKind
+from .....traces.differences import FieldDiff, state_differences
+from .....traces.formatting import step_text
+from .....traces.partial_states import Named
+from .....traces.trace import Trace
+from ..graph import SpecGraph
+from ..result import CrashCoverage, DivergenceGroup
+from .atomicity import AtomicityJudge
+from .cases import OverlapCase, OverlappingStep
+from .probing import StepProbe, StepProber
+from .runner import CaseRunner, ClosestOrder, LoneStep, fields_of, until
+from .sampling import OverlapSampler
+
+CRASHES = 1200
+"""The default number of crashes, roughly: a step is chosen for each three."""
+
+
+class _FaultRun(NamedTuple):
+    """A fault at one moment, with the `callees` of that. `ending` is None if all is well."""
+
+    moment: int
+    callees: frozenset[str]
+    ending: AbortKind | None
+    text: str
+
+
+@dataclass
+class CrashTester(CaseRunner):
+    """Strikes steps with crashes and, if the adapter is `cancellable`, with cancellations."""
+
+    _probe: StepProbe = field(default_factory=StepProbe)
+
+    def searched(
+        self,
+        spec: SpecGraph,
+        most: int,
+        seconds: float,
+        *,
+        seed: int = 0,
+        workers: int = 1,
+        progress: Callable[[str], None] = lambda _: None,
+    ) -> tuple[CrashCoverage, DivergenceGroup | None]:
+        """Try about `most` faults of each kind, in a sample of the steps of a graph."""
+        sampler, steps = OverlapSampler(spec, seed), -(-most // 3)
+        cancels = isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable
+        cases = [*sampler.crashes(steps), *(sampler.cancellations(steps) if cancels else ())]
+        progress(f"{len(cases):,} steps")
+        found = self._each(self._struck, cases, workers, Deadline(seconds))
+        runs = list(_of_the_node(cases, found))
+        failed = [case for case, run in runs if run.ending not in (None, *_UNJUDGED)]
+        judged = Counter(case.fault for case, run in runs if run.ending not in _UNJUDGED)
+        omissions = [*_omissions(cases[: len(found)], runs)]
+        if len(found) < len(cases):
+            late = f"faults within {len(cases) - len(found):,} more steps, for lack of time"
+            omissions.append(OmissionKind.STOPPED.of(late))
+        group = None
+        if failed:
+            case = min(failed, key=lambda one: (len(one.labels), not one.moment))
+            self._probe = self._each(self._probed, [case], 1, NO_DEADLINE)[0] or StepProbe()
+            group = self._group(self._shown_again(case))
+            text = f"a {case.fault} within {step_text(case.steps[0])} failed, but not a second time"
+            omissions += [] if group else [OmissionKind.UNREPEATED_FAILURE.of(text)]
+        return CrashCoverage(judged[CRASH], judged[CANCEL], tuple(omissions)), group
+
+    def prepare(self, trace: Trace) -> None:
+        """Also learn whose the variables are, from the code as it is now."""
+        super().prepare(trace)
+        self._probe = self._each(self._probed, self.cases, 1, NO_DEADLINE)[0] or StepProbe()
+
+    def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
+        fault = step_text(case.then[0]) if case.fault == CRASH else "a cancellation"
+        within = f", after {fault} within {step_text(case.steps[0])}"
+        return ending.text + within * (ending.data is None)
+
+    # -- in the workers ----------------------------------------------------------------------------
+
+    def _probed(self, case: OverlapCase) -> StepProbe | None:
+        step, *then = self._paths.lane(case.states[-1], (*case.steps, *case.then))
+        return self._ran(case, lambda driver: StepProber(driver, step).for_fault(case, then))[0]
+
+    def _struck(self, case: OverlapCase) -> tuple[frozenset[str], list[_FaultRun]]:
+        """The classes of the node's objects, and a run for each moment of a case."""
+        if (probe := self._probed(case)) is None:
+            return frozenset(), []
+        self._probe, runs = probe, []
+        moments = [(one.number, one.callees) for one in probe.moments if not one.is_repeat]
+        for number, callees in (*moments, *[(0, frozenset[str]())] * (case.fault == CRASH)):
+            _, ending = self._ran(case, partial(self._test, replace(case, moment=number)))
+            runs.append(
+                _FaultRun(number, callees, *((ending.kind, ending.text) if ending else (None, "")))
+            )
+        return probe.classes, runs
+
+    async def _test(self, case: OverlapCase, driver: SessionDriver) -> None:
+        scheduler = driver.loop.scheduler
+        step, *then = self._paths.lane(case.states[-1], (*case.steps, *case.then))
+        scheduler.fault_free = False
+        strike = _Strike(driver, step, case)
+        await strike.run()
+        for one in then if case.fault == CRASH else ():
+            await self._next(driver, one)
+        scheduler.fault_free = True
+        judge = partial(self._differences, case, strike)
+        try:
+            await driver.shown()
+        except Exception as error:  # noqa: BLE001 - whatever the adapter raises
+            text = f"{strike.text}, and then the adapter can show no state: {error_line(error)}"
+            return _diverge(driver, case, text, ())
+        agrees, shown = await until(driver, lambda shown: not judge(shown))
+        if not agrees:
+            found = judge(shown)
+            return _diverge(driver, case, strike.unexplained(fields_of(found)), found)
+        if case.fault == CANCEL and then:
+            try:
+                await driver.step(*then[0], expected=then[0].before)
+            except StepBlocked as blocked:
+                text = f"{strike.text}, and then {step_text(then[0].label)} is blocked: {blocked}"
+                _diverge(driver, case, text, ())
+            except StepRefused:
+                pass
+        return None
+
+    async def _next(self, driver: SessionDriver, step: OverlappingStep) -> None:
+        """Take a step of the recovery. If the adapter cannot, the run says nothing."""
+        try:
+            await driver.step(*step, expected=step.before)
+        except Exception as error:
+            if raised_by_code(error, self.adapter):
+                raise
+            raise NondeterministicStep(f"{step.label.action}: {error_line(error)}") from None
+
+    def _differences(
+        self, case: OverlapCase, strike: _Strike, shown: Named
+    ) -> tuple[FieldDiff, ...]:
+        """The differences from the nearest state that the spec allows after the fault."""
+        recovery, probe = case.then if case.fault == CRASH else (), self._probe
+        done = self._paths.ends(case.states[-1], (*case.steps, *recovery))
+        undone = self._paths.ends(case.states[-1], recovery)
+        if strike.is_after:
+            return min((state_differences(one, shown) for one in done), key=len)
+        judge, found = AtomicityJudge(self.instance, case.steps[0], case.messages), []
+        for one in done:
+            free = {*probe.answers, *judge.unrecorded(one, undone[0], shown)}
+            found.append(judge.differences(one, shown, free))
+        if not strike.is_answered:
+            found += [judge.differences(one, shown, probe.given) for one in undone]
+        return min(found, key=len)
+
+
+class _Strike:
+    """A step with a fault at the moment of its case. If that never comes, a crash follows it."""
+
+    def __init__(self, driver: SessionDriver, step: OverlappingStep, case: OverlapCase) -> None:
+        self._driver, self._case = driver, case
+        self._lone = LoneStep(driver, step, self._at)
+        self._struck = driver.loop.create_future()
+        self.is_after = self.is_answered = False
+        self.text = ""
+
+    async def run(self) -> None:
+        """Take the step up to the fault. What is cancelled runs to its end."""
+        running = self._driver.spawn(self._lone.run(), "the step")
+        await asyncio.wait([running, self._struck], return_when=asyncio.FIRST_COMPLETED)
+        if not self._struck.done():
+            running.result()
+            self.is_after = True
+            self._at(self._case.moment)
+        running.cancel()
+        if self._case.fault == CANCEL and self._lone.task is not None:
+            await self._driver.finished([self._lone.task])
+            await self._driver.settle()
+        await self._driver.loop.idle()
+
+    def _at(self, moment: int) -> None:
+        case, lone = self._case, self._lone
+        if moment != case.moment:
+            return
+        lone.moments.end()
+        stack, step = max(lone.moments.stacks(), key=len, default=[]), step_text(case.steps[0])
+        self.is_answered, lines = lone.is_answered, [stack[: at + 1] for at in range(len(stack))]
+        places = list(dict.fromkeys(map(innermost_line, lines)))
+        place = f" ({' > '.join(places[1:] or places)})" if places else ""
+        when = "after" if self.is_after else "after the answer to" if lone.is_answered else "within"
+        fault = step_text(case.then[0]) if case.fault == CRASH else "a cancellation"
+        self.text = f"{fault} comes {when} {step}{place}"
+        self._driver.loop.scheduler.take(
+            ScheduleDecision(f"moment {moment}", case.fault), self.text
+        )
+        if case.fault == CRASH:
+            lone.moments.kill()
+        elif lone.task is not None:
+            lone.task.cancel()
+        self._struck.set_result(None)
+
+    def unexplained(self, fields: str) -> str:
+        """The words for a state that the spec does not have."""
+        if self.is_after or self.is_answered:
+            return f"{self.text}, and the step is lost in part or whole ({fields})"
+        return f"{self.text}, and leaves neither the whole step nor none of it ({fields})"
+
+
+def _diverge(
+    driver: SessionDriver, case: OverlapCase, text: str, found: tuple[FieldDiff, ...]
+) -> None:
+    order = ClosestOrder((*case.steps, *(case.then if case.fault == CRASH else ())), found)
+    driver.loop.scheduler.end(AbortReason(AbortKind.RAISED, text, "not atomic", data=order))
+
+
+_UNJUDGED = AbortKind.ESCAPED, AbortKind.OUT_OF_TIME, AbortKind.STUCK, AbortKind.ENDLESS
+
+
+def _of_the_node(
+    cases: Sequence[OverlapCase], found: Sequence[tuple[frozenset[str], list[_FaultRun]]]
+) -> Iterator[tuple[OverlapCase, _FaultRun]]:
+    """The runs, without those in which the node waited in the code of another that can crash."""
+    crashes = [(case, *one) for case, one in zip(cases, found, strict=False)]
+    classes: dict[str, set[str]] = {}
+    for case, own, _ in crashes:
+        if case.fault == CRASH:
+            classes.setdefault(case.then[0].action, set()).update(own)
+    every = set().union(*classes.values())
+    for case, _, runs in crashes:
+        others = every - classes[case.then[0].action] if case.fault == CRASH else set()
+        yield from ((replace(case, moment=x.moment), x) for x in runs if not x.callees & others)
+
+
+def _omissions(
+    cases: Sequence[OverlapCase], runs: Sequence[tuple[OverlapCase, _FaultRun]]
+) -> Iterator[Omission]:
+    unjudged = {case.steps[0].action: run.text for case, run in runs if run.ending in _UNJUDGED}
+    yield from (OmissionKind.UNJUDGED_FAULT.of(*one) for one in unjudged.items())
+    struck = {case.then[0].action for case, _ in runs if case.fault == CRASH}
+    tried = dict.fromkeys(one.then[0].action for one in cases if one.fault == CRASH)
+    yield from OmissionKind.UNPLACED_CRASH.each(one for one in tried if one not in struck)

@@ -1,0 +1,260 @@
+"""Runs the first step of a case by itself, to learn where it waits and whose code it runs.
+
+Only the adapter knows which objects are a node. They are taken to be those that the session lets
+go of when the node crashes and restarts, or else those that it calls then.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import gc
+import inspect
+import sys
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager, suppress
+from copy import deepcopy
+from dataclasses import dataclass, field
+from functools import cache
+from types import CodeType, FrameType
+from typing import Any, NamedTuple, cast
+
+from .....harness.event_loop.frames import innermost_line
+from .....harness.event_loop.schedule import CRASH
+from .....harness.event_loop.sessions import SessionDriver
+from .....harness.lockstep.session_run import BY_ENVIRONMENT
+from .....harness.user_errors import is_foreign
+from .....language.ir.nodes import Kind
+from .....traces.display.events import SYSTEM
+from .....traces.formatting import show
+from .....traces.partial_states import Named
+from .cases import OverlapCase, OverlappingStep, client
+from .runner import LoneStep
+
+_VISITS, _MOST = 4, 60  # moments at one await, as of a loop, and in all
+_DEPTH = 4  # objects between a session and its nodes
+_CONTAINERS = dict, list, tuple, set, frozenset, deque
+
+
+class StepMoment(NamedTuple):
+    """A moment of a step, with the lines at which its tasks wait.
+
+    It `is_repeat` if only a timer has fired since the last. `callees` are the classes of the other
+    objects that the node is waiting in.
+    """
+
+    number: int
+    awaits: tuple[str, ...]
+    is_answered: bool
+    is_repeat: bool
+    callees: frozenset[str] = frozenset()
+
+
+@dataclass(frozen=True)
+class StepProbe:
+    """The moments of a step. For a crash, `classes` are those of the node's objects.
+
+    The adapter, or a client's code, changes the variables `given` before it calls the node, and the
+    `answers` afterwards.
+    """
+
+    moments: tuple[StepMoment, ...] = ()
+    classes: frozenset[str] = frozenset()
+    given: frozenset[str] = frozenset()
+    answers: frozenset[str] = frozenset()
+
+
+@dataclass
+class StepProber:
+    """Probes a step in a session that has come to the state before it."""
+
+    driver: SessionDriver
+    step: OverlappingStep
+    _moments: list[StepMoment] = field(default_factory=list)
+    _waiting: list[list[list[object]]] = field(default_factory=list)
+    _holdings: list[dict[int, tuple[int, object]]] = field(default_factory=list)
+
+    def __post_init__(self) -> None:
+        self._lone = LoneStep(self.driver, self.step, self._note)
+
+    def _note(self, number: int) -> None:
+        stacks, last = self._lone.moments.stacks(), self._moments[-1:]
+        awaits = tuple(innermost_line(one[: at + 1]) for one in stacks for at in range(len(one)))
+        if len(self._moments) < _MOST and [x.awaits for x in self._moments].count(awaits) < _VISITS:
+            is_same = [(x.number + 1, x.awaits) for x in last] == [(number, awaits)]
+            is_repeat = is_same and " timer " in self.driver.loop.scheduler.last
+            self._moments.append(StepMoment(number, awaits, self._lone.is_answered, is_repeat))
+            session = self.driver.session
+            self._waiting.append([_owners((f for f, _ in one), session) for one in stacks])
+            self._holdings += [_held_by(session)] if self.step.label.kind in BY_ENVIRONMENT else []
+
+    async def for_overlap(self) -> StepProbe:
+        """The moments at which another step can begin: not while it would reach a dead node."""
+        if self.step.label.kind not in BY_ENVIRONMENT:
+            await self._lone.run()
+            return StepProbe(tuple(self._moments))
+        before = _held_by(self.driver.session)
+        await self._lone.run()
+        gone = _let_go(before, _held_by(self.driver.session))
+        moments = zip(self._moments, self._holdings, strict=True)
+        fresh = [moment for moment, held in moments if gone <= _let_go(before, held)]
+        return StepProbe(tuple(fresh) if gone or self.step.label.kind is Kind.RESTART else ())
+
+    async def for_fault(self, case: OverlapCase, then: list[OverlappingStep]) -> StepProbe | None:
+        """The moments at which the fault can strike. None if the step is not the node's."""
+        driver, own, recovery = self.driver, _CallWatcher(self.driver), _CallWatcher(self.driver)
+        with own.watching(lambda: self._lone.task):
+            await self._lone.run()
+        mine = set(own.ran)
+        if case.fault == CRASH:
+            before = _held_by(driver.session)
+            with recovery.watching(lambda: None):
+                for step in then:
+                    await driver.step(*step)
+            gone, is_named = _let_go(before, _held_by(driver.session)), _is_named(case)
+            mine &= gone or (recovery.called or mine if is_named else set())
+            if not mine:
+                return StepProbe() if is_named and not own.ran.keys() & before.keys() else None
+        classes = {type(own.ran[one]) for one in mine} - {CodeType}
+        moments = []
+        for moment, stacks in zip(self._moments, self._waiting, strict=True):
+            callees = {type(one) for stack in stacks for one in _below(stack, mine)}
+            if not callees & classes:  # else it waits in the code of a peer, which lives on
+                moments.append(moment._replace(callees=_names(callees)))
+        return StepProbe(tuple(moments), _names(classes), *own.outside(mine))
+
+
+def _is_named(case: OverlapCase) -> bool:
+    """True if the labels say that the step is one of the node that crashes."""
+    step, node = case.lanes[0][0], client(case.then[0])
+    return node in (SYSTEM, client(step), *(show(value) for _, value in step.parameters))
+
+
+def _below(stack: list[object], mine: set[int]) -> Iterator[object]:
+    first = next((at for at, one in enumerate(stack) if id(one) in mine), len(stack))
+    return (one for one in stack[first:] if id(one) not in mine)
+
+
+def _names(classes: Iterable[type]) -> frozenset[str]:
+    return frozenset(f"{one.__module__}.{one.__qualname__}" for one in classes)
+
+
+class _CallWatcher:
+    """A profile function. It notes the objects whose methods run, and what changes meanwhile."""
+
+    def __init__(self, driver: SessionDriver) -> None:
+        self._session = driver.session
+        self.ran: dict[int, object] = {}
+        self.called: set[int] = set()
+        """The objects with coroutines that the session calls itself."""
+        self._stretches: list[tuple[frozenset[int] | None, set[str]]] = []
+        self._within: frozenset[int] | None = None  # the objects that `apply` is in, while it runs
+        self._shown: Named = {}
+
+    @contextmanager
+    def watching(self, task: Callable[[], object]) -> Iterator[None]:
+        """Watch all tasks. The state is read whenever `task` enters or leaves an object."""
+
+        def profile(frame: FrameType, event: str, _: object) -> None:
+            if event in ("call", "return") and is_foreign(frame.f_code.co_filename):
+                frames = _callers(frame if event == "call" else frame.f_back)
+                owners = _owners(frames, self._session)
+                self.ran.update((id(one), one) for one in owners)
+                self.called.update(
+                    id(one) for one in owners[:1] if _has_coroutines(cast(Any, type(one)))
+                )
+                is_applying = bool(frames) and asyncio.current_task() is task()
+                self._enter(frozenset(map(id, owners)) if is_applying else None)
+
+        outer, self._shown = sys.getprofile(), self._projected()
+        sys.setprofile(profile)
+        try:
+            yield
+        finally:
+            sys.setprofile(outer)
+        self._enter(frozenset() if self._stretches else None)
+
+    def _enter(self, within: frozenset[int] | None) -> None:
+        if within != self._within:
+            shown = self._projected()
+            changed = {name for name, value in shown.items() if value != self._shown.get(name)}
+            self._stretches.append((self._within, changed))
+            self._within, self._shown = within, shown
+
+    def _projected(self) -> Named:
+        with suppress(Exception):  # in the middle of a step there may be no state to show
+            found = self._session.project()
+            if inspect.iscoroutine(found):
+                try:
+                    found.send(None)
+                    found.close()
+                except StopIteration as ended:
+                    found = ended.value
+            return deepcopy(dict(found))
+        return self._shown
+
+    def outside(self, mine: set[int]) -> tuple[frozenset[str], frozenset[str]]:
+        """The variables that changed only before these objects were called, and only after."""
+        before, inside, after, has_entered = set[str](), set[str](), set[str](), False
+        for at, (within, changed) in enumerate(self._stretches):
+            is_inside = bool(at) if within is None else bool(within & mine)
+            has_entered |= is_inside
+            (inside if is_inside else after if has_entered else before).update(changed)
+        if not inside:  # the session does the work itself
+            return frozenset(), frozenset()
+        return frozenset(before - inside), frozenset(after - inside)
+
+
+def _callers(frame: FrameType | None) -> list[FrameType]:
+    """The program's frames in the callback of the loop that runs, outermost first."""
+    found = []
+    while frame is not None and frame.f_code.co_name != "_run_once":
+        found += [frame] if is_foreign(frame.f_code.co_filename) else []
+        frame = frame.f_back
+    return found[::-1]
+
+
+def _owners(frames: Iterable[FrameType], session: object) -> list[object]:
+    """The objects of methods, and the code of other coroutines. The session is left out."""
+    found = []
+    for frame in frames:
+        code = frame.f_code
+        first = frame.f_locals.get(code.co_varnames[0]) if code.co_argcount else None
+        is_coroutine = code.co_flags & inspect.CO_COROUTINE
+        if code.co_varnames[:1] == ("self",) or (is_coroutine and _is_programs(type(first))):
+            found.append(first)
+        elif is_coroutine and not code.co_qualname.startswith(f"{type(session).__qualname__}."):
+            found.append(code)
+    return [one for one in found if one is not session]
+
+
+def _is_programs(kind: type) -> bool:
+    return is_foreign(getattr(sys.modules.get(kind.__module__), "__file__", None) or "<")
+
+
+@cache
+def _has_coroutines(kind: Any) -> bool:
+    members = (one for base in kind.__mro__ for one in vars(base).values())
+    return _is_programs(kind) and any(map(inspect.iscoroutinefunction, members))
+
+
+def _held_by(session: object) -> dict[int, tuple[int, object]]:
+    """The objects with coroutines that a session refers to, each with its distance."""
+    found: dict[int, tuple[int, object]] = {}
+    level, seen = [session], {id(session)}
+    for depth in range(_DEPTH):
+        parts, level = gc.get_referents(*level), []
+        while parts:
+            if id(one := parts.pop()) not in seen:
+                seen.add(id(one))
+                if isinstance(one, _CONTAINERS):
+                    parts += gc.get_referents(one)
+                elif _is_programs(type(one)) and not isinstance(one, type):
+                    level.append(one)
+        found |= {id(one): (depth, one) for one in level if _has_coroutines(cast(Any, type(one)))}
+    return found
+
+
+def _let_go(before: dict[int, tuple[int, Any]], after: dict[int, tuple[int, Any]]) -> set[int]:
+    """The objects that are gone, or to which only others still refer."""
+    return {key for key, (far, _) in before.items() if key not in after or after[key][0] > far}

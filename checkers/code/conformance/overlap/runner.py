@@ -1,0 +1,272 @@
+"""Runs cases on the code: many of them in workers, and one that fails under the search's table."""
+
+from __future__ import annotations
+
+import asyncio
+import gc
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+from itertools import takewhile
+from typing import Any, TypeVar, cast
+
+from .....harness.adapter import AnyAdapter, NondeterministicStep
+from .....harness.event_loop.intercepting import intercepting
+from .....harness.event_loop.loop import SimulatedLoop
+from .....harness.event_loop.moments import StepMoments
+from .....harness.event_loop.schedule import Schedule
+from .....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser, PendingEvent
+from .....harness.event_loop.sessions import LATE, SessionDriver
+from .....language.instance import Instance
+from .....language.ir.nodes import Kind
+from .....language.values.labels import Label
+from .....support.limits import Deadline
+from .....support.processes import ProcessPool
+from .....traces.differences import FieldDiff
+from .....traces.display.events import SYSTEM
+from .....traces.partial_states import IGNORE, Named
+from .....traces.trace import Outcome, StepOverlap, Trace, TraceMeta, stored
+from ...interleaving import Interleaving, interleave
+from ...interleaving.result import SavedSchedule
+from ...interleaving.running import run
+from ...interleaving.search import SEEDS, run_silenced
+from ...interleaving.set_order import hash_by_number
+from ..result import Divergence, DivergenceGroup
+from .cases import LabelFollower, OverlapCase, OverlappingStep, client
+
+T = TypeVar("T")
+R = TypeVar("R")
+
+_RUN = 20.0  # real seconds for one run
+_TURNS = 100_000  # of one run
+
+
+@dataclass(frozen=True)
+class ClosestOrder:
+    """The order of the steps that comes nearest to what the code did, and the differences."""
+
+    order: tuple[Label, ...] = ()
+    differences: tuple[FieldDiff, ...] = ()
+
+
+@dataclass
+class CaseRunner:
+    """An adapter with `Control.SCHEDULED`, and the instance that is its oracle."""
+
+    instance: Instance
+    adapter: AnyAdapter
+    flaws: tuple[str, ...]
+    cases: list[OverlapCase] = field(default_factory=list)
+
+    def __post_init__(self) -> None:
+        self._paths = LabelFollower(self.instance)
+
+    async def _test(self, case: OverlapCase, driver: SessionDriver) -> None:
+        """Run a case in a session that has come to its state. End the run if it fails."""
+        raise NotImplementedError
+
+    def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
+        """The words for the end of a failed run."""
+        raise NotImplementedError
+
+    async def overlap(self) -> None:
+        """The program of the search: the seed of a run picks its case."""
+        scheduler = _loop().scheduler
+        case = self._case_of(schedule := scheduler.chooser.schedule)
+        if schedule.seed % SEEDS < len(self.cases):  # each case first runs without delays
+            scheduler.chooser = DelayChooser(schedule)
+        await self._in_session(case, partial(self._test, case))
+
+    def _case_of(self, schedule: Schedule) -> OverlapCase:
+        return self.cases[schedule.seed % SEEDS % len(self.cases)]
+
+    async def _in_session(
+        self, case: OverlapCase, work: Callable[[SessionDriver], Awaitable[object]]
+    ) -> None:
+        """Start a session, take it to the state of a case, and work there."""
+        driver = SessionDriver(loop := _loop())
+        loop.scheduler.fault_free, loop.hidden = True, asyncio.current_task()
+        try:
+            await driver.start(self.adapter, stored(self.instance.parameters), self.flaws)
+            await driver.begin(self._paths.named(case.states[0]))
+            for step in self._paths.steps(case.states, case.labels):
+                await driver.step(*step)
+            await work(driver)
+        except NondeterministicStep as error:
+            not_controlled(loop, error)
+        loop.scheduler.fault_free = True
+        await loop.idle()
+        await driver.close()
+
+    def _ran(
+        self, case: OverlapCase, work: Callable[[SessionDriver], Awaitable[T]]
+    ) -> tuple[T | None, AbortReason | None]:
+        """Work in the state of a case without delays. Return the result, and how the run ended."""
+        found: list[T] = []
+
+        async def keep(driver: SessionDriver) -> None:
+            found.append(await work(driver))
+
+        program = partial(self._in_session, case, keep)
+        ending = run(program, DelayChooser(Schedule()), patience=_TURNS, limit=_RUN).ending
+        gc.collect(0)
+        return next(iter(found), None), ending
+
+    def _each(
+        self, work: Callable[[T], R], items: Sequence[T], workers: int, deadline: Deadline
+    ) -> list[R]:
+        """Work on items in other processes, on the first ones for as long as there is time."""
+
+        def share(first: int) -> list[R]:
+            with intercepting():
+                hash_by_number()
+                gc.disable()  # `_ran` collects at fixed points
+                gc.freeze()
+                return [
+                    *map(work, takewhile(lambda _: not deadline.is_over, items[first::workers]))
+                ]
+
+        pool = ProcessPool(workers, ordered=True, deadline=Deadline(deadline.remaining + 12 * _RUN))
+        tasks = range(min(workers, len(items)))
+        shares = [one.result() for one in pool.run(partial(run_silenced, share), tasks)]
+        places = (divmod(at, workers) for at in range(len(items)))
+        done = takewhile(lambda place: place[0] < len(shares[place[1]]), places)
+        return [shares[worker][at] for at, worker in done]
+
+    def _shown_again(self, case: OverlapCase) -> Interleaving:
+        """Run a case that has failed without delays once more, for its table."""
+        self.cases = [case]
+        return interleave(self.overlap, schedules=1, time_limit=_RUN, workers=1)
+
+    def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
+        """Run the case that a trace has saved. Raises ValueError if that is damaged."""
+        assert trace.meta.overlap is not None
+        saved = SavedSchedule.of(trace.meta.overlap.schedule)
+        self.prepare(trace)
+        found = interleave(self.overlap, saved=saved)
+        return found, self._group(found)
+
+    def prepare(self, trace: Trace) -> None:
+        """Make `overlap` run the case that a trace has saved."""
+        self.cases = [OverlapCase.of(trace)]
+
+    def _group(self, found: Interleaving) -> DivergenceGroup | None:
+        if found.failure is None or found.ending is None or found.saved is None:
+            return None
+        case, ending = self._case_of(found.failure.schedule), found.ending
+        nearest = ending.data or ClosestOrder((*case.steps, *case.then * bool(case.fault)))
+        taken = self._paths.taken(case.states[-1], nearest.order)
+        reason = self._reason(
+            case, replace(ending, text="; ".join([ending.text, *ending.details[:3]]))
+        )
+        about = len(case.labels), case.lanes, case.strict, found.saved.document()
+        meta = TraceMeta(
+            model=self.instance.name,
+            parameters=stored(self.instance.parameters),
+            flaws=self.instance.flaws,
+            engine="conform",
+            processes=self.instance.processes,
+            note=reason,
+            overlap=StepOverlap(*about, case.moment, case.fault, case.then, case.messages),
+        )
+        states = (*case.states, *(state for _, state in taken))
+        names = tuple(one.name for one in self.instance.ir.variables)
+        trace = Trace(names, states, (*case.labels, *(label for label, _ in taken)), meta)
+        outcome = Outcome.RAISED if ending.data is None else Outcome.STATE_MISMATCH
+        label = taken[-1][0] if taken and not case.fault else case.lanes[0][0]
+        first = Divergence(case.states[-1], label, outcome, reason, nearest.differences)
+        return DivergenceGroup(first, 1, trace, found)
+
+
+class LoneStep:
+    """A step that runs by itself, and tells of its moments."""
+
+    def __init__(
+        self, driver: SessionDriver, step: OverlappingStep, tell: Callable[[int], None]
+    ) -> None:
+        self._driver, self._step = driver, step
+        self.moments = StepMoments(driver.loop, tell)
+        self.is_answered = False
+        self.task: asyncio.Task[Any] | None = None
+
+    async def _apply(self) -> None:
+        label, before, after = self._step
+        self.moments.begin()
+        result = await self._driver.call("apply", label, dict(before), dict(after))
+        self.is_answered = is_answer(self._driver, label, result)
+
+    async def run(self) -> None:
+        """Take the step, with the work that goes on after it has returned."""
+        driver, label = self._driver, self._step.label
+        self.moments.others.add(asyncio.current_task())
+        self.task = begun(driver, lane_name([(label,)], 0), self._apply)
+        await driver.finished([self.task])
+        await driver.settle()
+        if self._step.before != self._step.after:
+            await driver.catch_up(self._step.after)
+        self.moments.end()
+
+
+def is_answer(driver: SessionDriver, label: Label, result: object) -> bool:
+    """True if the return of `apply` tells a client that its request is done.
+
+    A session with `quiet` may only have handed the request over, unless it returns a result.
+    """
+    has_result = result is not None and result is not IGNORE
+    return label.kind is Kind.REQUEST and (has_result or not driver.has("quiet"))
+
+
+async def until(driver: SessionDriver, agrees: Callable[[Named], bool]) -> tuple[bool, Named]:
+    """Let timers fire until the state is right. Return if it is, and else the first state."""
+    first = shown = await driver.shown()
+    limit = driver.loop.scheduler.now + LATE
+    while not agrees(shown):
+        if not await driver.next_timer(limit):
+            return False, first
+        shown = await driver.shown()
+    return True, shown
+
+
+def begun(
+    driver: SessionDriver,
+    name: str,
+    work: Callable[[], Any],
+    later: Callable[[Callable[[], None]], object] = lambda start: start(),
+) -> asyncio.Task[Any]:
+    """Start a task whose beginning is an event, which can be late. `later` issues that event."""
+    go = asyncio.Event()
+    event = PendingEvent(f"{name} begins", name, f"{name} begins", go.set)
+    later(partial(driver.loop.scheduler.issue, event))
+
+    async def when_due() -> None:
+        await go.wait()
+        try:
+            await work()
+        except NondeterministicStep as error:
+            not_controlled(driver.loop, error)
+        except Exception as error:  # noqa: BLE001 - whatever the code raises
+            driver.loop.raised(name, error, handled=True)
+
+    return driver.spawn(when_due(), name)
+
+
+def not_controlled(loop: SimulatedLoop, error: object) -> None:
+    """End a run that says nothing about the code."""
+    loop.scheduler.end(AbortReason(AbortKind.ESCAPED, f"not under the adapter's control: {error}"))
+
+
+def fields_of(found: Sequence[FieldDiff]) -> str:
+    """The fields that differ, in words."""
+    return ", ".join(dict.fromkeys(one.field for one in found))
+
+
+def lane_name(lanes: Sequence[Sequence[Label]], number: int) -> str:
+    """The name of a lane's task: its nodes, with its number where others have them too."""
+    names = ["+".join(dict.fromkeys(x for x in map(client, one) if x != SYSTEM)) for one in lanes]
+    if names[number] and names.count(names[number]) == 1:
+        return names[number]
+    return f"{names[number] or lanes[number][0].action}#{number + 1}"
+
+
+def _loop() -> SimulatedLoop:
+    return cast(SimulatedLoop, asyncio.get_running_loop())

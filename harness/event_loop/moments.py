@@ -1,0 +1,109 @@
+"""The moments within a step at which something else can happen: both ends of each await."""
+
+from __future__ import annotations
+
+import asyncio
+import gc
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from typing import Any
+
+from ..user_errors import is_foreign
+from .frames import Line, await_stack
+from .loop import SimulatedLoop
+
+_LOCKS = asyncio.Lock, asyncio.Semaphore, asyncio.Condition
+
+
+class StepMoments:
+    """Counts the moments of a step from 1, and tells of each between two turns of the loop.
+
+    A moment is one at which a task has just reached an await, or is about to go on from one.
+    """
+
+    def __init__(self, loop: SimulatedLoop, tell: Callable[[int], None]) -> None:
+        self._loop, self._tell, self._outer = loop, tell, loop.before_turn
+        self._idle = {task: _places(task) for task in loop.tasks}
+        self._timers = {id(one): one for one in loop._scheduled}
+        self._woken: dict[Any, None] = {}
+        self._has_run, self._count = False, 0
+        self.others: set[object] = {asyncio.current_task()}
+        """The tasks that are no part of the step."""
+
+    def begin(self) -> None:
+        """Start counting. The step's first task calls it."""
+        self._has_run, self._loop.before_turn = True, self._before_turn
+
+    def end(self) -> None:
+        """Stop counting."""
+        self._loop.before_turn = self._outer
+
+    def _before_turn(self) -> None:
+        if self._outer is not None:
+            self._outer()
+        due = dict.fromkeys(self._due())
+        self._woken |= due
+        if due or self._has_run:
+            self._has_run, self._count = bool(due), self._count + 1
+            self._tell(self._count)
+
+    def _due(self) -> Iterator[Any]:
+        tasks = (getattr(one._callback, "__self__", None) for one in self._loop._ready)
+        return (one for one in tasks if isinstance(one, asyncio.Task) and one not in self.others)
+
+    def working(self) -> list[Any]:
+        """The tasks that the step has started or woken, and that are not yet done with it."""
+        due, idle = set(self._due()), self._idle
+        alive = (one for one in self._loop.tasks if not one.done() and one not in self.others)
+        woken = (one for one in alive if one not in idle or one in self._woken)
+        return [one for one in woken if one in due or _places(one) != idle.get(one)]
+
+    def stacks(self) -> list[list[Line]]:
+        """The lines of the program and its libraries at which each working task waits."""
+        stacks = (await_stack(one.get_coro()) for one in self.working())
+        return [[one for one in stack if is_foreign(one[0].f_code.co_filename)] for stack in stacks]
+
+    def kill(self) -> None:
+        """Stop the working tasks as `kill -9` does: no `finally` runs, no job and no timer.
+
+        To those who wait for them they look cancelled, and their locks are free.
+        """
+        loop, tasks = self._loop, self.working()
+        for handle in loop._ready:
+            if getattr(handle._callback, "__self__", None) in tasks:
+                handle.cancel()
+        for timer in list[Any](loop._scheduled):
+            is_sleep = getattr(timer._callback, "__module__", "") == "asyncio.futures"
+            if id(timer) not in self._timers and not is_sleep:
+                timer.cancel()
+        for task in tasks:
+            loop.threads.dropped.add(task.label)
+            if (awaited := task._fut_waiter) is not None:
+                for callback, _ in awaited._callbacks or ():
+                    if getattr(callback, "__self__", None) is task:
+                        awaited.remove_done_callback(callback)
+                if type(awaited) is asyncio.Future:  # so that no lock or queue picks it
+                    awaited.cancel()
+        for task in tasks:
+            asyncio.Future.cancel(task)
+            for lock in _held(task.get_coro()):
+                with suppress(RuntimeError, ValueError):  # it has not got that one yet
+                    lock.release()
+        loop.killed += tasks
+
+
+def _places(task: Any) -> list[tuple[object, int]]:
+    return [(frame.f_code, line) for frame, line in await_stack(task.get_coro())]
+
+
+def _held(coroutine: Any) -> Iterator[Any]:
+    """The locks whose `async with` a coroutine is in."""
+    while coroutine is not None:
+        inner = getattr(coroutine, "cr_await", None)
+        awaited = getattr(inner, "cr_frame", None)
+        wanted = awaited.f_locals.get("self") if awaited is not None else None
+        for one in gc.get_referents(coroutine):
+            is_exit = getattr(one, "__name__", "") == "__aexit__"
+            if is_exit and isinstance(one.__self__, _LOCKS) and one.__self__ is not wanted:
+                yield one.__self__
+        coroutine = inner
