@@ -15,6 +15,8 @@ from .crashes import CrashTester
 from .runner import CaseRunner
 from .running import OverlapTester
 
+__all__ = ["CrashTester", "OverlapTester", "tester_of"]
+
 
 def tester_of(
     trace: Trace, instance: Instance, adapter: AnyAdapter, flaws: tuple[str, ...]

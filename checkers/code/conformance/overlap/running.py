@@ -332,15 +332,8 @@ class OverlapTester(CaseRunner):
         if not agrees:
             if not self._is_dropped(case, calls, shown):
                 self._diverge(case, driver, calls, shown)
-        elif is_done and case.then:
-            history.append(ObservedCall(None, next(clock), next(clock), shown))
-            fitting = self._nearest(case, shown, ())[1]
-            for step in self._paths.lane(fitting, case.then):
-                await self._call(step.label, partial(driver.step, *step), clock, history)
-            agrees, shown = await until(driver, explains)
-            if not agrees:
-                self._diverge(case, driver, calls, shown, history[len(calls) + 1 :])
-        elif is_done and is_passive(self.instance.ir):
+            return
+        if is_done and is_passive(self.instance.ir):
             pending = driver.pending()
             await asyncio.sleep(LATE)
             if found := state_differences(shown, await driver.shown()):
@@ -348,6 +341,14 @@ class OverlapTester(CaseRunner):
                 text = f"{fields_of(found)} changed after {steps} had ended{pending}"
                 data = ClosestOrder(case.steps, found)
                 driver.loop.scheduler.end(AbortReason(AbortKind.RAISED, text, "late", data=data))
+        if is_done and case.then:
+            history.append(ObservedCall(None, next(clock), next(clock), shown))
+            fitting = self._nearest(case, shown, ())[1]
+            for step in self._paths.lane(fitting, case.then):
+                await self._call(step.label, partial(driver.step, *step), clock, history)
+            agrees, shown = await until(driver, explains)
+            if not agrees:
+                self._diverge(case, driver, calls, shown, history[len(calls) + 1 :])
 
     def _is_dropped(self, case: OverlapCase, calls: list[ObservedCall], shown: Named) -> bool:
         """True if a node that was still starting has dropped a message or a request."""

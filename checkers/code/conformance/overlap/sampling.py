@@ -33,7 +33,7 @@ T = TypeVar("T")
 
 _NEAR, _FAR = 1000, 2000  # states that are looked at: the first, and a sample of the others
 _PAIRS = 100_000  # that are looked at
-_WIDTH = 40  # steps out of one state
+_WIDTH = 40  # steps out of one state that are paired
 _FREE = 80  # states from which processes run
 _SHAPES = (1, 2), (1, 2), (1, 3), (2, 2), (1, 1, 1)
 _STARTS = Kind.RESTART, Kind.CRASH
@@ -83,13 +83,16 @@ class OverlapSampler:
         """The steps out of a state, by action and parameters, and with any one of their choices."""
         found: dict[Hashable, _Edge] = {}
         if state < self._graph.expanded:
-            steps = [*zip(self._spec.labels(state), self._graph.targets(state), strict=True)]
-            steps = [one for one in steps if one[0].action not in self._own]
-            for label, target in self._chance.sample(steps, min(_WIDTH, len(steps))):
+            steps = zip(self._spec.labels(state), self._graph.targets(state), strict=True)
+            for label, target in (one for one in steps if one[0].action not in self._own):
                 both = enumerate(zip(self._values(state), self._values(target), strict=True))
                 changes = tuple(at for at, (old, new) in both if old != new)
                 found[_key(label)] = _Edge(label, target, self._client(label), changes)
         return found
+
+    def _some(self, items: Iterable[T]) -> list[T]:
+        found = list(items)
+        return found if len(found) <= _WIDTH else self._chance.sample(found, _WIDTH)
 
     def _working(self, state: int) -> list[_Edge]:
         return [one for one in self._edges(state).values() if one.label.kind not in BY_ENVIRONMENT]
@@ -126,7 +129,7 @@ class OverlapSampler:
 
     def pairs(self, most: int) -> list[OverlapCase]:
         """Cases of a step, and another that is possible before it or after it."""
-        found = list(islice(self._pairs(), _PAIRS))
+        found = sorted(islice(self._pairs(), _PAIRS), key=lambda one: one[1].state)
         close = spread(((one.kind, one) for is_close, one in found if is_close), self._chance)
         apart = spread(((one.kind, one) for is_close, one in found if not is_close), self._chance)
         chosen = close[: most - min(len(apart), most // 8)]
@@ -134,11 +137,12 @@ class OverlapSampler:
 
     def _pairs(self) -> Iterator[tuple[bool, _Choice]]:
         kinds: dict[Hashable, int] = {}
-        for state in self._states:
+        near, far = self._states[:_WIDTH], self._states[_WIDTH:]
+        for state in (*near, *self._chance.sample(far, len(far))):
             before = self._edges(state)
-            for first in before.values():
+            for first in self._some(before.values()):
                 after = self._edges(first.target)
-                for key, second in {**before, **after}.items():
+                for key, second in self._some({**before, **after}.items()):
                     if not self._can_meet(first, second, is_later=key in after):
                         continue
                     if key == _key(first.label) and key not in after and message_of(first.label):
