@@ -37,7 +37,7 @@ class OverlapCase:
        processes must end as the spec's do.
     4. A case `is_blind` if an order of its steps leaves the spec's types, and so explains anything.
     5. `moment`, `fault`, `then` and `messages` are those of `StepOverlap`.
-    6. Cases of the same `kind` look alike in the spec.
+    6. `kinds` number how the first step, and the pair, look in the spec.
     """
 
     states: tuple[State, ...]
@@ -49,7 +49,7 @@ class OverlapCase:
     fault: str = ""
     then: tuple[Label, ...] = ()
     messages: tuple[str, ...] = ()
-    kind: int = 0
+    kinds: tuple[int, ...] = ()
 
     @classmethod
     def of(cls, trace: Trace) -> OverlapCase:

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import math
+from collections import Counter
 from collections.abc import Awaitable, Callable, Hashable, Iterator, Sequence
 from copy import deepcopy
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
-from itertools import count
+from itertools import chain, count, islice
 from random import Random
-from typing import Any
+from typing import Any, TypeVar
 
 from .....harness.adapter import (
     ConcurrentAdapter,
@@ -43,11 +44,25 @@ from .probing import StepProber
 from .runner import CaseRunner, ClosestOrder, begun, fields_of, is_answer, lane_name, until
 from .sampling import OverlapSampler, spread
 
+T = TypeVar("T")
+
 SCHEDULES, SECONDS = 1000, 120.0
 _DELAY = 0.05
 """The seconds of all delays in a run. More would let the code's leases run out unasked."""
 _RESTS = 40  # times that the state of free processes is read
 _EARLY = 100  # positions in a history before its first call
+
+
+@dataclass
+class _OverlapSearch:
+    """A search under way: the pairs that were probed, and the cases that ran or were left out."""
+
+    deadline: Deadline
+    options: dict[str, Any]
+    pairs: list[OverlapCase] = field(default_factory=list)
+    ran: list[OverlapCase] = field(default_factory=list)
+    left_out: list[OverlapCase] = field(default_factory=list)
+    is_late: bool = False
 
 
 @dataclass
@@ -63,45 +78,71 @@ class OverlapTester(CaseRunner):
         self, spec: SpecGraph, schedules: int, seconds: float, **options: Any
     ) -> tuple[OverlapCoverage, DivergenceGroup | None]:
         """Search a sample of the cases of a graph. The options are those of `interleave`."""
-        deadline, concurrent, is_late = Deadline(seconds), bool(self._concurrent), False
-        sampler = OverlapSampler(spec, options["seed"], concurrent=concurrent)
-
-        def each(work: Callable[[OverlapCase], Any], cases: Sequence[OverlapCase]) -> list[Any]:
-            nonlocal is_late
-            found = self._each(work, cases, options["workers"], deadline)
-            is_late |= len(found) < len(cases)
-            return found
-
+        sampler = OverlapSampler(spec, options["seed"], concurrent=bool(self._concurrent))
+        search = _OverlapSearch(Deadline(seconds), options)
+        each = partial(self._all, search)
         returns = any(self._oracle.returns(one.name) for one in self.instance.ir.actions)
         failed = [*filter(None, each(self._wrong_result, [*sampler.walks()] if returns else []))]
-        pairs = [] if failed else sampler.pairs(schedules // 2)
-        meetings = (one for some in each(self._meetings, pairs) for one in some)
-        aimed = spread(meetings, Random(options["seed"]))[: schedules * 3 // 4]
-        judged = each(self._judged, aimed)
-        failed += [case for case, has_failed in judged if case and has_failed]
-        left_out = [one for one, (case, _) in zip(aimed, judged, strict=False) if not case]
-        ran = [case for case, _ in judged if case]
+        failed = failed or self._at_awaits(search, sampler, schedules * 3 // 4)
+        aimed = len(search.ran)
         if failed:
             found = self._shown_again(min(failed, key=lambda one: len(one.labels)))
             if found.failure is None:
                 text = f"{self.cases[0].actions} failed when they overlapped, but not a second time"
                 found = replace(found, omissions=(OmissionKind.UNREPEATED_FAILURE.of(text),))
         else:
-            rest = schedules - len(ran)
-            plain = [one for one in pairs if self._begin_together(one)][: 1 + rest // 8]
-            chosen = [*sampler.of_processes(), *plain, *sampler.longer(1 + rest // 8)][:rest]
-            fair = each(self._fair, chosen)
-            left_out += [one for one, case in zip(chosen, fair, strict=False) if not case]
-            self.cases = [*filter(None, fair), *[x for x in ran if not x.is_blind][: rest // 8]]
-            found = self._with_delays(rest, deadline, options)
-            ran += [one for one in self.cases[: found.schedules] if len(one.lanes) > 1]
-            is_late |= bool(found) and found.schedules < min(rest, len(self.cases))
-        late = [OmissionKind.STOPPED.of("the time limit was reached")] * is_late
-        runs = sum(bool(case) for case, _ in judged)
-        counts = found.schedules + runs, found.different + runs
-        found = replace(found, schedules=counts[0], different=counts[1])
-        found = replace(found, omissions=(*found.omissions, *late), seconds=deadline.elapsed)
-        return self._coverage(found, ran, left_out), self._group(found)
+            found = self._at_random(search, sampler, schedules - aimed)
+        late = [OmissionKind.STOPPED.of("the time limit was reached")] * search.is_late
+        found = replace(found, schedules=found.schedules + aimed, different=found.different + aimed)
+        found = replace(found, omissions=(*found.omissions, *late), seconds=search.deadline.elapsed)
+        return self._coverage(found, search.ran, search.left_out), self._group(found)
+
+    def _all(
+        self, search: _OverlapSearch, work: Callable[[OverlapCase], T], cases: list[OverlapCase]
+    ) -> list[T]:
+        found = self._each(work, cases, search.options["workers"], search.deadline)
+        search.is_late |= len(found) < len(cases)
+        return found
+
+    def _at_awaits(
+        self, search: _OverlapSearch, sampler: OverlapSampler, most: int
+    ) -> list[OverlapCase]:
+        """Begin steps at the awaits of others, first those not yet seen together. Return failures.
+
+        A first round of probes shows which kinds of step never wait, and the second skips those.
+        """
+        atomic, meetings = set[int](), list[tuple[Hashable, OverlapCase]]()
+        pairs = sampler.pairs(atomic)
+        for number in (1 + most // 4, most // 2):
+            search.pairs += (cases := list(islice(pairs, number)))
+            found = self._all(search, self._meetings, cases)
+            meetings += chain.from_iterable(found)
+            probes = Counter(one.kinds[0] for one in cases if not self._take_turns(one))
+            atomic |= {kind for kind, times in probes.items() if times > 2}
+            atomic -= {case.kinds[0] for _, case in meetings}
+        aimed = spread(meetings, Random(search.options["seed"]))[:most]
+        judged = self._all(search, self._judged, aimed)
+        search.ran += [case for case, _ in judged if case]
+        search.left_out += [one for one, (case, _) in zip(aimed, judged, strict=False) if not case]
+        return [case for case, has_failed in judged if case and has_failed]
+
+    def _at_random(
+        self, search: _OverlapSearch, sampler: OverlapSampler, most: int
+    ) -> Interleaving:
+        """Run processes, pairs and longer cases under random delays."""
+        share = 1 + most // 10
+        plain = [*islice(filter(self._begin_together, search.pairs), share)]
+        again = [one for one in search.ran if not one.is_blind][:share]
+        chosen = [*sampler.of_processes(), *plain, *sampler.longer(share), *again][:most]
+        fair = self._all(search, self._fair, chosen)
+        search.left_out += [one for one, case in zip(chosen, fair, strict=False) if not case]
+        self.cases = [*filter(None, fair)]
+        for case in self.cases:  # once, and not in each process of the search
+            self._with_sight(case)
+        found = self._with_delays(most, search.deadline, search.options)
+        search.ran += [one for one in self.cases[: found.schedules] if len(one.lanes) > 1]
+        search.is_late |= bool(found) and found.schedules < len(self.cases)
+        return found
 
     def _with_delays(self, most: int, deadline: Deadline, options: dict[str, Any]) -> Interleaving:
         """Run the cases under random delays. One that fails without overlap too is no race."""
@@ -190,7 +231,7 @@ class OverlapTester(CaseRunner):
                     x.awaits for x in (await StepProber(driver, second).for_overlap()).moments
                 )
             return [
-                ((case.kind, one.awaits, one.is_repeat, awaits), replace(case, moment=one.number))
+                ((case.kinds, one.awaits, one.is_repeat, awaits), replace(case, moment=one.number))
                 for one in moments
                 if one.awaits or one.is_answered
             ]

@@ -6,7 +6,7 @@ in what each step does to the other, and those that do something come first.
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, cached_property
 from itertools import islice, zip_longest
@@ -54,7 +54,7 @@ class _Choice(NamedTuple):
     state: int
     lanes: Lanes
     then: tuple[Label, ...] = ()
-    kind: int = 0
+    kinds: tuple[int, ...] = ()
 
 
 class OverlapSampler:
@@ -117,7 +117,7 @@ class OverlapSampler:
         labels = tuple(self._spec.labels(at)[edge - self._graph.first[at]] for at, edge in edges)
         case = OverlapCase(tuple(map(self._values, numbers)), labels, choice.lanes)
         return replace(
-            case, fault=fault, then=choice.then, messages=self._messages, kind=choice.kind
+            case, fault=fault, then=choice.then, messages=self._messages, kinds=choice.kinds
         )
 
     def _after(self, states: Iterable[int], label: Label) -> list[int] | None:
@@ -127,13 +127,18 @@ class OverlapSampler:
 
     # -- overlaps ----------------------------------------------------------------------------------
 
-    def pairs(self, most: int) -> list[OverlapCase]:
-        """Cases of a step, and another that is possible before it or after it."""
+    def pairs(self, without: Container[int] = ()) -> Iterator[OverlapCase]:
+        """Cases of a step, and another that is possible before it or after it.
+
+        Those are left out whose first step is of a kind that is, by then, in `without`.
+        """
         found = sorted(islice(self._pairs(), _PAIRS), key=lambda one: one[1].state)
-        close = spread(((one.kind, one) for is_close, one in found if is_close), self._chance)
-        apart = spread(((one.kind, one) for is_close, one in found if not is_close), self._chance)
-        chosen = close[: most - min(len(apart), most // 8)]
-        return [self._followed(one) for one in (*chosen, *apart)[:most]]
+        close, apart = (
+            iter(spread(((x.kinds, x) for near, x in found if near is wanted), self._chance))
+            for wanted in (True, False)
+        )
+        for some in zip_longest(*[close] * 7, apart):
+            yield from (self._followed(x) for x in some if x and x.kinds[0] not in without)
 
     def _pairs(self) -> Iterator[tuple[bool, _Choice]]:
         kinds: dict[Hashable, int] = {}
@@ -154,8 +159,9 @@ class OverlapSampler:
                     effects = (one and one.changes for one in (first, swapped, early, late))
                     kind = first.label.action, second.label.action, together, commute, *effects
                     lanes = (first.label,), (second.label,)
-                    number = kinds.setdefault(kind, len(kinds))
-                    yield together or not commute, _Choice(state, lanes, (), number)
+                    both = (first.label.action, first.changes), kind
+                    numbers = tuple(kinds.setdefault(one, len(kinds)) for one in both)
+                    yield together or not commute, _Choice(state, lanes, (), numbers)
 
     def _can_meet(self, first: _Edge, second: _Edge, *, is_later: bool) -> bool:
         """True if the second step can begin within the first."""
