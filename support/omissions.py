@@ -69,6 +69,7 @@ class OmissionKind(Enum):
     FORBIDDEN_STEP = _LIMIT, "steps that the spec does not allow (--beyond)", "add --beyond"
     EFFECTS = _LIMIT, "effects outside the state", "give the session a method `effects`"
     NO_OVERLAP = _LIMIT, "races: steps never overlapped", "use an adapter with `Control.SCHEDULED`"
+    NO_CRASH = _LIMIT, "crashes inside steps, as no instance allows one", "raise its bound"
     UNSCHEDULED = (
         _LIMIT,
         "{}overlaps need an adapter with `control = Control.SCHEDULED`",

@@ -12,7 +12,7 @@ from ...support.suggestions import brief, unknown
 
 
 class CampaignStage(Enum):
-    """A stage of a campaign. They run in this order.
+    """A stage of a campaign.
 
     TRANSITIONS: every transition of small instances. LARGER: random runs in larger ones. CRASHES:
     crashes and cancellations inside steps. OVERLAPS: steps that overlap.

@@ -93,7 +93,7 @@ def interrupted(model: str, asked: ConformRequest, json: str | None) -> None:
     about |= {"not_checked": [], "steps_overlapped": False, "pending": [], "about_the_spec": []}
     about |= {"stages": [], "stage": None, "instances": [], "tried": "", "never_ran": []}
     counts = ("states", "edges", "edges_driven", "wanted", "covered", "steps", "sessions")
-    about |= dict.fromkeys((*counts, "attempts", "bounded", "divergences"), 0)
+    about |= dict.fromkeys((*counts, "attempts", "bounded", "divergences", "cancellations"), 0)
     about |= dict.fromkeys(("graph_seconds", "seconds", "steps_per_second"), 0.0)
     JsonOutput(json).write(
         {**about, "least_steps": None, "overlaps": None, "larger": None, "command": None}

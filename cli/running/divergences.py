@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from rich.text import Text
 
+from ...checkers.code.stages import CampaignStage
 from ...support.omissions import limits_among
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status
@@ -200,6 +201,8 @@ def _everything(report: ConformanceReport) -> Iterator[Line]:
 
 def _coverage(result: Conformance) -> str:
     what, states = _COVERED[result.cover.value], counted(result.states, "state")
+    if CampaignStage.TRANSITIONS not in result.stages:
+        return f"the spec has {counted(result.edges, 'transition')} between {states}"
     told = f"the code agreed on {result.covered:,} of the spec's {result.wanted:,} {what}"
     return f"{told}, between {states}; {result.graph_seconds + result.seconds:.1f} s"
 
@@ -230,7 +233,7 @@ def _figures(result: Conformance) -> Iterator[str]:
         names = (name for name, number in result.compared.items() if number == times)
         yield f"compared {_times(times)}: {', '.join(names)}"
     if result.tears:
-        yield f"crashes tried between two effects of a step: {result.tears:,}"
+        yield f"crashes tried inside steps: {result.tears:,}"
     if result.attempts:
         told = f"{counted(result.attempts, 'step')} tried that the spec does not allow"
         if result.bounded:

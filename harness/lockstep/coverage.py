@@ -36,6 +36,8 @@ class ComparedVariableCounts:
     """The tasks, timers and threads that were unfinished at the end of a step."""
     early: set[str] = field(default_factory=set)
     """The actions whose work was done only some time after they had answered."""
+    can_tear: bool = False
+    """True if a session reports the crashes between its effects."""
 
     @property
     def idle(self) -> bool:
@@ -86,6 +88,7 @@ class ComparedVariableCounts:
         self.stepped |= other.stepped
         self.changed |= other.changed
         self.moved |= other.moved
+        self.can_tear |= other.can_tear
         self.halfway += other.halfway
         self.pending |= other.pending
         self.early |= other.early

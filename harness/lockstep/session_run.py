@@ -330,6 +330,7 @@ class SessionRun:
         its crashes there. Raises ReplayStopped for a crash that the spec lacks.
         """
         session = self._tears
+        self.compared.can_tear |= session is not None
         if session is None or not (crashes := [one for one in steps if one.kind is Kind.CRASH]):
             return 0
         tears = self._call("tears", lambda: tuple(session.tears(crashes)))

@@ -101,7 +101,7 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
 def test_a_page_is_true(page: str, before: str | None, quorate: Quorate, monkeypatch) -> None:
     monkeypatch.delenv("QUORATE_CONFIRM")
     monkeypatch.delenv("COLUMNS")
-    monkeypatch.setenv("QUORATE_COUNTS", by_depth("runs=6,crashes=20,schedules=40", ","))
+    monkeypatch.setenv("QUORATE_COUNTS", by_depth("runs=0,crashes=20,schedules=40", ","))
     for name, text in files(before) if before else ():
         write(name, text)
     executed = 0

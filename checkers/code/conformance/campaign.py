@@ -4,21 +4,29 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ....harness.adapter import Adapter, Control
+import numpy as np
+
+from ....harness.adapter import Adapter, CancellableAdapter, Control
 from ....harness.coroutines import strict_awaiting
 from ....harness.event_loop.scheduler import AbortKind
 from ....harness.lockstep.coverage import ComparedVariableCounts
+from ....language.base.diagnostics import SpecErrors
+from ....language.bound_parameters import bound_names
 from ....language.instance import Instance
+from ....language.ir.capacity import CapacityLimitReached
+from ....language.ir.nodes import Kind
+from ....support.errors import UsageError
 from ....support.limits import Deadline
 from ....support.omissions import INTERRUPTION, Omission, OmissionKind
 from ....support.plurals import counted
 from ....traces.trace import Outcome, Setting
+from ...errors import SpecProblem
 from ..stages import CampaignCounts, CampaignStage
-from .engine import ConformanceOptions, ExploredInstance, TransitionTester
+from .engine import ConformanceOptions, ExploredInstance, TransitionTester, explore
 from .result import Conformance, DivergenceGroup, LargerCoverage, OverlapCoverage
 from .timeouts import StopReason
 from .totals import total, total_overlaps
@@ -31,6 +39,7 @@ _SHARES = {
 }
 """The weights by which the time that is left is divided among the stages that are left."""
 _UNLIMITED = 120.0  # seconds of a search through schedules, if the campaign has no limit
+_UNPLACED = OmissionKind.UNPLACED_CRASH
 _OF_TIME = OmissionKind.STOPPED, OmissionKind.CUT_RUNS
 
 
@@ -79,6 +88,13 @@ def run_campaign(
         return campaign.result()
 
 
+def _crashes_in(tester: TransitionTester) -> set[str]:
+    """The crash actions that have an edge in a graph."""
+    actions = tester.instance.ir.actions
+    enabled = (actions[at] for at in np.unique(tester.graph.action).tolist())
+    return {one.name for one in enabled if one.kind is Kind.CRASH}
+
+
 @dataclass(frozen=True)
 class _Finding:
     """A divergence that a stage after the first has found."""
@@ -102,17 +118,14 @@ class _Campaign:
     finding: _Finding | None = None
     larger: LargerCoverage | None = None
     tears: int = 0
+    cancellations: int = 0
     overlaps: list[OverlapCoverage] = field(default_factory=list)
     reasons: list[str] = field(default_factory=list)
     omissions: list[Omission] = field(default_factory=list)
 
     def run(self) -> None:
         """Run the stages. Time that is left goes to the transitions that are left."""
-        work: dict[CampaignStage, Callable[[Deadline], None]] = {}
-        if self.family is not None:
-            work[CampaignStage.LARGER] = self._run_larger
-        if self.adapter.control is Control.SCHEDULED and self.testers[0].instance.spec is not None:
-            work[CampaignStage.OVERLAPS] = self._overlap
+        work = self._later_stages()
         later = [one for one in work if one in self.options.stages and not self.counts.skips(one)]
         self._drive(self._share([CampaignStage.TRANSITIONS, *later]))
         for at, stage in enumerate(later):
@@ -124,6 +137,17 @@ class _Campaign:
             if is_open and tester.ended is StopReason.LATE:
                 with strict_awaiting(self.adapter):
                     tester.drive(self.deadline)
+
+    def _later_stages(self) -> dict[CampaignStage, Callable[[Deadline], None]]:
+        """The stages that apply, in order. Those in the small instances have shorter findings."""
+        work: dict[CampaignStage, Callable[[Deadline], None]] = {}
+        if self.adapter.control is Control.SCHEDULED and self.testers[0].instance.spec is not None:
+            work = {CampaignStage.CRASHES: self._crash, CampaignStage.OVERLAPS: self._overlap}
+        if self.family is not None:
+            work[CampaignStage.LARGER] = self._run_larger
+        if CampaignStage.CRASHES in work and not any(map(_crashes_in, self.testers)):
+            work[CampaignStage.CRASHES] = work.pop(CampaignStage.CRASHES)  # See `_with_crashes`.
+        return work
 
     def _share(self, stages: Sequence[CampaignStage]) -> Deadline:
         """The time of the first of the stages that are left."""
@@ -182,7 +206,7 @@ class _Campaign:
         )
         sizes = found.reached, found.node_sets
         self.larger = LargerCoverage(found.runs, found.steps, *sizes, found.actions)
-        self.tears = found.tears
+        self.tears += found.tears
         self.testers[0].compared.add(found.compared)
         self.omissions += [one for one in found.omissions if one.kind is not OmissionKind.STOPPED]
         if INTERRUPTION in found.omissions:
@@ -193,6 +217,61 @@ class _Campaign:
             given = found.finding.group.trace.meta.parameters.items()
             nearest = max(self.testers, key=lambda one: len(one.parameters.items() & given))
             self.finding = _Finding(CampaignStage.LARGER, nearest.explored, *found.finding)
+
+    def _crash(self, deadline: Deadline) -> None:
+        from .overlap.crashes import CRASHES, CrashTester
+
+        cancels = isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable
+        testers = [one for one in self.testers if cancels or _crashes_in(one)]
+        if not any(map(_crashes_in, testers)):
+            testers += self._with_crashes(deadline)
+        left, notes, placed = self.counts.crashes or CRASHES, list[Omission](), set[str]()
+        for tester, parts in self._divided(testers):
+            with self._searching(tester, "crashes inside steps", deadline, parts) as (own, options):
+                found, group = CrashTester(
+                    tester.instance, self.adapter, self.options.flaws
+                ).searched(tester.spec, max(left // parts, 1), own.remaining, **options)
+            left -= min(max(found.crashes, found.cancellations), left // parts)
+            self.tears += found.crashes
+            self.cancellations += found.cancellations
+            notes += found.omissions
+            placed |= {
+                one for one in _crashes_in(tester) if _UNPLACED.of(one) not in found.omissions
+            }
+            if group is not None:
+                about = (tester if tester in self.testers else self.testers[0]).explored
+                self.finding = _Finding(CampaignStage.CRASHES, about, tester.instance, group)
+        for one in {(one.kind, one.subject): one for one in notes}.values():
+            if one.kind is OmissionKind.STOPPED:
+                self.omissions.append(OmissionKind.CUT_SHORT.of(CampaignStage.CRASHES.value))
+            elif one.kind is OmissionKind.UNREPEATED_FAILURE:
+                self.reasons.append(str(one))
+            elif not (one.kind is _UNPLACED and one.subject in placed):
+                self.omissions.append(one)
+
+    def _with_crashes(self, deadline: Deadline) -> list[TransitionTester]:
+        """The start of a graph with higher bounds, if those of the small ones allow no crash.
+
+        The random runs have gone first, so that a step that fails by itself is not blamed on one.
+        """
+        small = self.testers[0]
+        if not any(one.kind is Kind.CRASH for one in small.instance.ir.actions):
+            return []
+        if self.family is not None and CampaignStage.LARGER in self.options.stages:
+            assert small.instance.spec is not None
+            is_bound = bound_names(small.instance.spec).cuts_steps
+            bounds = {n: v for n, v in small.parameters.items() if type(v) is int and is_bound(n)}
+            raised = {name: 1 for name, value in bounds.items() if not value}
+            raised = raised or {name: value + 1 for name, value in bounds.items()}
+            with suppress(UsageError, SpecErrors, SpecProblem, CapacityLimitReached):
+                instance = self.family.make({**small.parameters, **raised})
+                seconds = None if deadline.remaining == math.inf else max(deadline.remaining, 1)
+                explored = explore(instance, self.counts.states or 1, seconds)
+                tester = TransitionTester(explored, self.adapter, self.options, small.compared)
+                if _crashes_in(tester):
+                    return [tester]
+        self.omissions.append(OmissionKind.NO_CRASH.of())
+        return []
 
     def _overlap(self, deadline: Deadline) -> None:
         from .overlap.running import SCHEDULES, OverlapTester
@@ -242,7 +321,7 @@ class _Campaign:
         if INTERRUPTION in search.omissions:
             self.reasons.append(str(INTERRUPTION))
             return
-        if deadline.is_over:
+        if deadline.is_over or any(one.kind is OmissionKind.STOPPED for one in search.omissions):
             self.omissions.append(OmissionKind.CUT_SHORT.of(CampaignStage.OVERLAPS.value))
             is_late = search.obstacle is not None and search.obstacle.kind is AbortKind.OUT_OF_TIME
             others = tuple(one for one in search.omissions if one.kind not in _OF_TIME)
@@ -280,6 +359,7 @@ class _Campaign:
             reasons=tuple(dict.fromkeys(reasons)),
             larger=self.larger,
             tears=result.tears + self.tears,
+            cancellations=self.cancellations,
             overlaps=overlaps,
             stages=tuple(self.ran),
             failed_stage=CampaignStage.TRANSITIONS if failed else None,

@@ -78,7 +78,7 @@ def explore(
     return ExploredInstance(graph, deadline.elapsed)
 
 
-@dataclass
+@dataclass(eq=False)
 class TransitionTester:
     """Drives code through the graph of one instance. `compared` may be shared with others."""
 
@@ -283,6 +283,7 @@ class TransitionTester:
             overlooked=tuple(sorted(n for n, seen in done.compared.effects.items() if not seen)),
             instances=(DrivenInstance(*about, int(driven.sum())),),
             tears=done.torn_steps,
+            can_tear=done.compared.can_tear,
             unjudged=tuple(finite_runs_note(ir)),
             halfway=done.compared.halfway,
             pending=tuple(sorted(done.compared.pending)),

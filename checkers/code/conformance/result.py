@@ -28,6 +28,7 @@ _REMARKED = (
     OmissionKind.UNSCHEDULED,
     OmissionKind.UNSTARTED_INSTANCE,
     OmissionKind.FIXED_SIZE,
+    OmissionKind.NO_CRASH,
     OmissionKind.UNCALLED_FUNCTION,
 )
 
@@ -181,7 +182,8 @@ class Conformance:
     7. `not_driven` lists the steps that the spec's own bounds and constraint cut off.
     8. `compared` counts the states in which each variable was compared. `hidden` has the parts that
        the adapter never showed, `overlooked` the kinds of effect never checked.
-    9. `tears` counts the crashes tried between two effects of a step.
+    9. `tears` counts the crashes inside steps: at an await or, with `can_tear`, between two
+       effects. `cancellations` counts the requests that were cancelled at an await.
     10. `halfway` counts, per action, the attempts that ended between two events of one step, in a
        state that the spec cannot judge.
     11. `unjudged` names the claims that agreement on every step does not carry over,
@@ -230,6 +232,8 @@ class Conformance:
     left_out: tuple[Omission, ...] = ()
     never_ran: tuple[SourceLine, ...] = ()
     larger: LargerCoverage | None = None
+    can_tear: bool = False
+    cancellations: int = 0
     early: tuple[str, ...] = ()
 
     @property
@@ -240,6 +244,7 @@ class Conformance:
             (self.driven, counted(self.driven, "transition")),
             (self.larger and self.larger.runs, str(self.larger)),
             (self.tears, counted(self.tears, "crash inside a step", "crashes inside steps")),
+            (self.cancellations, counted(self.cancellations, "cancellation")),
             (schedules, counted(schedules, "schedule")),
         ]
         return ", ".join(text for number, text in parts if number) or "nothing was tried"
@@ -290,7 +295,7 @@ class Conformance:
         else:
             yield OmissionKind.FORBIDDEN_STEP.of()
         if self.control is not Control.SCHEDULED:
-            yield OmissionKind.UNSCHEDULED.of("crashes inside steps and " * (not self.tears))
+            yield OmissionKind.UNSCHEDULED.of("crashes inside steps and " * (not self.can_tear))
         overlaps = self.overlaps
         if overlaps is None or not overlaps.cases:
             yield OmissionKind.NO_OVERLAP.of()

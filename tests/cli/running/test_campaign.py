@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shlex
 from pathlib import Path
 from uuid import uuid4
@@ -260,3 +261,111 @@ def test_the_stages_share_the_time(
     assert (found["verdict"], said(found, "cut_short")) == (verdict, cut_short)
     assert found["larger"]["runs"] == 3
     assert (found["covered"] == found["wanted"]) is (seconds == 60)
+
+
+TILL = """
+from dataclasses import dataclass
+from quorate.language import *
+
+@dataclass(frozen=True)
+class Coin:
+    value: int
+
+class Till(Spec):
+    max_crashes: int = parameter(0)
+    crashes: int = 0
+    purse: Set[Coin] = {Coin(1), Coin(2)}
+    till: Set[Coin] = empty()
+
+    @request
+    def pay(self) -> None:
+        require(len(self.purse) > 0)
+        coin = Coin(1) if Coin(1) in self.purse else Coin(2)
+        self.purse.remove(coin)
+        self.till.add(coin)
+
+    @crash
+    def reboot(self) -> None:
+        within(self.crashes < self.max_crashes, "more crashes")
+        self.crashes += 1
+
+    @invariant
+    def whole(self) -> bool:
+        return len(self.purse) + len(self.till) == 2
+"""
+CASHIER = """
+import asyncio
+
+class Cashier:
+    def __init__(self, disk):
+        self.disk = disk
+
+    async def pay(self):
+        if self.disk["purse"]:
+            coin = self.disk["purse"].pop(0)
+            await asyncio.sleep(0.001)
+            self.disk["till"].append(coin)
+"""
+SCHEDULED = """
+from shelf import Coin
+from store import Cashier
+from quorate.harness import Control
+
+class Session:
+    def __init__(self): self.cashier = Cashier({"purse": [1, 2], "till": []})
+    def project(self): return {n: set(map(Coin, one)) for n, one in self.cashier.disk.items()}
+    def close(self): ...
+
+    async def apply(self, label, before, after):
+        if label.action == "pay":
+            await self.cashier.pay()
+        else:
+            self.cashier = Cashier(self.cashier.disk)
+
+class Adapter:
+    control, concurrent = Control.SCHEDULED, True
+
+    def start(self, parameters, flaws):
+        return Session()
+"""
+RACING = CASHIER.replace(".pop(0)", "[0]") + '            self.disk["purse"] = [2][coin - 1 :]\n'
+
+
+def put_till(monkeypatch, store, crashes):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0,crashes=20,schedules=20")
+    monkeypatch.setitem(INSTANCES, "till", f"max_crashes = {crashes}")
+    put("till", store=store, adapter=SCHEDULED)
+    write(Path(), "shelf.py", TILL.replace("Till", "Shelf"))
+
+
+@pytest.mark.parametrize(
+    ("store", "crashes", "stage", "words"),
+    [
+        (CASHIER, 0, "crashes", ", in a larger instance with max_crashes=1"),
+        (RACING, 1, "overlaps", "code has a race: pay() and pay()"),
+        *when_deep((CASHIER, 1, "crashes", "code fails inside a step: reboot()")),
+    ],
+    ids=lambda value: str(value)[:7].strip(),
+)
+def test_ci_reports_a_finding_inside_steps_that_has_values_of_the_spec(
+    quorate, monkeypatch, store, crashes, stage, words
+):
+    put_till(monkeypatch, store, crashes)
+    ran = quorate("ci", "--json", "out.json")
+    assert (ran.status, words in ran.out, "store.py:" in ran.out) == (1, True, True), ran.out
+    assert ("race" in ran.out.partition("\n")[0]) is (stage == "overlaps")
+    found = json.loads(Path("out.json").read_text())["implementations"][0]["result"]
+    assert found["stage"] == stage
+    assert quorate(*shlex.split(found["groups"][0]["replay"])[1:]).status == 1
+
+
+def test_the_number_of_workers_changes_nothing(quorate, monkeypatch):
+    atomic = CASHIER.replace("            await asyncio.sleep(0.001)\n", "")
+    put_till(
+        monkeypatch,
+        atomic.replace("        if", "        await asyncio.sleep(1e-3)\n        if"),
+        1,
+    )
+    one, two = (conform(quorate, "--workers", number) for number in (1, 2))
+    assert (one["verdict"], one["tried"]) == ("conforms", two["tried"])
+    assert re.fullmatch(r"7 transitions, \d+ crashes inside steps, 20 schedules", one["tried"])

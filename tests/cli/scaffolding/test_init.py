@@ -18,7 +18,7 @@ from quorate.cli.commands.table import load_command
 from quorate.cli.scaffolding import project, requirement
 from quorate.support.installation import ROOT
 from quorate.tests.cli.specs import write
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import by_depth, when_deep
 
 
 def contents(folder=Path()):
@@ -31,6 +31,7 @@ def started(quorate, monkeypatch):
     assert ran.status == 0
     assert "  cd 'my first 1.0'\n" in ran.out
     monkeypatch.chdir("my first 1.0")
+    monkeypatch.setenv("QUORATE_COUNTS", by_depth("states=1,runs=0,crashes=20,schedules=20", ","))
     return ran
 
 
