@@ -227,9 +227,7 @@ class DeclaresVariables(Protocol):
 
 def model_mismatch(adapter: object, variables: Collection[str]) -> str:
     """Explain why an adapter does not fit a model with these variables; empty if it may fit."""
-    if not isinstance(adapter, DeclaresVariables):
-        return ""
-    missing = [name for name in adapter.variables if name not in variables]
+    missing = [name for name in getattr(adapter, "variables", ()) if name not in variables]
     if not missing:
         return ""
     return (

@@ -76,6 +76,7 @@ def _install() -> None:
     if gc.get_freeze_count():  # the collector would not tell of frozen objects
         gc.unfreeze()
         _undo.callback(gc.freeze)
+    _undo.callback(random.setstate, random.getstate())  # each run seeds it
     program, real_socket = _escapes("it starts a subprocess"), _escapes("it uses a real socket")
     methods: list[tuple[Any, str, Callable[..., Any]]] = [
         (threading.Thread, "start", threads.start),

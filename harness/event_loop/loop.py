@@ -46,10 +46,11 @@ PATIENCE = 600.0
 
 @dataclass(eq=False, slots=True)
 class _Idler:
-    """A call of `SimulatedLoop.idle`. `limit` is set once its task is seen to wait."""
+    """A call of `SimulatedLoop.idle`. `limit` is set once its task has waited for long."""
 
     future: asyncio.Future[None]
     task: asyncio.Task[Any] | None
+    began: float
     limit: float = 0.0
 
 
@@ -178,7 +179,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
 
         With a task, timers fire until it is done, or has waited longer than `PATIENCE`.
         """
-        self._idlers.append(idler := _Idler(asyncio.Future(loop=self), task))
+        self._idlers.append(idler := _Idler(asyncio.Future(loop=self), task, self.scheduler.now))
         self._restless = 0
         return idler.future
 
@@ -186,7 +187,9 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         """Wake only one: what it goes on to do ends the idleness that the others wait for."""
         for idler in reversed(self._idlers):
             if idler.task is not None and not idler.task.done():
-                idler.limit = idler.limit or self.patience_limit()
+                if next_timer < idler.began + PATIENCE:
+                    continue
+                idler.limit = idler.limit or max(self.deadlines(), default=0) + 1
                 if next_timer < idler.limit:
                     continue
             self._idlers.remove(idler)
@@ -194,10 +197,6 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
                 idler.future.set_result(None)
             return True
         return False
-
-    def patience_limit(self) -> float:
-        """The time at which a task that waits now counts as blocked."""
-        return max(self.scheduler.now + PATIENCE, max(self.deadlines(), default=0) + 1)
 
     def is_resting(self) -> bool:
         """True if nothing is under way: what waits now will wait until it is called."""

@@ -21,8 +21,7 @@ from ...traces.partial_states import Named
 from ...traces.trace import Setting
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused
 from .frames import await_stack, innermost_line
-from .loop import PATIENCE as PATIENCE
-from .loop import SimulatedLoop
+from .loop import PATIENCE, SimulatedLoop
 from .scheduler import TASK_GROUP, TaskGroup
 
 LATE = 2.0
@@ -144,7 +143,8 @@ class SessionDriver:
         """Wait until tasks are done or blocked, or one has raised."""
         await self.loop.idle()
         if not all(one.done() for one in tasks):
-            seconds = self.loop.patience_limit() - self.loop.time()
+            far = max(self.loop.deadlines(), default=0) - self.loop.time()
+            seconds = max(PATIENCE, far + 1)
             await asyncio.wait(tasks, timeout=seconds, return_when=asyncio.FIRST_EXCEPTION)
 
     async def step(

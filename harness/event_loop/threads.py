@@ -15,7 +15,7 @@ import time
 from asyncio import current_task
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from typing import Any
 
 from ..user_errors import is_own
@@ -179,9 +179,10 @@ def actor() -> str:
     """The name of the task or thread that runs."""
     if local.thread is not None:
         return local.thread.actor
-    with suppress(RuntimeError):  # the loop may stand still
+    try:
         return getattr(current_task(), "label", "callback")
-    return "callback"
+    except RuntimeError:  # the loop stands still
+        return "callback"
 
 
 def current_group() -> TaskGroup | None:

@@ -26,10 +26,10 @@ from ...traces.partial_states import Named
 from ...traces.trace import Setting
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused
 from ..event_loop.intercepting import intercepting
-from ..event_loop.loop import DeterministicTask, SimulatedLoop
+from ..event_loop.loop import PATIENCE, DeterministicTask, SimulatedLoop
 from ..event_loop.schedule import Schedule
 from ..event_loop.scheduler import AbortKind, Deadlocked, DelayChooser, RunAborted, TaskGroup
-from ..event_loop.sessions import LATE, PATIENCE, SessionDriver, differs, process_name
+from ..event_loop.sessions import LATE, SessionDriver, differs, process_name
 from ..user_errors import UnhandledTaskError
 
 T = TypeVar("T")
@@ -68,7 +68,6 @@ class _ReplayAttempt:
     def __post_init__(self) -> None:
         """Give the session a state of `random` that is the same in every run."""
         self.driver, self.loop.scheduler.fault_free = SessionDriver(self.loop), True
-        self._outer_random = random.getstate()
         random.seed(0)
 
     def run(self, work: Callable[[], Awaitable[T]]) -> T:
@@ -221,7 +220,6 @@ class _ReplayAttempt:
                         self.run(self.loop.cancel_all)
             finally:
                 self.loop.close()
-                random.setstate(self._outer_random)
 
 
 class ScheduledSession:

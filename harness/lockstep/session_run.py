@@ -435,7 +435,7 @@ class SessionRun:
     @property
     def forks(self) -> bool:
         """True if the session can be copied."""
-        return isinstance(self._session, ForkableSession)
+        return _having(self._session, "fork") is not None
 
     def fork(self) -> SessionRun:
         """A run that goes on by itself from here."""

@@ -7,6 +7,7 @@ import subprocess
 import sys
 import time
 import uuid
+from collections import namedtuple
 
 import pytest
 
@@ -14,7 +15,7 @@ from quorate.checkers.code.interleaving.running import run
 from quorate.harness import Control
 from quorate.harness.event_loop.schedule import Schedule
 from quorate.harness.event_loop.scheduler import DelayChooser
-from quorate.harness.event_loop.sessions import SessionDriver
+from quorate.harness.event_loop.sessions import SessionDriver, _snapshot
 from quorate.harness.lockstep.session_run import InlineExecutor, ReplayStopped, SessionRun
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
@@ -24,6 +25,7 @@ from quorate.traces.trace import Outcome
 __all__ = ["intercepted_once"]
 
 ADD = Label("add", Kind.REQUEST, ())
+Row = namedtuple("Row", "cells size")  # noqa: PYI024
 
 
 class Counter:
@@ -114,8 +116,8 @@ class Recorder(Counter):
         self.kept = peers, futures  # so that the next session gets other addresses
 
 
-def test_a_session_repeats_exactly_and_leaves_random_alone():
-    adapters, state = [Recorder(), Recorder()], random.getstate()
+def test_a_session_repeats_exactly():
+    adapters = [Recorder(), Recorder()]
     for adapter in adapters:
         session = SessionRun(adapter, ("count",), InlineExecutor(), 1)
         session.start({}, (), {"count": 0})
@@ -123,7 +125,6 @@ def test_a_session_repeats_exactly_and_leaves_random_alone():
         assert session.close() == ""
     assert adapters[0].seen == adapters[1].seen
     assert round(adapters[0].seen[3]) == Schedule.fixed().wall
-    assert random.getstate() == state
 
 
 @pytest.mark.parametrize(("given", "used"), [("", "0"), ("7", "7")])
@@ -141,6 +142,32 @@ def test_an_idle_worker_is_no_pending_work_but_one_that_sleeps_is(started):
         (session := started(adapter)).step(ADD, {"count": 0}, {"count": 1})
         pending.append([one.partition("#")[0] for one in session.compared.pending])
     assert pending == [[], ["task Counter.serve"]]
+
+
+class Blocked(Counter):
+    """Waits beside a heartbeat: for some seconds, or for ever."""
+
+    async def apply(self, label, before, after):
+        await (asyncio.sleep(*self.work) if self.work else asyncio.Event().wait())
+
+    async def serve(self):
+        while True:
+            await asyncio.sleep(100)
+
+
+def test_a_long_sleep_is_waited_for_and_a_step_that_blocks_is_refused(started):
+    assert started(Blocked(5000)).step(ADD, {"count": 0}, {"count": 0}) == {"count": 0}
+    with pytest.raises(ReplayStopped, match="it waits for ever"):
+        started(Blocked()).step(ADD, {"count": 0}, {"count": 0})
+
+
+def test_the_state_is_shown_in_a_copy():
+    row, record = [1], Row([2], 3)
+    state = {"a": {1: row}, "b": (row, record), "c": {peer := Peer("one")}}
+    copied = _snapshot(state)
+    row.append(0), record.cells.append(0), setattr(peer, "name", "")
+    assert (copied["a"], copied["b"]) == ({1: [1]}, ([1], Row([2], 3)))
+    assert [one.name for one in copied["c"]] == ["one"]
 
 
 def test_several_tasks_settle_at_once():

@@ -6,6 +6,7 @@ import time
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import takewhile
 
 import numpy as np
 
@@ -163,10 +164,9 @@ class CodeWalkDriver:
 
     def _worth(self, walk: PlannedWalk) -> bool:
         """Return True if the walk covers something new before its first failing move."""
-        moves = np.asarray(walk.moves)
-        failing = np.flatnonzero(self.done.failing[moves])
-        good = len(moves) if not len(failing) else int(failing[0])
-        return not self.done.covered[moves[:good]].all() or any(t <= good for t in walk.tries)
+        failing, covered = self.done.failing, self.done.covered
+        good = list(takewhile(lambda move: not failing[move], walk.moves))
+        return not all(covered[move] for move in good) or any(t <= len(good) for t in walk.tries)
 
     def _drive(self, walk: PlannedWalk) -> None:
         moves, done = self.spec.moves, self.done
@@ -185,12 +185,12 @@ class CodeWalkDriver:
             if self.given_up or done.failing[move]:
                 break
             self._under_way, self._run = (walk, taken, None), run
-            after = self.spec.at(int(moves.target[move]))
+            after = self.spec.at(moves.target.item(move))
             done.steps += 1
             try:
                 run.step(self.spec.label(move), before, after)
                 if not done.covered[move]:
-                    done.torn_steps += self._tear(run, int(moves.state[moves.source[move]]))
+                    done.torn_steps += self._tear(run, moves.state.item(moves.source.item(move)))
             except ReplayStopped as stopped:
                 done.failing[move] = True
                 done.failures.append(WalkFailure.of(walk, taken, stopped))

@@ -107,13 +107,13 @@ class SpecGraph:
 
     def at(self, position: int) -> Named:
         """The state at a position."""
-        return self.state(int(self.moves.state[position]))
+        return self.state(self.moves.state.item(position))
 
     def label(self, move: int) -> Label:
         """The label of a move."""
-        edge = int(self.moves.edge[move])
-        source = int(self.graph.source[edge])
-        return self.labels(source)[edge - int(self.graph.first[source])]
+        edge = self.moves.edge.item(move)
+        source = self.graph.source.item(edge)
+        return self.labels(source)[edge - self.graph.first.item(source)]
 
     def moves_of(self, start: int, labels: Iterable[Label]) -> tuple[int, ...]:
         """The moves with these labels, one after another, without those that are not possible."""
