@@ -11,14 +11,17 @@ from collections import namedtuple
 
 import pytest
 
+from quorate.checkers.code.conformance import conform
 from quorate.checkers.code.interleaving.running import run
 from quorate.harness import Control
 from quorate.harness.event_loop.schedule import Schedule
 from quorate.harness.event_loop.scheduler import DelayChooser
 from quorate.harness.event_loop.sessions import SessionDriver, _snapshot
 from quorate.harness.lockstep.session_run import InlineExecutor, ReplayStopped, SessionRun
+from quorate.language import Spec, instantiate, request, require
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
+from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.traces.trace import Outcome
 
@@ -168,6 +171,27 @@ def test_the_state_is_shown_in_a_copy():
     row.append(0), record.cells.append(0), setattr(peer, "name", "")
     assert (copied["a"], copied["b"]) == ({1: [1]}, ([1], Row([2], 3)))
     assert [one.name for one in copied["c"]] == ["one"]
+
+
+class Once(Spec):
+    count: int = 0
+
+    @request
+    def add(self) -> None:
+        require(self.count == 0)
+        self.count += 1
+
+
+class FreshCounter(Counter):
+    def start(self, parameters, flaws):
+        return Counter((0.5, 1)).start(parameters, flaws)
+
+
+@pytest.mark.parametrize(("beyond", "verdict"), [(False, "conforms"), (True, "diverged")])
+def test_a_late_worker_conforms_with_a_doubt_unless_it_takes_a_forbidden_step(beyond, verdict):
+    found = conform(instantiate(Once), FreshCounter(), beyond=beyond, stages=["transitions"])
+    assert (found.agreement.value, found.early) == (verdict, ("add",))
+    assert OmissionKind.EARLY_ANSWER.of("add") in found.omissions(beyond=beyond)
 
 
 def test_several_tasks_settle_at_once():

@@ -264,8 +264,8 @@ class CodeWalkDriver:
                 self._run = trial = self._started(walk.start) if run is None else run.fork()
                 if run is None:
                     self._repeat(trial, walk, taken)
-                self._attempt(trial, number, state)
-                trial.finish(self.spec.state(state), 0, passive=False)
+                is_ignored = self._attempt(trial, number, state)
+                trial.finish(self.spec.state(state), 0, passive=self._passive and is_ignored)
             except ReplayStopped as stopped:
                 self.done.failures.append(WalkFailure.of(walk, taken, stopped, number))
             finally:
@@ -293,11 +293,12 @@ class CodeWalkDriver:
                 raise
             before = after
 
-    def _attempt(self, run: SessionRun, number: int, state: int) -> None:
-        """Try a forbidden step. Raises ReplayStopped if the implementation takes it."""
+    def _attempt(self, run: SessionRun, number: int, state: int) -> bool:
+        """Try a forbidden step; True if nothing changed. Raises ReplayStopped if it is taken."""
         label, before = self.spec.others[number], self.spec.state(state)
-        if run.attempt(label, before, lambda shown: self._is_allowed(state, label, shown)):
-            self.done.refused[label.action] += 1
+        is_ignored = run.attempt(label, before, lambda shown: self._is_allowed(state, label, shown))
+        self.done.refused[label.action] += is_ignored
+        return is_ignored
 
     def _is_allowed(self, state: int, label: Label, shown: Named) -> bool:
         """Return True if a similar step, or this one with larger bounds, gives the shown state."""
