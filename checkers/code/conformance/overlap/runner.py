@@ -17,6 +17,7 @@ from .....harness.event_loop.moments import StepMoments
 from .....harness.event_loop.schedule import Schedule
 from .....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser, PendingEvent
 from .....harness.event_loop.sessions import LATE, SessionDriver
+from .....harness.event_loop.set_order import hash_by_number
 from .....language.instance import Instance
 from .....language.ir.nodes import Kind
 from .....language.values.labels import Label
@@ -30,7 +31,6 @@ from ...interleaving import Interleaving, interleave
 from ...interleaving.result import SavedSchedule
 from ...interleaving.running import run
 from ...interleaving.search import SEEDS, run_silenced
-from ...interleaving.set_order import hash_by_number
 from ..result import Divergence, DivergenceGroup
 from .cases import LabelFollower, OverlapCase, OverlappingStep, client
 
