@@ -14,7 +14,7 @@ from typing import Any
 from .frames import await_stack, innermost_line, is_own
 from .schedule import CANCEL, CRASH, PARTITION, RESET, ScheduleDecision
 from .scheduler import TASK_GROUP, TaskGroup
-from .sockets import SimulatedNetwork
+from .sockets import SimulatedNetwork, SocketEndpoint
 
 Call = Callable[[], Coroutine[Any, Any, Any]]
 
@@ -85,13 +85,17 @@ class FaultTargets:
         for timer in loop._scheduled:
             if timer._context.get(TASK_GROUP) is group:
                 timer.cancel()
-        for one in [one for one in self._network.open.values() if one.group is group]:
-            loop._remove_reader(one.fileno())
-            loop._remove_writer(one.fileno())
-            Context().run(one.close)
+        self.close([one for one in self._network.open.values() if one.group is group])
         for thread in loop.threads.alive.values():
             if thread.group is group and thread.name == thread.actor:  # a job is a request sent
                 thread.group = TaskGroup(group.name, held=True)
+
+    def close(self, sockets: list[SocketEndpoint]) -> None:
+        """Close the sockets of a process that has died."""
+        for one in sockets:
+            self._loop._remove_reader(one.fileno())
+            self._loop._remove_writer(one.fileno())
+            Context().run(one.close)
 
     def started(self, task: Any, context: Context | None) -> None:
         """Note the group of a new task."""

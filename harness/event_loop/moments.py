@@ -11,6 +11,7 @@ from typing import Any
 from ..user_errors import is_foreign
 from .frames import Line, await_stack
 from .loop import SimulatedLoop
+from .set_order import NumberedFuture
 
 _LOCKS = asyncio.Lock, asyncio.Semaphore, asyncio.Condition
 
@@ -25,6 +26,7 @@ class StepMoments:
         self._loop, self._tell, self._outer = loop, tell, loop.before_turn
         self._idle = {task: _places(task) for task in loop.tasks}
         self._timers = {id(one): one for one in loop._scheduled}
+        self._sockets = {*loop.network.open}
         self._woken: dict[Any, None] = {}
         self._has_run, self._count = False, 0
         self.others: set[object] = {asyncio.current_task()}
@@ -66,7 +68,7 @@ class StepMoments:
     def kill(self) -> None:
         """Stop the working tasks as `kill -9` does: no `finally` runs, no job and no timer.
 
-        To those who wait for them they look cancelled, and their locks are free.
+        To those who wait for them they look cancelled, and their locks and new sockets are free.
         """
         loop, tasks = self._loop, self.working()
         for handle in loop._ready:
@@ -76,13 +78,17 @@ class StepMoments:
             is_sleep = getattr(timer._callback, "__module__", "") == "asyncio.futures"
             if id(timer) not in self._timers and not is_sleep:
                 timer.cancel()
+        loop.faults.close([one for fd, one in loop.network.open.items() if fd not in self._sockets])
         for task in tasks:
             loop.threads.dropped.add(task.label)
             if (awaited := task._fut_waiter) is not None:
                 for callback, _ in awaited._callbacks or ():
                     if getattr(callback, "__self__", None) is task:
                         awaited.remove_done_callback(callback)
-                if type(awaited) is asyncio.Future:  # so that no lock or queue picks it
+                if type(awaited) in (
+                    asyncio.Future,
+                    NumberedFuture,
+                ):  # so that no lock or queue picks it
                     awaited.cancel()
         for task in tasks:
             asyncio.Future.cancel(task)

@@ -60,19 +60,21 @@ def interleave(
     max_delay: float | None = None,
     workers: int | None = None,
     saved: SavedSchedule | None = None,
+    fixed_clocks: bool = False,
     progress: Callable[[str], None] = lambda _: None,
 ) -> Interleaving:
     """Run an async function without arguments under many schedules, or under a `saved` one.
 
     The search ends at a failure, after `time_limit` seconds, or after that many `schedules`.
     `faults` are `KIND` or `KIND=FUNCTION`. `max_delay` bounds the seconds of a run's delays.
-    Raises UsageError.
+    With `fixed_clocks`, runs begin at the same time on any day. Raises UsageError.
     """
     faults = [faults] if isinstance(faults, str) else faults
     _require(
         faults, time_limit=time_limit, schedules=schedules, max_delay=max_delay, workers=workers
     )
-    plain = Schedule(seed=seed * SEEDS, faults=tuple(faults))
+    start = Schedule.fixed() if fixed_clocks else Schedule()
+    plain = replace(start, seed=seed * SEEDS, faults=tuple(faults))
     shared = multiprocessing.RawArray("q", 2)  # the runs so far; 1 after Ctrl-C
     cores = workers or usable_cores()
     most = schedules or math.inf

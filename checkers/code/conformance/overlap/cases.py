@@ -9,6 +9,7 @@ from operator import methodcaller
 from typing import NamedTuple
 
 from .....language.instance import Instance
+from .....language.ir.nodes import Kind
 from .....language.retries import AutoCapacityEvaluator
 from .....language.values.core import State
 from .....language.values.labels import Label, Trap
@@ -64,6 +65,11 @@ class OverlapCase:
     def steps(self) -> tuple[Label, ...]:
         """The steps of all lanes."""
         return tuple(one for lane in self.lanes for one in lane)
+
+    @property
+    def is_of_restart(self) -> bool:
+        """True if the first step starts a node again, by itself or as a part of a crash."""
+        return self.lanes[0][0].kind in (Kind.RESTART, Kind.CRASH)
 
     @property
     def actions(self) -> str:

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+import errno
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import NamedTuple
@@ -102,11 +104,11 @@ class CrashTester(CaseRunner):
             return frozenset(), []
         self._probe, runs = probe, []
         moments = [(one.number, one.callees) for one in probe.moments if not one.is_repeat]
-        for number, callees in (*moments, *[(0, frozenset[str]())] * (case.fault == CRASH)):
+        moments += [(0, frozenset())] if case.fault == CRASH and not case.is_of_restart else []
+        for number, callees in moments:
             _, ending = self._ran(case, partial(self._test, replace(case, moment=number)))
-            runs.append(
-                _FaultRun(number, callees, *((ending.kind, ending.text) if ending else (None, "")))
-            )
+            kind, text = (ending.kind, ending.text) if ending else (None, "")
+            runs.append(_FaultRun(number, callees, kind, text))
         return probe.classes, runs
 
     async def _test(self, case: OverlapCase, driver: SessionDriver) -> None:
@@ -115,6 +117,11 @@ class CrashTester(CaseRunner):
         scheduler.fault_free = False
         strike = _Strike(driver, step, case)
         await strike.run()
+        if case.is_of_restart:
+            for crash in then[:-1]:
+                with suppress(NondeterministicStep):  # to the adapter, it may still be down
+                    await self._next(driver, crash)
+            then = [step]
         for one in then if case.fault == CRASH else ():
             await self._next(driver, one)
         scheduler.fault_free = True
@@ -143,7 +150,7 @@ class CrashTester(CaseRunner):
         try:
             await driver.step(*step, expected=step.before)
         except Exception as error:
-            if raised_by_code(error, self.adapter):
+            if raised_by_code(error, self.adapter) and not _is_held(error):
                 raise
             raise NondeterministicStep(f"{step.label.action}: {error_line(error)}") from None
 
@@ -151,12 +158,19 @@ class CrashTester(CaseRunner):
         self, case: OverlapCase, strike: _Strike, shown: Named
     ) -> tuple[FieldDiff, ...]:
         """The differences from the nearest state that the spec allows after the fault."""
+        judge = AtomicityJudge(self.instance, case.steps[0], case.messages)
+        if case.is_of_restart:  # What a crash or a restart changes may have changed twice.
+            (restart,) = self._paths.lane(case.states[-1], case.steps)
+            way = self._paths.steps(case.states, case.labels)
+            steps = restart, *(one for one in way if one.label.action == case.then[0].action)
+            changed = {n for _, before, after in steps for n in before if before[n] != after[n]}
+            return judge.differences(restart.after, shown, changed)
         recovery, probe = case.then if case.fault == CRASH else (), self._probe
         done = self._paths.ends(case.states[-1], (*case.steps, *recovery))
         undone = self._paths.ends(case.states[-1], recovery)
         if strike.is_after:
             return min((state_differences(one, shown) for one in done), key=len)
-        judge, found = AtomicityJudge(self.instance, case.steps[0], case.messages), []
+        found = []
         for one in done:
             free = {*probe.answers, *judge.unrecorded(one, undone[0], shown)}
             found.append(judge.differences(one, shown, free))
@@ -212,9 +226,17 @@ class _Strike:
 
     def unexplained(self, fields: str) -> str:
         """The words for a state that the spec does not have."""
+        if self._case.is_of_restart:
+            return f"{self.text}, and the next restart finds something lost ({fields})"
         if self.is_after or self.is_answered:
             return f"{self.text}, and the step is lost in part or whole ({fields})"
         return f"{self.text}, and leaves neither the whole step nor none of it ({fields})"
+
+
+def _is_held(error: Exception) -> bool:
+    """True for the error of a lock or a port that the system would have taken from the dead."""
+    is_taken = isinstance(error, OSError) and error.errno in (errno.EADDRINUSE, errno.EAGAIN)
+    return is_taken or "database is locked" in str(error)
 
 
 def _diverge(

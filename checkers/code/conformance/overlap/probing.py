@@ -106,6 +106,8 @@ class StepProber:
         with own.watching(lambda: self._lone.task):
             await self._lone.run()
         mine = set(own.ran)
+        if case.is_of_restart:
+            return StepProbe(tuple(self._moments))
         if case.fault == CRASH:
             before = _held_by(driver.session)
             with recovery.watching(lambda: None):

@@ -108,7 +108,7 @@ class CaseRunner:
             found.append(await work(driver))
 
         program = partial(self._in_session, case, keep)
-        ending = run(program, DelayChooser(Schedule()), patience=_TURNS, limit=_RUN).ending
+        ending = run(program, DelayChooser(Schedule.fixed()), patience=_TURNS, limit=_RUN).ending
         gc.collect(0)
         return next(iter(found), None), ending
 
@@ -119,7 +119,7 @@ class CaseRunner:
 
         def share(first: int) -> list[R]:
             with intercepting():
-                hash_by_number()
+                hash_by_number()  # also for classes that are newer than an outer interception
                 gc.disable()  # `_ran` collects at fixed points
                 gc.freeze()
                 return [
@@ -136,7 +136,7 @@ class CaseRunner:
     def _shown_again(self, case: OverlapCase) -> Interleaving:
         """Run a case that has failed without delays once more, for its table."""
         self.cases = [case]
-        return interleave(self.overlap, schedules=1, time_limit=_RUN, workers=1)
+        return interleave(self.overlap, schedules=1, time_limit=_RUN, workers=1, fixed_clocks=True)
 
     def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
         """Run the case that a trace has saved. Raises ValueError if that is damaged."""

@@ -22,7 +22,7 @@ from .....harness.adapter import (
 from .....harness.event_loop.moments import StepMoments
 from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import LATE, SessionDriver, process_name
-from .....harness.lockstep.session_run import BY_ENVIRONMENT, is_passive
+from .....harness.lockstep.session_run import is_passive
 from .....harness.user_errors import raised_by_code
 from .....language.declare.processes import move_of
 from .....language.ir.nodes import Kind
@@ -149,7 +149,12 @@ class OverlapTester(CaseRunner):
         while self.cases:
             runs, left = min(most, 200 * len(self.cases)), max(deadline.remaining, 1)
             found = interleave(
-                self.overlap, schedules=runs, time_limit=left, max_delay=_DELAY, **options
+                self.overlap,
+                schedules=runs,
+                time_limit=left,
+                max_delay=_DELAY,
+                fixed_clocks=True,
+                **options,
             )
             case = found.failure and self._case_of(found.failure.schedule)
             if not case or self._each(partial(self._fair, every=True), [case], 1, NO_DEADLINE)[0]:
@@ -178,7 +183,7 @@ class OverlapTester(CaseRunner):
         """True if the first step of each lane is possible at the start, and may run beside all."""
         firsts = [lane[0] for lane in case.lanes]
         is_open = all(self._paths.taken(case.states[-1], [one]) for one in firsts)
-        return is_open and firsts[0].kind not in BY_ENVIRONMENT and not self._take_turns(case)
+        return is_open and not case.is_of_restart and not self._take_turns(case)
 
     def _take_turns(self, case: OverlapCase) -> bool:
         nodes = [client(lane[0]) for lane in case.lanes]
@@ -393,7 +398,7 @@ class OverlapTester(CaseRunner):
 
     def _is_dropped(self, case: OverlapCase, calls: list[ObservedCall], shown: Named) -> bool:
         """True if a node that was still starting has dropped a message or a request."""
-        if case.steps[0].kind not in BY_ENVIRONMENT or calls[-1].result not in (None, REFUSED):
+        if not case.is_of_restart or calls[-1].result not in (None, REFUSED):
             return False
         judge = AtomicityJudge(self.instance, case.steps[-1], case.messages)
         started = self._paths.ends(case.states[-1], case.steps[:1])

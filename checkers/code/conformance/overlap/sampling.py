@@ -10,6 +10,7 @@ from collections.abc import Container, Hashable, Iterable, Iterator, Mapping, Se
 from dataclasses import replace
 from functools import cache, cached_property
 from itertools import islice, zip_longest
+from operator import ne
 from random import Random
 from typing import NamedTuple, TypeVar
 
@@ -239,11 +240,19 @@ class OverlapSampler:
     # -- faults ------------------------------------------------------------------------------------
 
     def crashes(self, most: int) -> list[OverlapCase]:
-        """Cases of a step, with a crash and a restart that are possible before it and after it."""
+        """Cases of a step, with a crash and a restart that are possible before it and after it.
+
+        The step may also be that restart.
+        """
         return [self._case(one, CRASH) for one in spread(self._crashes(), self._chance)[:most]]
 
     def _crashes(self) -> Iterator[tuple[Hashable, _Choice]]:
         for state in self._states:
+            for way in self._recoveries([state]):
+                down = (self._after([state], way[0]) or [])[0] if way[1:] else state
+                step = self._edges(down)[_key(way[-1])]
+                kept = sum(map(ne, self._values(self._states[0]), self._values(down)))
+                yield (step.label.action, kept), _Choice(down, ((step.label,),), way)
             for step in self._working(state):
                 for way in self._recoveries([state, step.target]):
                     node = self._client(way[0])

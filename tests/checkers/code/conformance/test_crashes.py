@@ -64,6 +64,7 @@ def test_right_code_has_no_race(tested, server):
         ("ReceiptFirst", "SlowToWrite", "receipts"),
         ("NeverWrites", "SlowToWrite", "comes after note("),
         ("WritesBehind", "SlowToWrite", "comes after the answer to pay(server1)"),
+        ("RewritesAtStart", "SlowToWrite", "the next restart finds something lost (noted"),
         ("RecoveryRaises", "SlowToWrite", "raised AssertionError: damaged"),
     ],
 )

@@ -137,6 +137,13 @@ class RecoveryRaises(Journal):
         assert self.book["debit"] == self.book["credit"], "damaged"
 
 
+class RewritesAtStart(Right):
+    async def start(self):
+        await super().start()
+        await self.disk.write(noted=0)
+        await self.disk.write(**self.book)
+
+
 class KeepsTheLock(Right):
     async def pay(self):
         await self.lock.acquire()
