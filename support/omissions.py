@@ -127,10 +127,11 @@ class OmissionKind(Enum):
     NO_LARGER_INSTANCE = _LIMIT, "larger instances: no size is a parameter", "declare one"
     FIXED_SIZE = _LIMIT, "{} and above, as the code or its adapter has a fixed size", "pass it on"
     TOO_LARGE = _LIMIT, "runs with {}", "declare tighter sizes"
+    UNDECIDED_RUN = _DOUBT, "a run with {} had no result", "let the adapter control that step"
     LARGER_SPEC_FAILS = (
         _DOUBT,
         "the spec itself fails in a larger instance: {}",
-        "mend the spec, or exclude that size with an assumption or `at_most=`",
+        "mend the spec, or exclude that size with `@assume` or `at_most=`",
     )
 
     # Of logs and histories

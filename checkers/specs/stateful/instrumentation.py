@@ -8,8 +8,9 @@ clears the notes before a state is used.
 from __future__ import annotations
 
 import dataclasses
+import itertools
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -31,7 +32,9 @@ from ....language.ir.nodes import (
     Stmt,
     Variable,
 )
-from ....language.ir.types import BOOL, OptionType, Type
+from ....language.ir.types import BOOL, IntType, OptionType, Type
+
+_ORDERING = Op.EQ, Op.LT, Op.LE, Op.MIN, Op.MAX
 
 
 @dataclass(frozen=True)
@@ -124,6 +127,51 @@ class _SpecInstrumenter:
     def _taken(self, branch: BranchArm) -> Stmt:
         name = self.branches.setdefault(branch, f"_taken_{len(self.branches)}")
         return Assign(nodes.Path(name, (), BOOL), Const(BOOL, True))
+
+
+def with_condition_branches(ir: SpecIR) -> SpecIR:
+    """Add empty branches, so that notes also tell which operand has decided each condition.
+
+    For a comparison, `min` or `max` of two ints, they tell if the first is less, equal or greater.
+    """
+    lines = itertools.count()
+
+    def branch(test: Expr, then: Sequence[Stmt] = (), orelse: Sequence[Stmt] = ()) -> Stmt:
+        own = SourceSpan("", next(lines), 0, 0, 0)  # Arms with one span would share their note.
+        return If(dataclasses.replace(test, span=own), tuple(then), tuple(orelse))
+
+    def branches(value: Expr) -> list[Stmt]:
+        match value:
+            case Apply(_, Op.AND | Op.OR as op, (first, *rest)):
+                later = branches(Apply(BOOL, op, tuple(rest)))
+                arms = (later, ()) if op is Op.AND else ((), later)
+                return [*branches(first), branch(first, *arms)]
+            case Apply(_, Op.IF, (test, then, orelse)):
+                return [*branches(test), branch(test, branches(then), branches(orelse))]
+            case Apply(_, op, (left, right)) if op in _ORDERING and isinstance(left.type, IntType):
+                less, at_most = (Apply(BOOL, one, (left, right)) for one in (Op.LT, Op.LE))
+                return [*branches(left), *branches(right), branch(less, (), [branch(at_most)])]
+            case Apply(_, _, arguments):
+                return [one for argument in arguments for one in branches(argument)]
+        return []
+
+    def body(statements: Sequence[Stmt]) -> Iterator[Stmt]:
+        for one in statements:
+            match one:
+                case If(test, then, orelse):
+                    yield from branches(test)
+                    one = dataclasses.replace(one, then=(*body(then),), orelse=(*body(orelse),))
+                case For():
+                    one = dataclasses.replace(one, body=tuple(body(one.body)))
+                case Assign() | nodes.Bind():
+                    yield from branches(one.value)
+            yield one
+
+    def action(one: Action) -> Action:
+        guards = leading_guards(one)
+        return dataclasses.replace(one, body=(*one.body[:guards], *body(one.body[guards:])))
+
+    return dataclasses.replace(ir, actions=tuple(map(action, ir.actions)))
 
 
 def _written(place: nodes.Path, value: Expr) -> Stmt:

@@ -2,31 +2,31 @@
 
 from __future__ import annotations
 
+import heapq
 import random
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, field
+from itertools import islice
 from typing import Any, NamedTuple
 
 from .....language.values.core import State
 from .....language.values.labels import Label
+from .....support.limits import NO_DEADLINE, Deadline
 from .steppers import Move, SpecFailed, Stepper
 
 _WEIGHTS = 9, 3, 27, 0.01
 """The weights that a plan can give an action. The last one all but leaves it out."""
 _BOUNDED = 6  # An action with a bound is so much rarer, or its uses would be spent at the start.
-_LEVELS = 3  # repetitions of a kind of step that are told apart
-_SEED_BITS = 24
+_RESUMED = 0.6  # the share of walks that go on from a rare step of an earlier one
+_LEVELS = 3  # repetitions of an effect that a history tells apart
+_HISTORY = 0.01  # the worth of a new history for a kind of step, where a new kind is worth 1
 
 
 class SpecRun(NamedTuple):
-    """A run of a spec. It ends before the step of its `failure`, if the spec fails.
-
-    `new` are the positions of the steps whose kind is rare.
-    """
+    """A run of a spec. `new` are the positions of the steps that are the first of their kind."""
 
     states: tuple[State, ...]
     labels: tuple[Label, ...] = ()
-    failure: str = ""
     new: frozenset[int] = frozenset()
 
     def until(self, steps: int) -> SpecRun:
@@ -35,11 +35,14 @@ class SpecRun(NamedTuple):
 
 
 class RunPlan(NamedTuple):
-    """The weight of each action, the share of steps that are held back, and a seed for the rest."""
+    """The weight of each action, the share of steps that are held back, and a seed for the rest.
+
+    A step that is held back is overtaken by others: its message is stale when it arrives.
+    """
 
     weights: tuple[float, ...]
     delayed: float
-    seed: int
+    seed: str
 
 
 def drawn_plans(actions: int, count: int, seed: int) -> list[RunPlan]:
@@ -68,89 +71,159 @@ def drawn_plans(actions: int, count: int, seed: int) -> list[RunPlan]:
         verbosity=Verbosity.quiet,
         backend="hypothesis",
     )
-    @given(strategies.tuples(*[number(2)] * actions), number(2), number(_SEED_BITS))
+    @given(strategies.tuples(*[number(2)] * actions), number(2), number(16))
     def note(weights: tuple[int, ...], delayed: int, rest: int) -> None:
         favoured = tuple(_WEIGHTS[one] for one in weights)
-        plans.append(RunPlan(favoured, delayed / 8, len(plans) << _SEED_BITS | rest))
+        plans.append(RunPlan(favoured, delayed / 8, f"{seed} {len(plans)} {rest}"))
 
     note()
     return plans
 
 
+class _Step(NamedTuple):
+    """A step in the states of a stepper.
+
+    Steps of one `kind` have the same action, take the same branches and change the same variables.
+    An effect is an action with the variables that it changes. `history` has a bit for each effect
+    so far, and for its second and third time.
+    """
+
+    move: Move
+    after: Any
+    kind: int
+    history: int
+
+
 @dataclass
 class _Walk:
-    """A run in the states of a stepper. `features` has a set of bits for each kind of step."""
+    start: Any
+    steps: list[_Step] = field(default_factory=list)
 
-    states: list[Any]
-    moves: list[Move] = field(default_factory=list)
-    kinds: list[int] = field(default_factory=list)
-    features: list[int] = field(default_factory=list)
-    failure: str = ""
+    @property
+    def last(self) -> Any:
+        return self.steps[-1].after if self.steps else self.start
+
+
+@dataclass
+class _KindCoverage:
+    """The coverage of a kind of step: by all walks that were drawn, and by those that were kept.
+
+    `places` are the walks, each with a length, that first showed it after some history.
+    """
+
+    drawn: int = 0
+    drawn_history: int = 0
+    places: list[tuple[_Walk, int]] = field(default_factory=list)
+    kept: int = 0
+    kept_history: int = 0
 
 
 class RunDrawer:
-    """Draws runs of up to `length` steps. Each is the best of some `candidates`."""
+    """Draws runs of about `length` steps. `failing` ends just before the spec fails, if it does."""
 
-    def __init__(self, stepper: Stepper, length: int, candidates: int) -> None:
-        self._stepper, self._length, self._candidates = stepper, length, candidates
-        self._kinds: dict[Hashable, int] = {}
-        self._seen: dict[int, int] = {}
+    def __init__(self, stepper: Stepper, length: int, deadline: Deadline = NO_DEADLINE) -> None:
+        self.failing: SpecRun | None = None
+        self._stepper, self._length, self._deadline = stepper, length, deadline
+        self._effects: dict[Hashable, int] = {}
+        self._numbers: dict[tuple[int, int], int] = {}
+        self._kinds: list[_KindCoverage] = []
 
-    def runs(self, plans: Sequence[RunPlan]) -> Iterator[SpecRun]:
-        """Yield a run for each plan."""
-        stepper = self._stepper
+    def runs(self, plans: Sequence[RunPlan], candidates: int = 1) -> list[SpecRun]:
+        """Take some walks with each plan, and keep as many as there are plans, the best first.
+
+        Raises LimitReached, OutOfCapacity.
+        """
         try:
-            starts = stepper.starts()
-        except SpecFailed as failed:
-            yield SpecRun((), failure=str(failed))
-            return
+            starts = self._stepper.starts()
+        except SpecFailed:
+            self.failing, starts = SpecRun(()), ()
+        walks = []
         for plan in plans if starts else ():
+            self._deadline.check()
             chance = random.Random(plan.seed)
-            walks = [
-                self._walk(chance.choice(starts), plan, chance) for _ in range(self._candidates)
-            ]
-            walk = max(walks, key=lambda one: (bool(one.failure), self._gain(one)))
-            new = self._note(walk)
-            labels = map(stepper.label, walk.states, walk.moves)
-            yield SpecRun(tuple(map(stepper.values, walk.states)), tuple(labels), walk.failure, new)
+            for _ in range(candidates):
+                walks.append(self._resumed(chance) or _Walk(chance.choice(starts)))
+                self._extend(walks[-1], plan, chance)
+        return [self._run(one, self._keep(one)) for one in islice(self._best(walks), len(plans))]
 
-    def _gain(self, walk: _Walk) -> int:
-        found: dict[int, int] = {}
-        for kind, bits in zip(walk.kinds, walk.features, strict=True):
-            found[kind] = found.get(kind, 0) | bits
-        return sum((bits & ~self._seen.get(kind, 0)).bit_count() for kind, bits in found.items())
+    def _run(self, walk: _Walk, new: frozenset[int] = frozenset()) -> SpecRun:
+        states = walk.start, *(one.after for one in walk.steps)
+        labels = map(self._stepper.label, states, (one.move for one in walk.steps))
+        return SpecRun(tuple(map(self._stepper.values, states)), tuple(labels), new)
 
-    def _note(self, walk: _Walk) -> frozenset[int]:
+    # -- choosing among walks ----------------------------------------------------------------------
+
+    def _best(self, walks: list[_Walk]) -> Iterator[_Walk]:
+        """Yield the walk that adds most, again and again. Gains only fall, so few are renewed."""
+        queue = sorted((-self._gain(one), at) for at, one in enumerate(walks))
+        while queue:
+            _, at = heapq.heappop(queue)
+            entry = -self._gain(walks[at]), at
+            if queue and entry > queue[0]:
+                heapq.heappush(queue, entry)
+            else:
+                yield walks[at]
+
+    def _gain(self, walk: _Walk) -> float:
+        gain = 0.0
+        for number, history in {one.kind: one.history for one in walk.steps}.items():
+            kind = self._kinds[number]
+            gain += 1 / (1 + kind.kept) ** 2 + _HISTORY * (history & ~kind.kept_history).bit_count()
+        return gain
+
+    def _keep(self, walk: _Walk) -> frozenset[int]:
+        """Count a walk as driven. Return the positions of the first steps of their kinds."""
         new = set()
-        for at, (kind, bits) in enumerate(zip(walk.kinds, walk.features, strict=True)):
-            if kind not in self._seen:
+        for at, step in enumerate(walk.steps):
+            kind = self._kinds[step.kind]
+            if not kind.kept:
                 new.add(at)
-            self._seen[kind] = self._seen.get(kind, 0) | bits
+            kind.kept += 1
+            kind.kept_history |= step.history
         return frozenset(new)
 
-    def _walk(self, start: Any, plan: RunPlan, chance: random.Random) -> _Walk:
-        stepper, walk = self._stepper, _Walk([start])
-        held: dict[tuple[int, Hashable], int] = {}
-        history, counts = 0, dict[int, int]()
+    # -- walking -----------------------------------------------------------------------------------
+
+    def _resumed(self, chance: random.Random) -> _Walk | None:
+        """An earlier walk up to a step of a rare kind, with or without that step."""
+        if not self._kinds or chance.random() >= _RESUMED:
+            return None
+        (kind,) = chance.choices(self._kinds, [1 / one.drawn for one in self._kinds])
+        walk, length = chance.choice(kind.places)
+        return _Walk(walk.start, walk.steps[: length - chance.randrange(2)])
+
+    def _extend(self, walk: _Walk, plan: RunPlan, chance: random.Random) -> None:
+        held: dict[Hashable, int] = {}
+        length = max(self._length, min(len(walk.steps) + self._length // 2, 2 * self._length))
         try:
-            while len(walk.moves) < self._length and (move := self._move(walk, plan, chance, held)):
-                state = walk.states[-1]
-                key = move.action, stepper.effect(state, move)
-                kind = self._kinds.setdefault(key, len(self._kinds))
-                walk.states.append(stepper.arrive(state, move))
-                walk.moves.append(move)
-                walk.kinds.append(kind)
-                walk.features.append(history)
-                counts[kind] = counts.get(kind, 0) + 1
-                history |= 1 << kind * _LEVELS + min(counts[kind], _LEVELS) - 1
-        except SpecFailed as failed:
-            walk.failure = str(failed)
-        return walk
+            while len(walk.steps) < length and (move := self._move(walk, plan, chance, held)):
+                self._take(walk, move)
+        except SpecFailed:
+            if self.failing is None or len(walk.steps) < len(self.failing.labels):
+                self.failing = self._run(walk)
+
+    def _take(self, walk: _Walk, move: Move) -> None:
+        state = walk.last
+        after = self._stepper.arrive(state, move)
+        changed, branches = self._stepper.effect(state, move)
+        effect = self._effects.setdefault((move.action, changed), len(self._effects))
+        number = self._numbers.setdefault((effect, branches), len(self._numbers))
+        if number == len(self._kinds):
+            self._kinds.append(_KindCoverage())
+        kind, history = self._kinds[number], walk.steps[-1].history if walk.steps else 0
+        first = 1 << (effect * _LEVELS)
+        history |= (history << 1 | first) & ((first << _LEVELS) - first)  # its next bit
+        walk.steps.append(_Step(move, after, number, history))
+        kind.drawn += 1
+        if history & ~kind.drawn_history:
+            kind.drawn_history |= history
+            kind.places.append((walk, len(walk.steps)))
 
     def _move(
-        self, walk: _Walk, plan: RunPlan, chance: random.Random, held: dict[Any, int]
+        self, walk: _Walk, plan: RunPlan, chance: random.Random, held: dict[Hashable, int]
     ) -> Move | None:
-        stepper, now, state = self._stepper, len(walk.moves), walk.states[-1]
+        """Draw an enabled action by weight, then its arguments. Steps are `held` until a time."""
+        stepper, now, state = self._stepper, len(walk.steps), walk.last
         times = [
             chance.expovariate(weight / _BOUNDED if action in stepper.bounded else weight)
             for action, weight in enumerate(plan.weights)

@@ -32,15 +32,22 @@ from ..timeouts import StopReason, run_with_timeouts
 from .drawing import SpecRun
 from .sizes import Parameters
 
+_ACCIDENTS = LookupError, TypeError, AttributeError, ArithmeticError, NameError
+"""Exceptions by which code does not say that it is full."""
+
 
 class RunFailure(NamedTuple):
-    """A run up to the step on which the code disagrees. It `hangs` if a call has not returned."""
+    """A run up to the step on which the code disagrees.
+
+    The code `declines` if it refuses the step, waits, or raises on purpose. With `has_begin` the
+    session was given the initial state. It `hangs` if a call has not returned.
+    """
 
     run: SpecRun
     divergence: Divergence
+    declines: bool
+    has_begin: bool
     hangs: bool = False
-    has_begin: bool = False
-    """True if the session was given the initial state."""
 
     @property
     def key(self) -> object:
@@ -161,7 +168,9 @@ class _RunDriver:
         state, label = (run.states[-2], run.labels[-1]) if run.labels else (run.states[0], None)
         about = stopped.outcome, stopped.reason, stopped.differences
         divergence = Divergence(state, label, *about, reason_parts=stopped.reason_parts)
-        return RunFailure(run, divergence, has_begin=self._session.has_begin)
+        declines = stopped.outcome in (Outcome.STEP_REFUSED, Outcome.INCONCLUSIVE)
+        declines |= stopped.error is not None and not isinstance(stopped.error, _ACCIDENTS)
+        return RunFailure(run, divergence, declines, self._session.has_begin)
 
     def stuck(self) -> RunFailure:
         """The failure of a drive whose current call does not return."""

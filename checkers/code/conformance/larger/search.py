@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import NamedTuple
 
 from .....harness.adapter import Adapter, Control
 from .....harness.coroutines import strict_awaiting
 from .....harness.lockstep.coverage import ComparedVariableCounts
 from .....language.base.diagnostics import SpecErrors
+from .....language.evaluation.traps import is_limit
 from .....language.instance import Instance
 from .....language.ir.capacity import CapacityLimitReached
 from .....language.retries import with_capacity
+from .....language.values.labels import Trap
 from .....support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
 from .....support.omissions import INTERRUPTION, Omission, OmissionKind
 from .....support.plurals import counted
@@ -21,13 +25,16 @@ from ..result import DivergenceGroup
 from ..workers import together
 from .drawing import RunDrawer, RunPlan, SpecRun, drawn_plans
 from .driving import CodeUnderTest, RunCounts, RunFailure
-from .shrinking import FailureShrinker
+from .fixed_sizes import fixed_parameter
+from .shrinking import FailureShrinker, smallest_spec_failure
 from .sizes import GROWTHS, InstanceSizes, Parameters, Size
 from .steppers import InterpretedStepper, NativeStepper, Stepper, claims_of
 
-RUNS = 600
+RUNS = 360
 """The default number of runs, for code in this process and a compiled spec."""
 _SHRINKING = 400  # runs that a failure may cost
+_CANDIDATES = 3  # walks of a compiled spec for each one that the code is driven along
+_WORTH_COMPILING = 400  # steps in one size
 
 
 class LargerFinding(NamedTuple):
@@ -107,13 +114,13 @@ def _is_steered(instance: Instance, adapter: Adapter) -> bool:
 
 @dataclass
 class _SizeResult:
-    """The runs in one size. `stopped` is the omission of a search that must end."""
+    """The runs in one size. `stopped` is the exception that has ended them early."""
 
     counts: RunCounts = field(default_factory=RunCounts)
     failure: RunFailure | None = None
-    spec_failure: str = ""
+    spec_failure: SpecRun | None = None
     too_large: str = ""
-    stopped: Omission | None = None
+    stopped: type[BaseException] | None = None
 
 
 @dataclass
@@ -206,73 +213,103 @@ class _Search:
         self, size: Size, plans: Sequence[RunPlan], tell: Callable[[int], None]
     ) -> _SizeResult:
         """Draw the runs of one size, and drive the code along them."""
-        result, instance = _SizeResult(), self.sizes.instance(size.parameters)
-        assert instance is not None
+        result = _SizeResult()
+        if not plans:
+            return result
         try:
-            runs = with_capacity(instance, lambda: self._drawn(instance, size, plans))
-            result.spec_failure = next((one.failure for one in runs if one.failure), "")
-            runs = [one for one in runs if one.states]
+            # A new one, so that its capacity does not depend on what this process has done before.
+            instance = self.sizes.make(size.parameters)
+            drawn = partial(self._drawn, instance, size, plans)
+            runs, result.spec_failure = with_capacity(instance, drawn)
             result.failure = self.code.failure(instance, size.parameters, runs, result.counts, tell)
         except (SpecErrors, CapacityLimitReached) as error:
             result.too_large = str(error).partition("\n")[0]
-        except Limit.TIME.reached():
-            result.stopped = OmissionKind.STOPPED.of()
-        except KeyboardInterrupt:
-            result.stopped = INTERRUPTION
+        except (LimitReached, KeyboardInterrupt) as error:
+            result.stopped = type(error)
         return result
 
-    def _drawn(self, instance: Instance, size: Size, plans: Sequence[RunPlan]) -> list[SpecRun]:
-        claims = claims_of(instance, self.properties)
-        stepper: Stepper = (NativeStepper if instance.compiled else InterpretedStepper)(
-            instance, claims
-        )
+    def _drawn(
+        self, instance: Instance, size: Size, plans: Sequence[RunPlan]
+    ) -> tuple[list[SpecRun], SpecRun | None]:
         length = size.length // (3 if _is_steered(instance, self.code.adapter) else 1)
-        runs = []
-        for run in RunDrawer(stepper, length, 3 if instance.compiled else 1).runs(plans):
-            self.code.deadline.check()
-            runs.append(run)
-        return runs
+        compiles = instance.compiled and length * len(plans) >= _WORTH_COMPILING
+        kind = NativeStepper if compiles else InterpretedStepper
+        stepper: Stepper = kind(instance, claims_of(instance, self.properties))
+        drawer = RunDrawer(stepper, length, self.code.deadline)
+        return drawer.runs(plans, _CANDIDATES if compiles else 1), drawer.failing
 
     def _note(self, size: Size, result: _SizeResult) -> None:
         """Add the result of a size. Raises LimitReached and KeyboardInterrupt."""
         self._counts.add(result.counts)
         if result.counts.runs and not result.failure:
             self._driven.append(size)
-        options = " ".join(f"--set {n}={str(v).lower()}" for n, v in size.parameters.items())
         if result.too_large:
-            self._omissions.append(OmissionKind.TOO_LARGE.of(options, result.too_large))
-        kind = OmissionKind.LARGER_SPEC_FAILS
-        if result.spec_failure and all(one.kind is not kind for one in self._omissions):
-            command = f"quorate check {self.model} {options}"
-            self._omissions.append(kind.of(f"{result.spec_failure} (`{command}`)"))
+            self._omissions.append(OmissionKind.TOO_LARGE.of(_options(size), result.too_large))
         if result.stopped is not None:
-            raise KeyboardInterrupt if result.stopped == INTERRUPTION else LimitReached
+            raise result.stopped
+        is_known = any(one.kind is OmissionKind.LARGER_SPEC_FAILS for one in self._omissions)
+        if result.spec_failure is not None and not is_known:
+            self._omissions += self._spec_failure(size, result.spec_failure)
+
+    def _spec_failure(self, size: Size, run: SpecRun) -> Iterator[Omission]:
+        size, failed = smallest_spec_failure(self.sizes, size, run, self.properties)
+        instance = self.sizes.instance(size.parameters)
+        if failed is None or instance is None:
+            return
+        if isinstance(failed.cause, Trap) and is_limit(failed.cause):
+            yield OmissionKind.TOO_LARGE.of(_options(size), str(failed))
+            return
+        words = ["quorate check", shlex.quote(self.model), _options(size)]
+        words += [f"--flaw {one}" for one in instance.flaws]
+        words += [f"--property {failed.cause}"] if isinstance(failed.cause, str) else []
+        yield OmissionKind.LARGER_SPEC_FAILS.of(f"{failed}, as `{' '.join(words)}` shows")
 
     def _finding(self, size: Size, failure: RunFailure) -> LargerFinding | None:
         """Shrink a failure. If it is only a limit or a doubt, note that and return None."""
-        shrinker = FailureShrinker(self.sizes, self.code, size, failure, self.budget)
-        try:
-            shrinker.shrink()
-        except Limit.TIME.reached():
-            self._omissions.append(OmissionKind.UNSHRUNK_FAILURE.of())
-        instance, size, failure = shrinker.instance, shrinker.size, shrinker.failure
-        run, divergence = failure.run, failure.divergence
-        if (name := shrinker.fixed_parameter()) is not None:
+        code = replace(self.code, deadline=NO_DEADLINE)
+        shrunk = FailureShrinker(self.sizes, code, size, failure, self.budget, self.code.deadline)
+        # On the scheduled loop, a step that is not steered has no result only if it waits for ever.
+        waits = code.adapter.control is Control.SCHEDULED and not shrunk.instance.processes
+        if failure.divergence.outcome is Outcome.INCONCLUSIVE and not (waits or failure.hangs):
+            reason = failure.divergence.reason
+            self._omissions.append(OmissionKind.UNDECIDED_RUN.of(_options(size), reason))
+            return None
+        shrunk.shrink()
+        instance, size, failure = shrunk.instance, shrunk.size, shrunk.failure
+        if (name := fixed_parameter(shrunk, self.plans)) is not None:
             self.sizes.ceilings[name] = size.raised[name][-1]
             subject = f"{name}={size.parameters[name]}"
-            self._omissions.append(OmissionKind.FIXED_SIZE.of(subject, divergence.reason))
+            self._omissions.append(OmissionKind.FIXED_SIZE.of(subject, failure.divergence.reason))
             return None
-        if divergence.outcome is Outcome.INCONCLUSIVE and _is_steered(instance, self.code.adapter):
-            self._omissions.append(OmissionKind.SAMPLE.of("longer runs", divergence.reason))
+        if difference := with_capacity(instance, lambda: _difference(instance, failure.run)):
+            self._omissions.append(OmissionKind.UNCONFIRMED.of(_options(size), difference))
             return None
-        meta = TraceMeta(
-            model=instance.name,
-            parameters=size.parameters,
-            flaws=instance.flaws,
-            engine="conform",
-            processes=instance.processes,
-            note=divergence.reason,
-        )
-        names = tuple(one.name for one in instance.ir.variables)
-        trace = Trace(names, run.states, run.labels, meta)
-        return LargerFinding(instance, DivergenceGroup(divergence, 1, trace))
+        if self.code.deadline.is_over:
+            self._omissions.append(OmissionKind.UNSHRUNK_FAILURE.of())
+        return LargerFinding(instance, _group(instance, size, failure))
+
+
+def _options(size: Size) -> str:
+    return " ".join(f"--set {n}={str(value).lower()}" for n, value in size.parameters.items())
+
+
+def _difference(instance: Instance, run: SpecRun) -> str:
+    """The first step of a run that CPython takes otherwise than the compiled spec, if one does."""
+    reference = instance.reference()
+    for state, label in zip(run.states, run.labels if instance.compiled else (), strict=False):
+        reference.taken(state, label)
+    return instance.difference
+
+
+def _group(instance: Instance, size: Size, failure: RunFailure) -> DivergenceGroup:
+    meta = TraceMeta(
+        model=instance.name,
+        parameters=size.parameters,
+        flaws=instance.flaws,
+        engine="conform",
+        processes=instance.processes,
+        note=failure.divergence.reason,
+    )
+    names = tuple(one.name for one in instance.ir.variables)
+    trace = Trace(names, failure.run.states, failure.run.labels, meta)
+    return DivergenceGroup(failure.divergence, 1, trace)

@@ -1,65 +1,94 @@
-"""Shrinks a failing run in steps and in size, and tells if the code is made for certain sizes."""
+"""Shrinks a run on which the code fails, or the spec itself, in steps and in size."""
 
 from __future__ import annotations
 
 import random
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
-from functools import partial
 from operator import eq
 
-from .....language.declare.computed import parts_of
 from .....language.instance import Instance
 from .....language.ir.capacity import CapacityLimitReached
 from .....language.retries import with_capacity
-from .....language.values.core import Node, State
+from .....language.values.core import State
 from .....language.values.labels import Label, Trap
+from .....support.limits import Deadline
 from .....support.shrinking import shrink
-from .....traces.trace import Outcome
 from .drawing import SpecRun
 from .driving import CodeUnderTest, RunFailure
 from .sizes import InstanceSizes, Size
-from .steppers import InterpretedStepper, SpecFailed
+from .steppers import InterpretedStepper, SpecFailed, claims_of
 
 _IMITATIONS = 6  # runs with the same actions that are tried in a smaller instance
 
 
-def followed(
-    instance: Instance, start: State, labels: Iterable[Label], chance: random.Random | None = None
-) -> SpecRun:
+def followed(instance: Instance, run: SpecRun, chance: random.Random | None = None) -> SpecRun:
     """Take the steps of a run, perhaps of another size, from the initial state most like its own.
 
     A step that is not possible is left out. With `chance`, another of its action stands for it.
+    The result has no states if the spec fails on the way.
     """
+    with suppress(SpecFailed, CapacityLimitReached):
+        return with_capacity(instance, lambda: _followed(InterpretedStepper(instance), run, chance))
+    return SpecRun(())
 
-    def run(labels: Sequence[Label]) -> SpecRun:
-        stepper = InterpretedStepper(instance)
-        states = sorted(stepper.starts(), key=lambda one: -sum(map(eq, one, start)))[:1]
-        taken = []
-        for label in labels if states else ():
-            moves = stepper.moves(states[-1], stepper.actions.index(label.action))
-            moves = [one for one in moves if not isinstance(one.target, Trap)]
-            same = [one for one in moves if one.arguments == label]
-            for move in same[:1] or ([chance.choice(moves)] if chance and moves else []):
-                taken.append(stepper.label(states[-1], move))
-                states.append(move.target)
-        return SpecRun(tuple(states), tuple(taken))
 
-    try:
-        return with_capacity(instance, partial(run, tuple(labels)))
-    except (SpecFailed, CapacityLimitReached):
-        return SpecRun(())
+def _followed(stepper: InterpretedStepper, run: SpecRun, chance: random.Random | None) -> SpecRun:
+    def likeness(start: State) -> int:
+        return sum(map(eq, start, run.states[0])) if run.states else 0
+
+    states, taken = sorted(stepper.starts(), key=likeness, reverse=True)[:1], []
+    for label in run.labels if states else ():
+        moves = stepper.moves(states[-1], stepper.actions.index(label.action))
+        moves = [one for one in moves if not isinstance(one.target, Trap)]
+        same = [one for one in moves if one.arguments == label]
+        for move in same[:1] or ([chance.choice(moves)] if chance and moves else []):
+            taken.append(stepper.label(states[-1], move))
+            states.append(stepper.arrive(states[-1], move))
+    return SpecRun(tuple(states), tuple(taken))
+
+
+def smallest_spec_failure(
+    sizes: InstanceSizes, size: Size, run: SpecRun, properties: Collection[str] | None
+) -> tuple[Size, SpecFailed | None]:
+    """Lower the parameters for as long as the spec fails in a run, or one step after it."""
+
+    def judge(instance: Instance) -> None:
+        stepper = InterpretedStepper(instance, claims_of(instance, properties))
+        for last in _followed(stepper, run, None).states[-1:]:
+            for action in range(len(stepper.actions)):
+                for move in stepper.moves(last, action):
+                    stepper.arrive(last, move)
+
+    def failure(size: Size) -> SpecFailed | None:
+        try:
+            if instance := sizes.instance(size.parameters):
+                with suppress(CapacityLimitReached):
+                    with_capacity(instance, lambda: judge(instance))
+        except SpecFailed as failed:
+            return failed
+        return None
+
+    for name, values in size.raised.items():
+        size = next(filter(failure, (size.with_value(name, one) for one in values)), size)
+    return size, failure(size)
 
 
 @dataclass
 class FailureShrinker:
-    """A failure and its size, which get smaller. `budget` is the number of runs that are left."""
+    """A failure of the code and its size, which get smaller.
+
+    `budget` is the number of runs that are left. The same steps in a smaller size are tried beyond
+    that and beyond the `deadline`, since they decide if it is a failure at all.
+    """
 
     sizes: InstanceSizes
     code: CodeUnderTest
     size: Size
     failure: RunFailure
     budget: int
+    deadline: Deadline
 
     @property
     def instance(self) -> Instance:
@@ -67,6 +96,10 @@ class FailureShrinker:
         found = self.sizes.instance(self.size.parameters)
         assert found is not None
         return found
+
+    @property
+    def _has_budget(self) -> bool:
+        return self.budget > 0 and not self.deadline.is_over
 
     def shrink(self) -> None:
         """Leave out steps and lower parameters, for as long as either helps."""
@@ -77,7 +110,8 @@ class FailureShrinker:
 
     def _fewer_steps(self) -> None:
         def tried(labels: tuple[Label, ...]) -> tuple[Label, ...] | None:
-            return self.failure.run.labels if self._fails(self.size, labels) else None
+            fails = self._has_budget and self._fails(self.size, labels)
+            return self.failure.run.labels if fails else None
 
         shrink(self.failure.run.labels, tried)
 
@@ -86,7 +120,7 @@ class FailureShrinker:
         before, chance = self.size, random.Random(0)
         for name, values in before.raised.items():
             labels = self.failure.run.labels
-            ways = None, *[chance] * (_IMITATIONS if labels else 0)
+            ways = None, *[chance] * (_IMITATIONS if labels and self._has_budget else 0)
             smaller = (self.size.with_value(name, value) for value in values)
             any(self._fails(size, labels, way) for size in smaller for way in ways)
         return self.size != before
@@ -95,10 +129,10 @@ class FailureShrinker:
         self, size: Size, labels: Sequence[Label], chance: random.Random | None = None
     ) -> bool:
         """Return True, and keep the failure, if these steps fail in the same way in a size."""
-        instance = self.sizes.instance(size.parameters) if self.budget > 0 else None
+        instance, last = self.sizes.instance(size.parameters), self.failure
         if instance is None:
             return False
-        run, last = followed(instance, self.failure.run.states[0], labels, chance), self.failure
+        run = followed(instance, last.run._replace(labels=tuple(labels)), chance)
         wanted = last.divergence.label
         if not run.states or (wanted and all(one.action != wanted.action for one in run.labels)):
             return False
@@ -110,40 +144,3 @@ class FailureShrinker:
             return False
         self.size, self.failure = size, found
         return True
-
-    def fixed_parameter(self) -> str | None:
-        """The parameter whose value the adapter or the code is not made for, if that is the cause.
-
-        The failure has been shrunk, so it needs each parameter that is still raised.
-        """
-        raised, divergence = list(self.size.raised), self.failure.divergence
-        if divergence.label is None or divergence.outcome is Outcome.ADAPTER_ERROR:
-            return next(iter(raised), None)
-        return next((name for name in raised if self._is_fixed(name)), None)
-
-    def _is_fixed(self, name: str) -> bool:
-        """True if the code is never told a parameter, and is right for its next lower value."""
-        run, lower = self.failure.run, self.size.raised[name][-1]
-        refuses = self.failure.divergence.outcome in (Outcome.STEP_REFUSED, Outcome.INCONCLUSIVE)
-        labels = run.labels[:-1] if refuses else run.labels
-        if self.failure.hangs:
-            return False
-        if name in self.sizes.node_sets:
-            fits = not self.failure.has_begin and len(_nodes(labels, name)) <= lower
-        else:
-            smaller = self.sizes.instance(self.size.with_value(name, lower).parameters)
-            fits = bool(smaller and followed(smaller, run.states[0], labels).labels == labels)
-        return fits and not self._is_read(name)
-
-    def _is_read(self, name: str) -> bool:
-        """True if the run ends otherwise when the parameter is no number."""
-        parameters = {**self.size.parameters, name: "unused"}
-        found = self.code.failure(self.instance, parameters, [self.failure.run])
-        return found is None or found.divergence != self.failure.divergence
-
-
-def _nodes(labels: Iterable[Label], node_set: str) -> set[Node]:
-    """The nodes of a set that some steps name."""
-    parts = parts_of([(one.parameters, one.choices) for one in labels])
-    nodes = (one for one in parts if isinstance(one, Node))
-    return {one for one in nodes if node_set in (one.sort.name, *dict(one.sort.groups))}

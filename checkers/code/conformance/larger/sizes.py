@@ -60,7 +60,7 @@ class InstanceSizes:
     """Builds the instances of a spec in any size. `ceilings` are the most that the code is for."""
 
     def __init__(self, make: Callable[[Parameters], Instance], small: Sequence[Parameters]) -> None:
-        self._make = make
+        self.make = make
         self._made: dict[frozenset[tuple[str, Setting]], Instance | None] = {}
         instances = [make(one) for one in small]
         spec = instances[0].spec
@@ -81,7 +81,7 @@ class InstanceSizes:
         if key not in self._made:
             self._made[key] = None
             with suppress(UsageError, SpecErrors):
-                self._made[key] = self._make(parameters)
+                self._made[key] = self.make(parameters)
         return self._made[key]
 
     def _at(self, parameters: Parameters, name: str, value: int) -> Instance | None:
@@ -98,7 +98,8 @@ class InstanceSizes:
         more |= dict.fromkeys(self.bounds, growth.bounds)
         # Each parameter starts from its highest value in any small instance.
         wanted = {n: max(int(one[n]) for one in self._small) + step for n, step in more.items()}
-        wanted = {n: min(value, self.ceilings.get(n, value)) for n, value in wanted.items()}
+        for name, ceiling in self.ceilings.items():
+            wanted[name] = max(int(small[name]), min(wanted[name], ceiling))
         size = Size({**small, **wanted}, small, growth.length)
         if self.instance(size.parameters):
             return size
@@ -106,7 +107,7 @@ class InstanceSizes:
         for name, value in [*wanted.items()] * 2:  # One parameter may make room for another.
             low = int(small[name])
             # An assumption may ask for an odd number.
-            above = [value + 1] if low < value < self.ceilings.get(name, value + 1) else []
+            above = [value + 1] if low < value and name not in self.ceilings else []
             values = value, *above, *range(value - 1, low, -1)
             allowed = (one for one in values if self._at(size.parameters, name, one))
             size = size.with_value(name, next(allowed, int(size.parameters[name])))

@@ -14,12 +14,18 @@ from .....language.ir.nodes import Property, PropertyKind
 from .....language.outline import semantics_of
 from .....language.values.core import State
 from .....language.values.labels import Label, Trap, Trapped
+from ....errors import InternalDisagreement
 from ....specs.stateful.code import CompiledCodeTrapped
+from ....specs.stateful.instrumentation import with_condition_branches
 from ....specs.stateful.stepper import CompiledStepper
 
 
 class SpecFailed(Exception):
-    """The spec violates a property in a step, or has no value there. The message says which."""
+    """The spec has run into a trap, or violates the property with this name."""
+
+    def __init__(self, cause: Trap | str) -> None:
+        super().__init__(cause.message if isinstance(cause, Trap) else f"{cause} is violated")
+        self.cause = cause
 
 
 class Move(NamedTuple):
@@ -42,7 +48,7 @@ class Stepper(Protocol):
     def moves(self, state: Any, action: int) -> list[Move]:
         """The steps of an action, also those that change nothing. None leave the constraint."""
 
-    def effect(self, state: Any, move: Move) -> Hashable:
+    def effect(self, state: Any, move: Move) -> tuple[Hashable, int]:
         """The variables that a step changes and, if they are known, the branches that it takes."""
 
     def arrive(self, state: Any, move: Move) -> Any:
@@ -73,7 +79,10 @@ class InterpretedStepper:
 
     def starts(self) -> list[State]:
         """See `Stepper`."""
-        return list(dict.fromkeys(map(_untrapped, self.semantics.initial_states())))
+        found = list(dict.fromkeys(map(_untrapped, self.semantics.initial_states())))
+        for state in found:
+            self._require(PropertyKind.ALWAYS, state)
+        return found
 
     def moves(self, state: State, action: int) -> list[Move]:
         """See `Stepper`."""
@@ -84,24 +93,27 @@ class InterpretedStepper:
             self.bounded.add(action)
         return [Move(action, one.label, one.target) for one in steps]
 
-    def effect(self, state: State, move: Move) -> Hashable:
+    def effect(self, state: State, move: Move) -> tuple[Hashable, int]:
         """See `Stepper`."""
-        return None if isinstance(move.target, Trap) else tuple(map(ne, state, move.target))
+        return tuple(map(ne, state, _untrapped(move.target))), 0
 
     def arrive(self, state: State, move: Move) -> State:
         """See `Stepper`."""
         after = _untrapped(move.target)
-        for claim in self._claims:
-            states = (state, after) if claim.kind is PropertyKind.STEP else (after,)
-            if not self._is_true(self.semantics.holds, claim.name, *states):
-                raise SpecFailed(f"{claim.name} is violated")
+        self._require(PropertyKind.STEP, state, after)
+        self._require(PropertyKind.ALWAYS, after)
         return after
+
+    def _require(self, kind: PropertyKind, *states: State) -> None:
+        for claim in self._claims:
+            if claim.kind is kind and not self._is_true(self.semantics.holds, claim.name, *states):
+                raise SpecFailed(claim.name)
 
     def _is_true(self, function: Callable[..., bool], *arguments: object) -> bool:
         try:
             return function(*arguments)
         except Trapped as trapped:
-            raise SpecFailed(trapped.trap.message) from None
+            raise SpecFailed(trapped.trap) from None
 
     def values(self, state: State) -> State:
         """See `Stepper`."""
@@ -115,7 +127,7 @@ class InterpretedStepper:
 
 def _untrapped(end: State | Trap) -> State:
     if isinstance(end, Trap):
-        raise SpecFailed(end.message)
+        raise SpecFailed(end)
     return end
 
 
@@ -125,7 +137,7 @@ class NativeStepper:
     def __init__(self, instance: Instance, claims: tuple[Property, ...]) -> None:
         ir = replace(instance.ir, properties=claims, refinements=())
         self.bounded = {at for at, one in enumerate(ir.actions) if any(bounds_of(one.body))}
-        self._code = code = CompiledStepper(instance, ir)
+        self._code = code = CompiledStepper(instance, with_condition_branches(ir))
         self._exact = InterpretedStepper(instance, claims)
         self._chooses = cache(code.chooses)
         self._label = cache(code.label)
@@ -145,13 +157,15 @@ class NativeStepper:
             values = self.values(state)
             for move in self._exact.moves(values, action):
                 _untrapped(move.target)
-            raise AssertionError("the evaluator has no trap where compiled code has") from None
+            raise InternalDisagreement(
+                "compiled code has a trap that the evaluator lacks"
+            ) from None
         return [Move(action, code.given(one), one) for one in targets]
 
-    def effect(self, state: int, move: Move) -> Hashable:
+    def effect(self, state: int, move: Move) -> tuple[Hashable, int]:
         """See `Stepper`."""
-        changed = state ^ move.target
-        return self._code.branches(move.target), *[not changed & one for one in self._code.masks]
+        code, changed = self._code, state ^ move.target
+        return tuple([not changed & one for one in code.masks]), code.branches(move.target)
 
     def arrive(self, state: int, move: Move) -> int:
         """See `Stepper`."""
@@ -163,7 +177,7 @@ class NativeStepper:
         except CompiledCodeTrapped:
             pass
         self._exact.arrive(self.values(state), move._replace(target=self.values(after)))
-        raise AssertionError("the evaluator finds no violation where compiled code does")
+        raise InternalDisagreement("compiled code has a violation that the evaluator lacks")
 
     def values(self, state: int) -> State:
         """See `Stepper`."""

@@ -1,0 +1,114 @@
+"""Tells code that is made for certain sizes from code that is wrong in a larger one."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import partial
+from itertools import takewhile
+
+from .....language.declare.computed import parts_of
+from .....language.instance import Instance
+from .....language.ir.nodes import Kind
+from .....language.retries import AutoCapacityEvaluator, with_capacity
+from .....language.values.core import Node, State
+from .....language.values.labels import Transition, Trap
+from .....traces.trace import Outcome, stored
+from .drawing import RunDrawer, RunPlan, SpecRun
+from .shrinking import FailureShrinker, followed
+from .steppers import InterpretedStepper
+
+_RUNS = 20  # that look for a way past a capacity
+
+
+def fixed_parameter(shrunk: FailureShrinker, plans: Sequence[RunPlan]) -> str | None:
+    """The parameter whose value the adapter or the code is not made for, if that is the cause.
+
+    The failure has been shrunk, so it needs each parameter that is still raised.
+    """
+    raised, divergence = list(shrunk.size.raised), shrunk.failure.divergence
+    if divergence.label is None or divergence.outcome is Outcome.ADAPTER_ERROR:
+        return next(iter(raised), None)
+    if shrunk.failure.hangs:
+        return None
+    return next((name for name in raised if _Suspect(shrunk, name).is_fixed(plans)), None)
+
+
+@dataclass
+class _Suspect:
+    """A parameter that the code may have as a constant, with the next lower value that is valid."""
+
+    shrunk: FailureShrinker
+    name: str
+
+    def __post_init__(self) -> None:
+        sizes, size = self.shrunk.sizes, self.shrunk.size
+        self._counts_nodes = self.name in sizes.node_sets
+        lower = (size.with_value(self.name, one) for one in reversed(size.raised[self.name]))
+        self._lower = next(filter(None, (sizes.instance(one.parameters) for one in lower)), None)
+
+    def is_fixed(self, plans: Sequence[RunPlan]) -> bool:
+        """True if the code is never told the value, and cannot know it or declines to exceed it."""
+        failure, lower = self.shrunk.failure, self._lower
+        is_given = failure.has_begin and any(map(self._has, parts_of(failure.run.states[0])))
+        if lower is None or is_given:
+            return False
+        left = failure.run.labels[self._fitting(failure.run, lower) :]
+        if len(left) > 1 or self._is_read():
+            return False
+        if not left or self._takes_other_step(lower):
+            return True
+        adds = self._counts_nodes or left[0].kind in (Kind.REQUEST, Kind.INTERNAL)
+        return failure.declines and adds and not self._is_exceeded(plans[:_RUNS], lower)
+
+    def _fitting(self, run: SpecRun, lower: Instance) -> int:
+        """The number of steps at the start of a run that need no more than the lower value."""
+        if not self._counts_nodes:
+            pairs = zip(run.labels, followed(lower, run).labels, strict=False)
+            return len(list(takewhile(lambda pair: pair[0] == pair[1], pairs)))
+        named: set[Node] = set()
+        for at, label in enumerate(run.labels):
+            nodes = (one for one in parts_of([label.parameters, label.choices]) if self._has(one))
+            named.update(nodes)
+            if len(named) > lower.parameters[self.name]:
+                return at
+        return len(run.labels)
+
+    def _has(self, value: object) -> bool:
+        return isinstance(value, Node) and self.name in (value.sort.name, *dict(value.sort.groups))
+
+    def _takes_other_step(self, lower: Instance) -> bool:
+        """True if the code does what only the lower value allows, as it gives up at `max_tries`."""
+        shrunk, run = self.shrunk, self.shrunk.failure.run
+        states = () if self._counts_nodes else followed(lower, run).states
+        if len(states) != len(run.labels):
+            return False
+        own = _steps(shrunk.instance, run.states[-2])
+        ends = (one.target for one in _steps(lower, states[-1]) if one not in own)
+        others = (SpecRun((*states, end), run.labels) for end in ends if not isinstance(end, Trap))
+        fails = partial(shrunk.code.failure, lower, stored(lower.parameters))
+        return any(shrunk.failure.declines or not fails([one]) for one in others)
+
+    def _is_read(self) -> bool:
+        """True if the run ends otherwise when the parameter is no number."""
+        shrunk, failure = self.shrunk, self.shrunk.failure
+        parameters = {**shrunk.size.parameters, self.name: "unused"}
+        found = shrunk.code.failure(shrunk.instance, parameters, [failure.run])
+        if found is None or (found.key, found.run.labels) != (failure.key, failure.run.labels):
+            return True
+        return found.divergence.differences != failure.divergence.differences
+
+    def _is_exceeded(self, plans: Sequence[RunPlan], lower: Instance) -> bool:
+        """True if the code gets past the lower value in some other run."""
+        shrunk, instance = self.shrunk, self.shrunk.instance
+        length = 2 * len(shrunk.failure.run.labels) + 10
+        runs = with_capacity(
+            instance, lambda: RunDrawer(InterpretedStepper(instance), length).runs(plans)
+        )
+        cut = ((run, self._fitting(run, lower)) for run in runs)
+        past = (run.until(at + 1) for run, at in cut if at < len(run.labels))
+        return any(not shrunk.code.failure(instance, shrunk.size.parameters, [r]) for r in past)
+
+
+def _steps(instance: Instance, state: State) -> Sequence[Transition]:
+    return AutoCapacityEvaluator(instance, instance)(lambda own: own.successors(state))

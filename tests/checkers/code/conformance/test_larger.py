@@ -1,0 +1,365 @@
+"""Random runs of code in instances that are larger than those whose graph is walked."""
+
+import os
+import subprocess
+import sys
+import threading
+from typing import Annotated
+
+import pytest
+
+from quorate.benchmarks.mistakes.planting import PROJECTS, planted
+from quorate.checkers.code.conformance.larger import run_larger
+from quorate.checkers.code.conformance.larger.sizes import InstanceSizes
+from quorate.harness import Control, StepRefused
+from quorate.harness.replay import follow
+from quorate.language import (
+    Node,
+    Nodes,
+    Spec,
+    assume,
+    between,
+    invariant,
+    parameter,
+    request,
+    require,
+    timeout,
+    within,
+)
+from quorate.language.bound_parameters import bound_names
+from quorate.language.cpython_fallback import under_cpython
+from quorate.language.instance import instantiate
+from quorate.support.limits import Deadline
+from quorate.support.omissions import OmissionKind
+from quorate.tests.depth import by_depth, when_deep
+from quorate.traces.trace import Outcome
+
+
+class Ballot(Spec):
+    """Clients append records, and vote until a majority has."""
+
+    clients: Nodes
+    max_records: int = parameter(1)
+    max_tries: int = parameter(1)
+
+    log: list[int] = []  # noqa: RUF012
+    read: int = 0
+    votes: set[Node] = set()  # noqa: RUF012
+    decided: bool = False
+    tries: int = 0
+    failed: bool = False
+
+    @request
+    def append(self) -> None:
+        within(len(self.log) < self.max_records)
+        self.log.append(len(self.log))
+
+    @request
+    def consume(self) -> None:
+        self.read = len(self.log)
+
+    @request
+    def vote(self, client: Node) -> None:
+        self.votes.add(client)
+        self.decided = 2 * len(self.votes) > len(self.clients)
+
+    @timeout
+    def retry(self) -> None:
+        require(self.tries < self.max_tries)
+        self.tries += 1
+
+    @timeout
+    def give_up(self) -> None:
+        require(self.tries == self.max_tries)
+        self.failed = True
+
+
+class Right:
+    """Code that is its own adapter and session."""
+
+    control = Control.IN_PROCESS
+
+    def start(self, parameters, flaws):
+        session = type(self)()
+        session.log, session.read, session.votes = [], 0, set()
+        session.decided, session.tries, session.failed = False, 0, False
+        session.parameters = parameters
+        return session
+
+    def apply(self, label, before, after):
+        getattr(self, label.action)(*(value for _, value in label.parameters))
+
+    def append(self):
+        self.log.append(len(self.log))
+
+    def consume(self):
+        self.read = len(self.log)
+
+    def vote(self, client):
+        self.votes.add(client)
+        self.decided = len(self.votes) >= self.quorum()
+
+    def quorum(self):
+        return self.parameters["clients"] // 2 + 1
+
+    def retry(self):
+        self.tries += 1
+
+    def give_up(self):
+        self.failed = True
+
+    def project(self):
+        names = "log", "read", "votes", "decided", "tries", "failed"
+        return {name: getattr(self, name) for name in names}
+
+    def close(self):
+        pass
+
+
+def larger(code, spec=Ballot, small=None, make=instantiate, **options):
+    options = {"runs": 24} | options
+    return run_larger(lambda one: make(spec, one), [small or {"clients": 2}], code, (), **options)
+
+
+class KeepsTwo(Right):
+    def append(self):
+        self.log = [*self.log, len(self.log)][:2]
+
+
+class HalfIsEnough(Right):
+    def quorum(self):
+        return min(2, self.parameters["clients"])
+
+
+class ForgetsThirdVoter(Right):
+    def vote(self, client):
+        if len(self.votes) < 2:
+            super().vote(client)
+
+
+class RefusesIfUnread(Right):
+    def append(self):
+        if self.read < len(self.log):
+            raise StepRefused("busy")
+        super().append()
+
+
+class RefusesLast(Right):
+    def append(self):
+        if len(self.log) + 1 >= max(self.parameters["max_records"], 2):
+            raise StepRefused("full")
+        super().append()
+
+
+@pytest.mark.parametrize("make", [instantiate, under_cpython])
+def test_right_code_is_driven_in_several_sizes(make):
+    found = larger(Right(), make=make)
+    assert (found.finding, found.omissions, found.runs) == (None, (), 24)
+    assert found.reached == {"clients": 4, "max_records": 11, "max_tries": 11}
+    assert found.node_sets == ("clients",)
+    assert len(found.actions) == 5
+    assert sum(found.actions.values()) == found.steps
+
+
+@pytest.mark.parametrize(
+    ("code", "raised", "steps"),
+    [
+        (KeepsTwo, {"max_records": 3}, 3),
+        (HalfIsEnough, {"clients": 4}, 2),
+        (ForgetsThirdVoter, {"clients": 3}, 3),
+        (RefusesIfUnread, {"max_records": 2}, 2),
+        (RefusesLast, {"max_records": 2}, 2),
+    ],
+)
+def test_a_failure_is_shrunk_in_steps_and_size_and_repeats(code, raised, steps):
+    instance, group = larger(code()).finding
+    assert instance.parameters == {"clients": 2, "max_records": 1, "max_tries": 1} | raised
+    assert len(group.trace.labels) == steps
+    again = follow(group.trace, code(), ir=instance.ir, flaws=())
+    assert (again.outcome, again.step) == (group.first.outcome, steps)
+
+
+class StartsWithTwo(Right):
+    def start(self, parameters, flaws):
+        assert parameters["clients"] == 2
+        return super().start(parameters, flaws)
+
+
+class FixedQuorum(Right):
+    def quorum(self):
+        return 2
+
+
+class HoldsTwo(Right):
+    def append(self):
+        if len(self.log) == 2:
+            raise StepRefused("full")
+        super().append()
+
+
+class TriesOnce(Right):
+    def retry(self):
+        self.failed, self.tries = self.tries == 1, 1
+
+
+class NamesTwo(Right):
+    def apply(self, label, before, after):
+        super().apply(label, before, after)
+        for _, client in label.parameters:
+            self.port = {"client1": 1, "client2": 2}[client.name]
+
+
+@pytest.mark.parametrize(
+    ("code", "name", "value"),
+    [
+        (StartsWithTwo, "clients", 3),
+        (NamesTwo, "clients", 3),
+        (FixedQuorum, "clients", 4),
+        (HoldsTwo, "max_records", 3),
+        (TriesOnce, "max_tries", 2),
+    ],
+)
+def test_a_fixed_size_is_a_limit_and_the_others_are_raised(code, name, value):
+    found = larger(code())
+    (limit,) = found.omissions
+    assert (found.finding, limit.kind) == (None, OmissionKind.FIXED_SIZE)
+    assert (limit.subject, limit.is_doubt) == (f"{name}={value}", False)
+    most = {"clients": 4, "max_records": 11, "max_tries": 11} | {name: value - 1}
+    assert {name: value - 1} | found.reached == most
+
+
+def test_a_mistake_is_found_behind_a_fixed_size():
+    class Both(HoldsTwo, HalfIsEnough):
+        pass
+
+    found = larger(Both())
+    assert [one.subject for one in found.omissions] == ["max_records=3"]
+    assert found.finding.instance.parameters["clients"] == 4
+
+
+class ShortLog(Ballot):
+    @invariant
+    def is_short(self) -> bool:
+        return len(self.log) < 3
+
+
+class NarrowRead(Ballot):
+    read: Annotated[int, between(0, 2)] = 0
+
+
+@pytest.mark.parametrize("runs", [12, 60], ids=["interpreted", "compiled"])
+@pytest.mark.parametrize(("spec", "end"), [(ShortLog, " --property is_short"), (NarrowRead, "")])
+def test_a_failure_of_the_spec_is_a_doubt_with_its_command(spec, end, runs):
+    found = larger(Right(), spec, runs=runs, model="ballot")
+    (doubt,) = found.omissions
+    assert (found.finding, found.runs, doubt.is_doubt) == (None, runs, True)
+    sizes = "--set clients=2 --set max_records=3 --set max_tries=1"
+    assert f"`quorate check ballot {sizes}{end}`" in str(doubt)
+
+
+def test_only_the_named_properties_are_judged():
+    assert larger(Right(), ShortLog, properties=()).omissions == ()
+
+
+class Sized(Spec):
+    servers: Nodes
+    rounds: int = parameter(1, at_most=3)
+    values: int = parameter(1)
+    quorum: int = parameter(2)
+    max_plain = 1
+
+    round: int = 0
+    value: Annotated[int, between(0, "values")] = 0
+
+    @assume
+    def is_odd(self) -> bool:
+        """The number of servers is odd."""
+        return len(self.servers) % 2 == 1
+
+    def has_time(self) -> bool:
+        return self.round < self.rounds
+
+    @timeout
+    def tick(self) -> None:
+        require(self.quorum > 0)
+        within(self.has_time())
+        self.round += 1
+
+
+def test_bounds_are_told_from_numbers_of_the_protocol():
+    names = bound_names(Sized)
+    every = "rounds", "values", "quorum", "max_plain"
+    assert [one for one in every if names.is_bound(one)] == ["rounds", "values", "max_plain"]
+    assert [one for one in every if names.cuts_steps(one)] == ["rounds", "max_plain"]
+
+
+def test_sizes_respect_ranges_and_assumptions():
+    sizes = InstanceSizes(lambda one: under_cpython(Sized, one), [{"servers": 3}]).chosen()
+    names = "servers", "rounds", "values", "quorum", "max_plain"
+    found = [tuple(one.parameters[name] for name in names) for one in sizes]
+    assert found[:2] == [(3, 2, 2, 2, 2), (5, 2, 2, 2, 2)]
+    assert found[-1] == (3, 3, 11, 2, 11)
+
+
+def test_the_result_depends_on_the_seed_and_not_on_the_workers():
+    one, two, other = (larger(HoldsTwo(), workers=n, seed=s) for n, s in ((1, 1), (2, 1), (1, 2)))
+    assert one == two
+    assert one.actions != other.actions
+
+
+def test_real_processes_get_fewer_runs():
+    class Remote(Right):
+        control = Control.PROCESS_NETWORK
+
+    assert larger(Remote(), runs=None).runs == 7
+
+
+def test_the_deadline_leaves_a_limit_with_the_number_of_runs():
+    found = larger(Right(), deadline=Deadline(0))
+    assert not found.is_complete
+    assert "only 0 of 24 runs" in str(found.omissions[0])
+
+
+def test_a_call_that_hangs_ends_the_runs():
+    released = threading.Event()
+
+    class Hangs(Right):
+        def append(self):
+            if self.log:
+                released.wait()
+            super().append()
+
+    try:
+        first = larger(Hangs(), step_limit=0.3).finding.group.first
+    finally:
+        released.set()
+    assert first.outcome is Outcome.INCONCLUSIVE
+    assert "did not return" in first.reason
+
+
+@pytest.mark.parametrize(
+    ("project", "mistake"),
+    [
+        ("chain", "ack_from_old_view"),
+        *when_deep(
+            ("chain", "silent_backup_ignored"),
+            ("kafka", "missing_epoch_check"),
+            ("kafka", "needs_two_records"),
+        ),
+    ],
+)
+@pytest.mark.parametrize("seed", by_depth([0], range(5)))
+def test_conform_finds_a_mistake_that_replay_repeats(project, mistake, seed, tmp_path):
+    folder = planted(PROJECTS / project, mistake, tmp_path)
+    environment = {name: value for name, value in os.environ.items() if name != "QUORATE_COUNTS"}
+
+    def quorate(*words):
+        command = [sys.executable, "-c", "from quorate.cli.main import main; main()", *words]
+        return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True)
+
+    model, code = ("backup", "replica") if project == "chain" else ("replication", "broker")
+    found = quorate("conform", model, "--stages", "larger", "--seed", str(seed))
+    assert found.returncode == 1, found.stdout + found.stderr
+    (trace,) = folder.glob("quorate-traces/*.json")
+    assert "state mismatch" in quorate("replay", str(trace), "--against", code).stdout
+    assert not list(folder.glob(".hypothesis"))
