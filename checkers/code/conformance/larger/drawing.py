@@ -18,6 +18,7 @@ _WEIGHTS = 9, 3, 27, 0.01
 """The weights that a plan can give an action. The last one all but leaves it out."""
 _BOUNDED = 6  # An action with a bound is so much rarer, or its uses would be spent at the start.
 _RESUMED = 0.6  # the share of walks that go on from a rare step of an earlier one
+_STALE = 10  # plans in a row that show nothing new, after which the rest are left out
 _LEVELS = 3  # repetitions of an effect that a history tells apart
 _HISTORY = 0.01  # the worth of a new history for a kind of step, where a new kind is worth 1
 
@@ -127,9 +128,10 @@ class RunDrawer:
         self._effects: dict[Hashable, int] = {}
         self._numbers: dict[tuple[int, int], int] = {}
         self._kinds: list[_KindCoverage] = []
+        self._stale = 0
 
     def runs(self, plans: Sequence[RunPlan], candidates: int = 1) -> list[SpecRun]:
-        """Take some walks with each plan, and keep as many as there are plans, the best first.
+        """Take some walks with each plan, and keep one for each plan that was used, the best first.
 
         Raises LimitReached, OutOfCapacity.
         """
@@ -139,12 +141,16 @@ class RunDrawer:
             self.failing, starts = SpecRun(()), ()
         walks = []
         for plan in plans if starts else ():
+            if self._stale >= _STALE:
+                break
             self._deadline.check()
+            self._stale += 1
             chance = random.Random(plan.seed)
             for _ in range(candidates):
                 walks.append(self._resumed(chance) or _Walk(chance.choice(starts)))
                 self._extend(walks[-1], plan, chance)
-        return [self._run(one, self._keep(one)) for one in islice(self._best(walks), len(plans))]
+        best = islice(self._best(walks), len(walks) // candidates)
+        return [self._run(one, self._keep(one)) for one in best]
 
     def _run(self, walk: _Walk, new: frozenset[int] = frozenset()) -> SpecRun:
         states = walk.start, *(one.after for one in walk.steps)
@@ -217,6 +223,7 @@ class RunDrawer:
         kind.drawn += 1
         if history & ~kind.drawn_history:
             kind.drawn_history |= history
+            self._stale = 0
             kind.places.append((walk, len(walk.steps)))
 
     def _move(

@@ -192,7 +192,11 @@ class _Search:
                 tell(steps + sum(one.counts.steps for one in found))
 
             for at in range(first + worker, len(sizes), workers):
-                found.append(self._tried(sizes[at], self.plans[at :: len(sizes)], counting))
+                # One turn is enough for an instance that is no larger.
+                later = (one.parameters for one in sizes[at + 1 :])
+                is_left_out = not sizes[at].raised and sizes[at].parameters in later
+                plans = () if is_left_out else self.plans[at :: len(sizes)]
+                found.append(self._tried(sizes[at], plans, counting))
                 if found[-1].failure or found[-1].stopped:
                     break
             return found

@@ -9,7 +9,7 @@ from typing import Annotated
 import pytest
 
 from quorate.benchmarks.mistakes.planting import PROJECTS, planted
-from quorate.checkers.code.conformance.larger import run_larger
+from quorate.checkers.code.conformance.larger import RUNS, run_larger
 from quorate.checkers.code.conformance.larger.sizes import InstanceSizes
 from quorate.harness import Control, StepRefused
 from quorate.harness.replay import follow
@@ -307,6 +307,23 @@ def test_the_result_depends_on_the_seed_and_not_on_the_workers():
     assert one.actions != other.actions
 
 
+def test_the_runs_end_early_if_they_show_nothing_new():
+    class Switch(Spec):
+        decided: bool = False
+
+        @request
+        def consume(self) -> None:
+            self.decided = False
+
+    class Code(Right):
+        def project(self):
+            return {"decided": self.decided}
+
+    found = run_larger(lambda one: instantiate(Switch, one), [{}], Code(), (), runs=120)
+    assert (found.runs, found.reached) == (11, {})
+    assert [one.kind for one in found.omissions] == [OmissionKind.NO_LARGER_INSTANCE]
+
+
 def test_real_processes_get_fewer_runs():
     class Remote(Right):
         control = Control.PROCESS_NETWORK
@@ -351,7 +368,7 @@ def test_a_call_that_hangs_ends_the_runs():
 @pytest.mark.parametrize("seed", by_depth([0], range(5)))
 def test_conform_finds_a_mistake_that_replay_repeats(project, mistake, seed, tmp_path):
     folder = planted(PROJECTS / project, mistake, tmp_path)
-    environment = {name: value for name, value in os.environ.items() if name != "QUORATE_COUNTS"}
+    environment = os.environ | {"QUORATE_COUNTS": f"runs={by_depth(60, RUNS)}"}
 
     def quorate(*words):
         command = [sys.executable, "-c", "from quorate.cli.main import main; main()", *words]
@@ -361,5 +378,7 @@ def test_conform_finds_a_mistake_that_replay_repeats(project, mistake, seed, tmp
     found = quorate("conform", model, "--stages", "larger", "--seed", str(seed))
     assert found.returncode == 1, found.stdout + found.stderr
     (trace,) = folder.glob("quorate-traces/*.json")
-    assert "state mismatch" in quorate("replay", str(trace), "--against", code).stdout
+    assert (
+        "the code differs from the spec" in quorate("replay", str(trace), "--against", code).stdout
+    )
     assert not list(folder.glob(".hypothesis"))
