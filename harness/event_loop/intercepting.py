@@ -232,7 +232,7 @@ def _dictionary(owner: Any) -> dict[str, Any]:
 
 
 def _wall(scheduler: Scheduler) -> float:
-    return scheduler.chooser.schedule.wall + (scheduler.time() - scheduler.began)
+    return scheduler.wall + (scheduler.time() - scheduler.began)
 
 
 def _clocks() -> dict[Any, Callable[..., Any]]:

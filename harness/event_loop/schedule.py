@@ -32,8 +32,9 @@ class ScheduleDecision:
 class Schedule:
     """All that decides a run. Without decisions, everything completes as early as it can.
 
-    `seed` is for `random`. `wall` and `monotonic` are the clocks at the start. `faults` are those
-    that were asked for, as `KIND` or `KIND=FUNCTION`; they say which tasks are hosts.
+    `seed` is for `random`. `wall` and `monotonic` are the clocks at the start; a `wall` of 0 is
+    the real time. `faults` are those that were asked for, as `KIND` or `KIND=FUNCTION`; they say
+    which tasks are hosts.
     """
 
     decisions: tuple[ScheduleDecision, ...] = ()
@@ -44,8 +45,8 @@ class Schedule:
 
     @classmethod
     def fixed(cls, seed: int = 0) -> Self:
-        """A schedule whose clocks start alike on every machine, and later than its real ones."""
-        return cls(seed=seed, wall=2_000_000_000, monotonic=100_000_000)
+        """A schedule that is alike on every machine. Only the date is real, like a database's."""
+        return cls(seed=seed, wall=0, monotonic=100_000_000)
 
     @property
     def delay(self) -> float:

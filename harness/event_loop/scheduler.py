@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import threading
+import time
 from collections.abc import Callable, Hashable
 from contextvars import ContextVar
 from dataclasses import dataclass, field
@@ -133,6 +134,7 @@ class Scheduler:
     def __init__(self, chooser: DelayChooser) -> None:
         self.chooser = chooser
         self.now = self.began = float(chooser.schedule.monotonic)
+        self.wall = chooser.schedule.wall or math.ceil(time.time())
         self.ending: AbortReason | None = None
         self.taken: list[tuple[ScheduleDecision, str]] = []
         """The decisions so far, each with a description."""

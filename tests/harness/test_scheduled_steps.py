@@ -115,19 +115,20 @@ class Recorder(Counter):
         peers = [Peer(name) for name in range(30)]
         futures = {asyncio.get_running_loop().create_future(): name for name in range(30)}
         orders = [one.name for one in set(peers)], [futures[one] for one in set(futures)]
-        self.seen = orders, random.random(), uuid.uuid4(), time.time(), time.monotonic()
+        self.seen = orders, random.random(), uuid.uuid4(), time.monotonic()
+        self.date = time.time()
         self.kept = peers, futures  # so that the next session gets other addresses
 
 
 def test_a_session_repeats_exactly():
-    adapters = [Recorder(), Recorder()]
+    adapters, began = [Recorder(), Recorder()], time.time()
     for adapter in adapters:
         session = SessionRun(adapter, ("count",), InlineExecutor(), 1)
         session.start({}, (), {"count": 0})
         session.step(ADD, {"count": 0}, {"count": 0})
         assert session.close() == ""
     assert adapters[0].seen == adapters[1].seen
-    assert round(adapters[0].seen[3]) == Schedule.fixed().wall
+    assert began <= adapters[0].date <= time.time() + 2  # as a database or a certificate has it
 
 
 @pytest.mark.parametrize(("given", "used"), [("", "0"), ("7", "7")])

@@ -67,7 +67,7 @@ def interleave(
 
     The search ends at a failure, after `time_limit` seconds, or after that many `schedules`.
     `faults` are `KIND` or `KIND=FUNCTION`. `max_delay` bounds the seconds of a run's delays.
-    With `fixed_clocks`, runs begin at the same time on any day. Raises UsageError.
+    With `fixed_clocks`, the runs are those of `Schedule.fixed`. Raises UsageError.
     """
     faults = [faults] if isinstance(faults, str) else faults
     _require(

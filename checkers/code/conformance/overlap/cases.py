@@ -129,6 +129,7 @@ class LabelFollower:
         return [self.lane(later if at else start, one) for at, one in enumerate(case.lanes)]
 
 
+@lru_cache(1 << 12)
 def client(label: Label) -> str:
     """The node that takes a step. A step without one can overlap with any other."""
     return infer_event(label).target

@@ -78,7 +78,6 @@ class OverlapSampler:
         self._ends = ALL_ENDED in actions and actions.index(ALL_ENDED) in spec.graph.action
         self._own = own
         self._edges, self._values = cache(self._edges_of), cache(spec.graph.state)
-        self._client = cache(client)
 
     def _edges_of(self, state: int) -> Mapping[Hashable, _Edge]:
         """The steps out of a state, by action and parameters, and with any one of their choices."""
@@ -88,7 +87,7 @@ class OverlapSampler:
             for label, target in (one for one in steps if one[0].action not in self._own):
                 both = enumerate(zip(self._values(state), self._values(target), strict=True))
                 changes = tuple(at for at, (old, new) in both if old != new)
-                found[_key(label)] = _Edge(label, target, self._client(label), changes)
+                found[_key(label)] = _Edge(label, target, client(label), changes)
         return found
 
     def _some(self, items: Iterable[T]) -> list[T]:
@@ -186,8 +185,8 @@ class OverlapSampler:
             for label in order:
                 end = self._after(end, label) or end
             ends += end
-        node = self._client(first)
-        ways = [way for way in self._recoveries(ends) if self._client(way[0]) in (node, SYSTEM)]
+        node = client(first)
+        ways = [way for way in self._recoveries(ends) if client(way[0]) in (node, SYSTEM)]
         if not ways or self._chance.random() < 0.5:
             steps = (one for one in self._working(ends[0]) if node in (one.node, SYSTEM))
             ways = [(one.label,) for one in steps if self._after(ends, one.label)] or ways
@@ -255,7 +254,7 @@ class OverlapSampler:
                 yield (step.label.action, kept), _Choice(down, ((step.label,),), way)
             for step in self._working(state):
                 for way in self._recoveries([state, step.target]):
-                    node = self._client(way[0])
+                    node = client(way[0])
                     is_own = node in (step.node, SYSTEM)
                     if is_own or not _is_peer(step.node, way[0]):
                         is_named = node in (show(one) for _, one in step.label.parameters)
