@@ -6,6 +6,7 @@ when a run moves to a state, so equal states are equal integers.
 
 from __future__ import annotations
 
+import struct
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -128,8 +129,9 @@ class CompiledStepper:
         """Return True if the action makes nondeterministic choices."""
         return has_choice(self.ir.actions[action].body)
 
-    def _words(self, state: int) -> list[int]:
-        return [state >> 64 * index & (1 << 64) - 1 for index in range(self._native.words)]
+    def _words(self, state: int) -> Sequence[int]:
+        count = self._native.words
+        return struct.unpack(f"<{count}Q", state.to_bytes(8 * count, "little"))
 
     # Steps
 

@@ -5,9 +5,11 @@ from __future__ import annotations
 import random
 from collections.abc import Collection, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from functools import partial
 from operator import eq
 
+from .....language.declare.computed import parts_of
 from .....language.instance import Instance
 from .....language.ir.capacity import CapacityLimitReached
 from .....language.retries import with_capacity
@@ -18,7 +20,7 @@ from .....support.shrinking import shrink
 from .drawing import SpecRun
 from .driving import CodeUnderTest, RunFailure
 from .sizes import InstanceSizes, Size
-from .steppers import InterpretedStepper, SpecFailed, claims_of
+from .steppers import InterpretedStepper, Move, SpecFailed, claims_of
 
 _IMITATIONS = 6  # runs with the same actions that are tried in a smaller instance
 
@@ -26,7 +28,7 @@ _IMITATIONS = 6  # runs with the same actions that are tried in a smaller instan
 def followed(instance: Instance, run: SpecRun, chance: random.Random | None = None) -> SpecRun:
     """Take the steps of a run, perhaps of another size, from the initial state most like its own.
 
-    A step that is not possible is left out. With `chance`, another of its action stands for it.
+    A step that is not possible is left out. With `chance`, a similar one stands for it.
     The result has no states if the spec fails on the way.
     """
     with suppress(SpecFailed, CapacityLimitReached):
@@ -43,10 +45,17 @@ def _followed(stepper: InterpretedStepper, run: SpecRun, chance: random.Random |
         moves = stepper.moves(states[-1], stepper.actions.index(label.action))
         moves = [one for one in moves if not isinstance(one.target, Trap)]
         same = [one for one in moves if one.arguments == label]
-        for move in same[:1] or ([chance.choice(moves)] if chance and moves else []):
+        if chance and not same:
+            same = sorted(moves, key=partial(_distance, label, chance))
+        for move in same[:1]:
             taken.append(stepper.label(states[-1], move))
             states.append(stepper.arrive(states[-1], move))
     return SpecRun(tuple(states), tuple(taken))
+
+
+def _distance(label: Label, chance: random.Random, move: Move) -> float:
+    """A measure that is low for a step with similar arguments, with some noise."""
+    return 2 * chance.random() - sum(map(eq, parts_of(label), parts_of(move.arguments)))
 
 
 def smallest_spec_failure(
@@ -89,6 +98,7 @@ class FailureShrinker:
     failure: RunFailure
     budget: int
     deadline: Deadline
+    _tried: set[object] = field(default_factory=set)
 
     @property
     def instance(self) -> Instance:
@@ -110,7 +120,8 @@ class FailureShrinker:
 
     def _fewer_steps(self) -> None:
         def tried(labels: tuple[Label, ...]) -> tuple[Label, ...] | None:
-            fails = self._has_budget and self._fails(self.size, labels)
+            ways = (None, random.Random(0)) if self._has_budget else ()
+            fails = any(self._fails(self.size, labels, way) for way in ways)
             return self.failure.run.labels if fails else None
 
         shrink(self.failure.run.labels, tried)
@@ -136,6 +147,10 @@ class FailureShrinker:
         wanted = last.divergence.label
         if not run.states or (wanted and all(one.action != wanted.action for one in run.labels)):
             return False
+        attempt = tuple(size.parameters.values()), run.labels
+        if attempt in self._tried:
+            return False
+        self._tried.add(attempt)
         self.budget -= 1
         found = self.code.failure(instance, size.parameters, [run])
         if found is not None and found.hangs:

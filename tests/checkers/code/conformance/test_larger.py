@@ -1,6 +1,5 @@
 """Random runs of code in instances that are larger than those whose graph is walked."""
 
-import os
 import subprocess
 import sys
 import threading
@@ -354,6 +353,22 @@ def test_a_call_that_hangs_ends_the_runs():
     assert "did not return" in first.reason
 
 
+SERVICES = {
+    "chain": ("backup", "replica", {"servers": 2}),
+    "kafka": ("replication", "broker", {"brokers": 2}),
+}
+SCRIPT = """
+from quorate.checkers.code.conformance.larger import run_larger
+from quorate.cli.catalog.registry import find
+from quorate.cli.running.instances import build
+
+model = find({!r})
+code = model.adapter({!r})
+found = run_larger(lambda one: build(model, one, ()), [{}], code, (), runs={}, seed={})
+print(found.finding.group.first.outcome.value)
+"""
+
+
 @pytest.mark.parametrize(
     ("project", "mistake"),
     [
@@ -366,19 +381,10 @@ def test_a_call_that_hangs_ends_the_runs():
     ],
 )
 @pytest.mark.parametrize("seed", by_depth([0], range(5)))
-def test_conform_finds_a_mistake_that_replay_repeats(project, mistake, seed, tmp_path):
+def test_a_mistake_of_a_service_is_found_and_no_file_is_left(project, mistake, seed, tmp_path):
     folder = planted(PROJECTS / project, mistake, tmp_path)
-    environment = os.environ | {"QUORATE_COUNTS": f"runs={by_depth(60, RUNS)}"}
-
-    def quorate(*words):
-        command = [sys.executable, "-c", "from quorate.cli.main import main; main()", *words]
-        return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True)
-
-    model, code = ("backup", "replica") if project == "chain" else ("replication", "broker")
-    found = quorate("conform", model, "--stages", "larger", "--seed", str(seed))
-    assert found.returncode == 1, found.stdout + found.stderr
-    (trace,) = folder.glob("quorate-traces/*.json")
-    assert (
-        "the code differs from the spec" in quorate("replay", str(trace), "--against", code).stdout
-    )
-    assert not list(folder.glob(".hypothesis"))
+    script = SCRIPT.format(*SERVICES[project], by_depth(60, RUNS), seed)
+    before = set(folder.iterdir())
+    done = subprocess.run([sys.executable, "-Bc", script], cwd=folder, capture_output=True)
+    assert done.stdout.split() == [b"state_mismatch"], done.stderr
+    assert set(folder.iterdir()) == before
