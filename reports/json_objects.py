@@ -22,16 +22,8 @@ _OF_CHECK = (
 _OF_CONFORMANCE = (
     *("control", "cover", "reasons", "not_driven", "not_checked", "states", "edges", "wanted"),
     *("covered", "steps", "sessions", "attempts", "bounded", "excused", "refused", "compared"),
-    *(
-        "never_shown",
-        "pending",
-        "graph_seconds",
-        "stages",
-        "instances",
-        "larger",
-        "tried",
-        "cancellations",
-    ),
+    *("never_shown", "pending", "graph_seconds", "stages", "instances", "larger", "tried"),
+    "cancellations",
 )
 
 

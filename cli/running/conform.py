@@ -273,7 +273,7 @@ def _campaign(
     result = found.conformance
     unselected = (one.value for one in CampaignStage if asked.stages and one not in asked.stages)
     left_out = *chooser.omissions.values(), *OmissionKind.UNSELECTED_STAGE.each(unselected)
-    never_ran = () if result.divergences else recorder.never_ran()
+    never_ran = () if result.divergences or result.reasons else recorder.never_ran()
     result = replace(result, left_out=(*left_out, *result.left_out), never_ran=never_ran)
     return chosen, replace(found, conformance=result)
 

@@ -131,6 +131,7 @@ class _Campaign:
         for at, stage in enumerate(later):
             if self._can_go_on(stage):
                 self.ran.append(stage)
+                self.options.progress(f"stage {stage.value}")
                 work[stage](self._share(later[at:]))
         for tester in sorted(self.testers, key=lambda one: one is not self._needed):
             is_open = self._can_go_on(CampaignStage.TRANSITIONS) and not self.deadline.is_over
@@ -243,7 +244,7 @@ class _Campaign:
                 self.finding = _Finding(CampaignStage.CRASHES, about, tester.instance, group)
         for one in {(one.kind, one.subject): one for one in notes}.values():
             if one.kind is OmissionKind.STOPPED:
-                self.omissions.append(OmissionKind.CUT_SHORT.of(CampaignStage.CRASHES.value))
+                self.omissions.append(OmissionKind.CUT_SHORT.of("crashes inside steps"))
             elif one.kind is OmissionKind.UNREPEATED_FAILURE:
                 self.reasons.append(str(one))
             elif not (one.kind is _UNPLACED and one.subject in placed):
@@ -322,7 +323,7 @@ class _Campaign:
             self.reasons.append(str(INTERRUPTION))
             return
         if deadline.is_over or any(one.kind is OmissionKind.STOPPED for one in search.omissions):
-            self.omissions.append(OmissionKind.CUT_SHORT.of(CampaignStage.OVERLAPS.value))
+            self.omissions.append(OmissionKind.CUT_SHORT.of("overlapping steps"))
             is_late = search.obstacle is not None and search.obstacle.kind is AbortKind.OUT_OF_TIME
             others = tuple(one for one in search.omissions if one.kind not in _OF_TIME)
             search = replace(
@@ -352,7 +353,7 @@ class _Campaign:
             if tester is self._needed and not tester.fits:
                 reasons += tester.late()
             else:
-                what = " of ".join(filter(None, ("transitions", tester.explored.name)))
+                what = f"transitions of {tester.explored.name or 'the instance'}"
                 self.omissions.append(OmissionKind.CUT_SHORT.of(what))
         result = replace(
             result,

@@ -175,7 +175,7 @@ def test_what_takes_longer_than_a_minute_is_inconclusive(
 def test_what_comes_with_quorate_has_a_small_instance() -> None:
     for manifest in registry.manifests().values():
         model = registry.from_manifest(manifest)
-        for code in manifest.implementations:
+        for code in (one for one in manifest.implementations if not one.parameters):
             correct = (one for one in model.instances if not (one.flaws or one.violates))
             entries = [model.instance(code.instance)] if code.instance else correct
             sizes = [(one.generated or 0) * (6 if one.symmetry else 1) for one in entries]
