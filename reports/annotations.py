@@ -40,6 +40,9 @@ def workflow_commands(judged: Sequence[JobResult]) -> str:
         text = one.text + f"\ncheck again: {one.command}" * bool(one.command)
         level = "warning" if one.open else "error"
         lines.append(_command(level, one.title, shown(one.places), text))
+        for line in one.judged.lines[1:]:
+            text = "\n".join(["the mistake may also be here:", *line.described()])
+            lines.append(_command("notice", one.title, line.source_line, text))
     for doubt in placed_doubts(judged):
         text = f"doubt: {doubt}; {doubt.remedy}"
         lines.append(_command("warning", doubt.scope, doubt.place, text))

@@ -96,12 +96,12 @@ def is_broken(judged: JobResult) -> bool:
 
 
 def _cause(judged: JobResult) -> Iterator[str]:
-    """The claims that the code's state breaks, and the line of code."""
+    """The claims that the code's state breaks, and the lines of code."""
     for name, assumed in judged.breaks.items():
         hidden = f" (with {', '.join(assumed)} as in the spec)" if assumed else ""
         yield f"the code violates {name}{hidden}"
-    if judged.place is not None and judged.place.text:
-        yield f"{judged.place.file}:{judged.place.line}: {judged.place.text}"
+    for line in judged.lines:
+        yield from line.described()
 
 
 def _surprising(judged: JobResult) -> Iterator[ReportedFinding]:

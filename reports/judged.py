@@ -8,7 +8,7 @@ from pathlib import Path
 
 from ..checkers.result import EVERY_STATE, CheckResult, Verdict, premises
 from ..harness.judgement import ReplayVerdict
-from ..support.omissions import Omission, SourceLine
+from ..support.omissions import CodeLine, Omission, SourceLine
 from ..support.results import Status, VerdictEnum
 from ..traces.itf.document import ItfDocument
 from .json_objects import Json, check_json, conformance_json, replay_pair_json
@@ -58,7 +58,8 @@ class JobResult:
     If `implementation` is set, the result is for that code, and `engine` is `conform` or `replay`.
     `readings` interpret the replays, first without the flaw. `expected` is `right`, or `wrong` for
     a known bug. `breaks` has the claims that are false of the code's state where it diverges, each
-    with the hidden variables that were taken from the spec.
+    with the hidden variables that were taken from the spec. `lines` are those of the code to look
+    at, best first; the first is also the `place`.
     """
 
     model: str
@@ -86,6 +87,7 @@ class JobResult:
     in_memory: Mapping[str, ItfDocument] = field(default_factory=dict)
     roles: Mapping[str, str] = field(default_factory=dict)
     breaks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    lines: tuple[CodeLine, ...] = ()
 
     @property
     def counterexamples(self) -> Mapping[str, Path | ItfDocument]:

@@ -15,7 +15,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from urllib.parse import quote
 
-from ..support.omissions import Omission, SourceLine
+from ..support.omissions import CodeLine, Omission, SourceLine
 from ..support.version import VERSION
 from ..traces.display.events import events_of, lanes
 from ..traces.formatting import show
@@ -98,9 +98,18 @@ def _result(
         "locations": [_location(_shown(finding))],
         "partialFingerprints": _fingerprints(fingerprint),
     }
+    if inside := [one for one in finding.judged.lines if from_root(one.source_line)]:
+        places = (_location(one.source_line, one.text) for one in inside)
+        result["relatedLocations"] = [{"id": at, **one} for at, one in enumerate(places, 1)]
+        result["stacks"] = [_stack(one) for one in inside]
     if trace is not None and len(trace) > 1:
         result["codeFlows"] = [{"threadFlows": list(_flows(finding, trace))}]
     return result
+
+
+def _stack(line: CodeLine) -> Json:
+    frames = (_location(one.source_line, f"in {one.function}") for one in (line, *line.callers))
+    return {"message": {"text": line.text}, "frames": [{"location": one} for one in frames]}
 
 
 def _doubt_name(doubt: Omission) -> str:

@@ -6,7 +6,7 @@ import os
 import sys
 import time
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from functools import partial
 from pathlib import Path
 from typing import IO, Annotated, Any
@@ -272,6 +272,7 @@ def _document(judged: Sequence[JobResult], status: Status) -> dict[str, Any]:
                 "standing": one.ci_verdict.value,
                 "expected": one.expected,
                 "surprises": list(one.surprises),
+                "places": [asdict(line) for line in one.lines],
                 "readings": [reading.text for reading in one.readings],
                 "problem": one.problem or None,
                 "cached": one.cached,

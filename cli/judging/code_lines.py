@@ -5,13 +5,15 @@ from __future__ import annotations
 from types import ModuleType
 from typing import TYPE_CHECKING
 
+from ...checkers.code.places.locating import entered
 from ...language.instance import Instance
 from ...support.omissions import SourceLine
 from ...traces.display.events import infer_event
 from ...traces.trace import Trace
 from ..catalog.locations import relative
 from ..catalog.registry import Model
-from ..running.causes import DivergenceCause, cause_of
+from ..running.causes import DivergenceCause, locator_of
+from ..terminal.outputs import stdout_is_ours
 
 if TYPE_CHECKING:
     from ...checkers.code.interleaving import Interleaving
@@ -25,7 +27,10 @@ StepLines = tuple[tuple[SourceLine, ...], ...]
 
 def code_lines(model: Model, implementation: str, instance: Instance, trace: Trace) -> StepLines:
     """List the functions called in each step, in order. Empty if the code cannot be loaded."""
-    return lines_in(cause_of(model, implementation, instance, trace, trace.meta.flaws))
+    locator = locator_of(model, implementation, instance, trace.meta.flaws)
+    with stdout_is_ours():
+        steps = locator.traced(trace).visits if locator else ()
+    return lines_in(DivergenceCause(steps=tuple(map(entered, steps))))
 
 
 def lines_in(cause: DivergenceCause) -> StepLines:

@@ -244,11 +244,11 @@ def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: 
         roles=roles_of(model.spec),
         in_memory={case.code.name: in_memory(group.trace, instance)} if saved is None else {},
     )
+    found = _with_lines(found, model, case, instance, group.trace)
     if group.race is None:
-        return _with_lines(found, model, case, instance, group.trace)
+        return found
     code = raced_lines(group.race, group.trace, model.adapter_module(case.code.name))
-    last = next((step[-1] for step in reversed(code) if step), None)
-    return replace(found, actions=actions(model), code={case.code.name: code}, place=last)
+    return replace(found, code={case.code.name: code})
 
 
 # -- tried on the counterexamples of flaws --------------------------------------------------------
@@ -321,14 +321,14 @@ def _surprises(
 def _with_lines(
     judged: JobResult, model: Model, case: ConformanceJob, instance: Instance, trace: Trace
 ) -> JobResult:
-    """Attach the run's source lines, the one to look at first, and the claims that break."""
+    """Attach the run's source lines, those to look at first, and the claims that break."""
     cause = cause_of(model, case.code.name, instance, trace)
-    line = cause.line
     return replace(
         judged,
         actions=actions(model),
         code={case.code.name: lines_in(cause)},
-        place=SourceLine(line.file, line.line, line.text) if line else None,
+        place=cause.line.source_line if cause.line else None,
+        lines=cause.lines,
         breaks={one.name: one.assumed for one in cause.broken},
     )
 

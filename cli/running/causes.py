@@ -2,25 +2,16 @@
 
 from __future__ import annotations
 
-import linecache
-import re
-import sys
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
-from functools import cache, partial
-from itertools import pairwise
-from types import CodeType
+from dataclasses import dataclass, replace
+from functools import partial
 
-from ...checkers.code.mutation.trials import implementation_modules
-from ...harness.event_loop.frames import is_own
-from ...harness.lockstep.line_tracing import (
-    ExecutedLine,
-    LineEventKind,
-    LineTrace,
-    trace_code_lines,
-)
-from ...language.base.source_maps import original_line
+from ...checkers.code.places.locating import DivergenceLocator, entered, path_like
+from ...checkers.code.places.ownership import ImplementationCode
+from ...harness.coroutines import strict_awaiting
+from ...harness.lockstep.line_tracing import LineTrace
+from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
 from ...language.ir import types
 from ...language.ir.types import Type
@@ -33,32 +24,15 @@ from ...language.values.labels import Trap
 from ...language.values.tuples import field_value
 from ...language.values.universe import Universe
 from ...support.errors import UsageError
-from ...support.files import from_here
+from ...support.omissions import CodeLine as CodeLine
 from ...traces.claims.verification import variables_read
-from ...traces.differences import differences, hides_anything, state_differences
+from ...traces.differences import differences, hides_anything
 from ...traces.display.glossary import summary
 from ...traces.partial_states import IGNORE
-from ...traces.trace import Trace
+from ...traces.trace import Trace, stored
 from ..catalog.registry import Model
 from ..terminal.outputs import stdout_is_ours
-from .instances import CORRECT, implementation, without_flaws
-
-_CHANGES = "append|add|pop|remove|discard|clear|update|extend|insert|setdefault"
-_WRITE = r"\.(?:{})\b(?:\[.*\]|\.\w+)*(?:\s*(?:[-+*|&^]?=(?!=)|\.(?:" + _CHANGES + r")\w*\())"
-"""An attribute with one of some names, or a part of it, that is assigned or changed."""
-
-
-@dataclass(frozen=True)
-class CodeLine:
-    """A line of an implementation, with its function and its text. `file` is relative if it can."""
-
-    file: str
-    line: int
-    function: str
-    text: str
-
-    def __str__(self) -> str:
-        return f"{self.file}:{self.line}, in {self.function}"
+from .instances import CORRECT, implementation, runnable, without_flaws
 
 
 @dataclass(frozen=True)
@@ -76,11 +50,16 @@ class ClaimBrokenByCode:
 
 @dataclass(frozen=True)
 class DivergenceCause:
-    """The `line` to look at first, the claims that break, and the functions that each step runs."""
+    """The `lines` to look at, best first, the claims that break, and each step's functions."""
 
-    line: CodeLine | None = None
+    lines: tuple[CodeLine, ...] = ()
     broken: tuple[ClaimBrokenByCode, ...] = ()
     steps: tuple[tuple[CodeLine, ...], ...] = ()
+
+    @property
+    def line(self) -> CodeLine | None:
+        """The line to look at first."""
+        return next(iter(self.lines), None)
 
 
 def cause_of(
@@ -88,92 +67,56 @@ def cause_of(
 ) -> DivergenceCause:
     """Run a trace again, up to the step at which the code leaves it, and watch that step.
 
-    `against` and `flaws` are as on the command line. Nothing is found for steps that overlapped,
-    whose table has their lines, and no line for code that runs in another process.
+    `against` and `flaws` are as on the command line. No line is found for code that runs in another
+    process.
     """
-    if trace.meta.overlap is not None:
+    if (locator := locator_of(model, against, instance, flaws)) is None:
         return DivergenceCause()
+    if (overlap := trace.meta.overlap) is not None:
+        if overlap.lanes[1:] or overlap.moment or trace.meta.processes:
+            return DivergenceCause(locator.suspects(trace, ()))
+        trace = replace(trace, meta=replace(trace.meta, overlap=None))  # One step ran by itself.
+    with stdout_is_ours(), strict_awaiting(locator.adapter):
+        seen, right = locator.traced(trace), instance
+        if trace.meta.flaws and seen.agrees:
+            right = without_flaws(model, instance)
+            trace = with_capacity(right, partial(_up_to_the_flaw, trace, right))
+        lines = locator.suspects(trace, _references(model, right))
+    broken = tuple(_broken(model, instance, seen))
+    return DivergenceCause(lines, broken, tuple(map(entered, seen.visits)))
+
+
+def locator_of(
+    model: Model, against: str, instance: Instance, flaws: tuple[str, ...]
+) -> DivergenceLocator | None:
+    """The locator for an implementation; None if that cannot be loaded."""
     try:
         adapter, flaws = implementation(model, against, flaws)
         module = model.adapter_module(against.removesuffix(CORRECT))
     except UsageError:
-        return DivergenceCause()
-    files = {sys.modules[name].__file__ for name in implementation_modules(module)}
-    is_wanted = cache(lambda file: file in files or is_own(file))
-    with stdout_is_ours():
-        seen = trace_code_lines(trace, adapter, instance.ir, flaws, is_wanted)
-    steps = [_of_the_code(visits, module.__file__) for visits in seen.visits]
-    at, wrong = len(steps), seen
-    if trace.meta.flaws and not (seen.has_failed or state_differences(seen.expected, seen.shown)):
-        correct = without_flaws(model, instance)
-        at, wrong = with_capacity(correct, partial(_flawed_step, trace, correct)) or (at, wrong)
-    line = _suspect(steps[at - 1], wrong) if 0 < at <= len(steps) else None
-    broken = tuple(_broken(model, instance, seen))
-    return DivergenceCause(line and _line(line), broken, tuple(map(_entered, steps)))
+        return None
+    return DivergenceLocator(instance, adapter, flaws, ImplementationCode(module, model.spec))
 
 
-def _flawed_step(trace: Trace, correct: Instance) -> tuple[int, LineTrace] | None:
-    """The first step that differs without the flaws: code that follows the trace errs there."""
+def _references(model: Model, instance: Instance) -> Iterator[Instance]:
+    """Yield the instances in which to look for agreeing steps: this one, then a small one."""
+    yield instance
+    for entry in [one for one in model.instances if not one.flaws][:1]:
+        if not entry.parameters.items() <= stored(instance.parameters).items():
+            with suppress(UsageError, SpecErrors):
+                yield runnable(model, entry.parameters, instance.flaws)
+
+
+def _up_to_the_flaw(trace: Trace, correct: Instance) -> Trace:
+    """End a trace with the first step that differs without the flaws, as it should have been."""
     semantics = correct.evaluator()
     for at, label in enumerate(trace.labels, start=1):
         before = trace.states[at - 1]
         targets = [one.target for one in semantics.taken(before, label)]
         if trace.states[at] not in targets:
             right = next((one for one in targets if not isinstance(one, Trap)), before)
-            expected = dict(zip(trace.variables, right, strict=True))
-            return at, LineTrace(label=label, expected=expected, shown=trace.named(at))
-    return None
-
-
-def _of_the_code(visits: Sequence[ExecutedLine], adapter: str | None) -> Sequence[ExecutedLine]:
-    """Leave out the adapter's lines, as far as that leaves any: code may be in the same file."""
-    others = [one for one in visits if one.code.co_filename != adapter]
-    called = [one for one in visits if one.code.co_name not in ("apply", "project")]
-    return others or called or visits
-
-
-def _suspect(visits: Sequence[ExecutedLine], seen: LineTrace) -> ExecutedLine | None:
-    """Choose the line that raised, else the last that wrote to a name that differs.
-
-    Else it is the line at which the step went on after an await, or the function that it called.
-    """
-    raised = [one for one in visits if one.how is LineEventKind.RAISED]
-    if seen.has_failed and raised:
-        return raised[-1]
-    fields = [one.field for one in state_differences(seen.expected, seen.shown)]
-    if names := {name for field in fields for name in re.findall(r"(?:^|\.)(\w+)", field)}:
-        writes = re.compile(_WRITE.format("|".join(f"_?{name}" for name in sorted(names))))
-        for one in reversed(visits):
-            if one.how is LineEventKind.RAN and writes.search(_text(one.code, one.line)):
-                return one
-    entries = [one for one in visits if _is_named(one.code)]
-    resumed = [one for one in entries if one.how is LineEventKind.RESUMED]
-    if resumed and entries[0] is resumed[0]:
-        # Coroutines resume from the outside in.
-        return next((a for a, b in pairwise(entries) if b.how is not a.how), entries[-1])
-    action = seen.label.action if seen.label else ""
-    return next((one for one in entries if action in one.code.co_name), next(iter(entries), None))
-
-
-def _is_named(code: CodeType) -> bool:
-    return not code.co_name.startswith(("<", "__"))
-
-
-def _entered(visits: Sequence[ExecutedLine]) -> tuple[CodeLine, ...]:
-    entries = (one for one in visits if one.how in (LineEventKind.CALLED, LineEventKind.RESUMED))
-    return tuple(map(_line, dict.fromkeys(one for one in entries if _is_named(one.code))))
-
-
-def _line(visit: ExecutedLine) -> CodeLine:
-    code, number = visit.code, visit.line
-    while visit.how is LineEventKind.CALLED and _text(code, number).startswith("@"):
-        number += 1
-    file, line = original_line(code.co_filename, number)
-    return CodeLine(from_here(file), line, code.co_name, _text(code, number))
-
-
-def _text(code: CodeType, line: int) -> str:
-    return linecache.getline(code.co_filename, line).strip()
+            return path_like(trace, (*trace.states[:at], right), trace.labels[:at])
+    return trace
 
 
 def _broken(model: Model, instance: Instance, seen: LineTrace) -> Iterator[ClaimBrokenByCode]:

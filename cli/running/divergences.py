@@ -149,12 +149,12 @@ def difference_lines(end: Divergence | ReplayResult, *, said: bool, brief: bool)
 
 
 def cause_lines(cause: DivergenceCause) -> Iterator[str]:
-    """The claims that the code's state breaks, and the line of code."""
+    """The claims that the code's state breaks, and the lines of code."""
     for one in cause.broken:
         assumed = f" (with {', '.join(one.assumed)} as in the spec)" if one.assumed else ""
         yield f"the code violates {one.name}{assumed}" + f": {one.text}" * bool(one.text)
-    if cause.line is not None:
-        yield f"{cause.line}: {cause.line.text}"
+    for line in cause.lines:
+        yield from line.described()
 
 
 def differs(report: ConformanceReport) -> Iterator[str]:

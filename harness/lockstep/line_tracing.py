@@ -1,15 +1,22 @@
-"""Takes the steps of a trace on an implementation, and records the lines that it runs."""
+"""Takes the steps of a trace on an implementation, and records the lines that it runs.
+
+To learn which line changes which field, the session is asked for its state between the lines.
+"""
 
 from __future__ import annotations
 
+import asyncio
+import dis
+import inspect
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import suppress
+from contextlib import closing, suppress
 from copy import deepcopy
 from dataclasses import dataclass, field
 from enum import Enum, auto
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
+from weakref import WeakKeyDictionary
 
 from ...language.ir.nodes import SpecIR
 from ...language.values.labels import Label
@@ -22,6 +29,7 @@ from .session_run import LONG_WAIT, ReplayStopped, SessionRun, is_passive, threa
 
 _STEP_LIMIT = 10.0
 _MOST = 100_000  # lines recorded for one step: the code may poll
+_MOST_WATCHED = 500  # lines of one step after which the state is read
 
 
 class LineEventKind(Enum):
@@ -30,15 +38,50 @@ class LineEventKind(Enum):
     CALLED = auto()
     RESUMED = auto()
     RAN = auto()
+    PASSED = auto()
+    """No instruction of it ran. Python also says so of the last line of a block that it skips."""
     RAISED = auto()
 
 
-class ExecutedLine(NamedTuple):
-    """A line of a function."""
+class Mismatch(NamedTuple):
+    """A value that the code has in a field and should not, or an element that it lacks there."""
+
+    field: str
+    value: str
+    is_element: bool
+    is_lacking: bool = False
+
+    @property
+    def variable(self) -> str:
+        """The variable that has the field."""
+        return self.field.partition("[")[0].partition(".")[0]
+
+
+def mismatches(expected: Named, shown: Named) -> frozenset[Mismatch]:
+    """The differences of two states, element by element."""
+    found = set()
+    for one in state_differences(expected, shown):
+        found |= {Mismatch(one.field, text, one.elements) for text in one.right}
+        lacking = one.left if one.elements or not one.right else ()
+        found |= {Mismatch(one.field, text, one.elements, is_lacking=True) for text in lacking}
+    return frozenset(found)
+
+
+@dataclass(eq=False)
+class ExecutedLine:
+    """A line that ran in the call with the number `frame`.
+
+    `caller` is the line that made this call, or that started its task. `changes` are the mismatches
+    with the state after the step that this line caused or mended.
+    """
 
     code: CodeType
     line: int
     how: LineEventKind
+    frame: int = 0
+    task: int = 0
+    caller: ExecutedLine | None = None
+    changes: frozenset[Mismatch] = frozenset()
 
 
 @dataclass
@@ -47,6 +90,8 @@ class LineTrace:
 
     `expected` is the spec's state there, and `before` the one from which `label` was taken. `shown`
     is empty if the adapter could not say. `has_failed` is true if the step ended in an exception.
+    `start` has the lines that made the session. `is_blocked` if `project` hung between two lines,
+    as when it needs a lock that the code holds there.
     """
 
     visits: list[list[ExecutedLine]] = field(default_factory=list)
@@ -55,6 +100,13 @@ class LineTrace:
     expected: Named = field(default_factory=dict)
     shown: Named = field(default_factory=dict)
     has_failed: bool = False
+    start: list[ExecutedLine] = field(default_factory=list)
+    is_blocked: bool = False
+
+    @property
+    def agrees(self) -> bool:
+        """True if the code has followed to the end."""
+        return not (self.has_failed or state_differences(self.expected, self.shown))
 
 
 def trace_code_lines(
@@ -62,50 +114,62 @@ def trace_code_lines(
     adapter: AnyAdapter,
     ir: SpecIR,
     flaws: tuple[str, ...],
-    is_wanted: Callable[[str], bool],
+    is_wanted: Callable[[CodeType], bool],
+    is_watched: Callable[[Label], bool] = lambda _: False,
 ) -> LineTrace:
-    """Follow a trace and its forbidden step, recording lines in the files that are wanted."""
-    tracer, found, outer = _LineTracer(is_wanted), LineTrace(), threading.gettrace()
+    """Follow a trace and its forbidden step, recording lines of the code that is wanted.
+
+    In the steps that are watched, the lines come with their changes.
+    """
+    tracer, found, outer = LineTracer(adapter, is_wanted), LineTrace(), threading.gettrace()
     threading.settrace(tracer.entered)  # the session runs in a thread that starts below
-    run = threaded_run(adapter, trace, ir, _STEP_LIMIT)
+    run = threaded_run(tracer, trace, ir, _STEP_LIMIT)
     with strict_awaiting(adapter):
         try:
             found.before = found.expected = trace.named(0)
+            tracer.record(found.start)
             with suppress(ReplayStopped):
                 run.start(trace.meta.parameters, flaws, found.expected)
-            _follow(trace, run, tracer, found, passive=is_passive(ir))
+            _follow(trace, run, tracer, found, is_watched, passive=is_passive(ir))
         except ReplayStopped as stopped:
             found.has_failed = stopped.outcome is not Outcome.UNEXPECTED_EFFECT
         finally:
-            tracer.step = None
+            tracer.record(None)
             threading.settrace(outer)
+            found.is_blocked = run.calls.stuck and tracer.is_reading
             run.close()
             run.calls.close()
     return found
 
 
 def _follow(
-    trace: Trace, run: SessionRun, tracer: _LineTracer, found: LineTrace, *, passive: bool
+    trace: Trace,
+    run: SessionRun,
+    tracer: LineTracer,
+    found: LineTrace,
+    is_watched: Callable[[Label], bool],
+    *,
+    passive: bool,
 ) -> None:
     if not run.has_session:
         return
+    tracer.record(None)
     found.shown = deepcopy(dict(run.project()))
     for label, before, after in _steps(trace):
-        if state_differences(found.expected, found.shown):
+        if not found.agrees:
             return
         found.label, found.before, found.expected, found.shown = label, before, after, {}
         found.visits.append([])
-        tracer.step = found.visits[-1]
+        tracer.record(found.visits[-1], after if is_watched(label) else None)
         run.take(label, before, after)
-        tracer.step = None
+        tracer.record(None)
         found.shown = deepcopy(dict(run.project()))
-    only_agreement = found.visits and not trace.meta.property
-    if only_agreement and not state_differences(found.expected, found.shown):
-        tracer.step = found.visits[-1]
+    if found.label and not trace.meta.property and found.agrees:
+        tracer.record(found.visits[-1], found.expected if is_watched(found.label) else None)
         try:
             run.finish(found.expected, LONG_WAIT, passive=passive)
         finally:
-            tracer.step = None
+            tracer.record(None)
             found.shown = deepcopy(dict(run.project()))
 
 
@@ -116,30 +180,122 @@ def _steps(trace: Trace) -> Iterator[tuple[Label, Named, Named]]:
         yield trace.meta.forbidden, trace.named(-1), trace.named(-1)
 
 
-class _LineTracer:
-    """Functions for `sys.settrace` that add to `step` while there is one."""
+class LineTracer:
+    """An adapter that stands for another, to know its session. `entered` is for `sys.settrace`."""
 
-    def __init__(self, is_wanted: Callable[[str], bool]) -> None:
-        self.step: list[ExecutedLine] | None = None
-        self._is_wanted = is_wanted
+    def __init__(self, adapter: AnyAdapter, is_wanted: Callable[[CodeType], bool]) -> None:
+        self.control, self._adapter, self._is_wanted = adapter.control, adapter, is_wanted
+        self.is_reading = False
+        self._step: list[ExecutedLine] | None = None
+        self._session: Any = None
+        self._expected: Named | None = None
+        self._mismatches: frozenset[Mismatch] | None = None
         self._raised: object = None
+        self._frames = 0
+        self._running: ExecutedLine | None = None
+        self._latest: dict[int, ExecutedLine] = {}
+        self._starters = WeakKeyDictionary[asyncio.Task[Any], ExecutedLine | None]()
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._adapter, name)
+
+    def start(self, parameters: Any, flaws: tuple[str, ...]) -> Any:
+        """See `Adapter`."""
+
+        async def awaited(starting: Any) -> Any:
+            self._session = await starting
+            return self._session
+
+        made = self._session = self._adapter.start(parameters, flaws)
+        return awaited(made) if inspect.isawaitable(made) else made
+
+    def record(self, step: list[ExecutedLine] | None, expected: Named | None = None) -> None:
+        """Add the coming lines to a list, or to none. With a state, watch what they change."""
+        self._step, self._expected, self._mismatches = step, expected, None
 
     def entered(self, frame: FrameType, _event: str, _value: Any) -> Any:
-        if not self._is_wanted(frame.f_code.co_filename):
+        """Begin to follow a call. A comprehension or a lambda is part of the line around it."""
+        code = frame.f_code
+        if not self._is_wanted(code) or code.co_name.startswith("<"):
             return None
-        is_new = frame.f_lineno == frame.f_code.co_firstlineno
-        self._note(frame, LineEventKind.CALLED if is_new else LineEventKind.RESUMED)
-        return self._within
+        loop = asyncio._get_running_loop()
+        task = loop and asyncio.current_task(loop)
+        if isinstance(call := frame.f_trace, _TracedCall):
+            # A job in a thread has done its work for the line that awaited it.
+            self._observe(self._running or self._latest.get(call.task))
+            self._note(call, frame, LineEventKind.RESUMED)
+            return call
+        self._observe(self._running)
+        outer = frame.f_back
+        while outer is not None and not isinstance(outer.f_trace, _TracedCall):
+            outer = outer.f_back
+        around: Any = outer and outer.f_trace
+        caller = around.last if around else self._starters.get(task) if task else None
+        self._frames += 1
+        number = id(task) if task else threading.get_ident()
+        call = _TracedCall(self._within, self._frames, number, caller, is_outermost=not around)
+        self._note(call, frame, LineEventKind.CALLED)
+        return call
 
-    def _within(self, frame: FrameType, event: str, value: Any) -> Any:
+    def _within(self, call: _TracedCall, frame: FrameType, event: str, value: Any) -> None:
+        self._observe(call.last)
         if event == "line":
-            self._note(frame, LineEventKind.RAN)
-        elif event == "exception" and value[1] is not self._raised:
+            is_empty = frame.f_code.co_code[frame.f_lasti] == dis.opmap["NOP"]
+            how = LineEventKind.PASSED if is_empty else LineEventKind.RAN
+            call.last = self._running = self._note(call, frame, how)
+            self._latest[call.task] = call.last
+        elif event == "return":
+            self._running = None if call.is_outermost else call.caller
+        elif value[1] is not self._raised:
             self._raised = value[1]  # its callers see it too
             if not isinstance(value[1], StopIteration) and isinstance(value[1], Exception):
-                self._note(frame, LineEventKind.RAISED)
-        return self._within
+                self._note(call, frame, LineEventKind.RAISED)
 
-    def _note(self, frame: FrameType, how: LineEventKind) -> None:
-        if (step := self.step) is not None and len(step) < _MOST and frame.f_lineno:
-            step.append(ExecutedLine(frame.f_code, frame.f_lineno, how))
+    def _note(self, call: _TracedCall, frame: FrameType, how: LineEventKind) -> ExecutedLine:
+        line = frame.f_lineno or frame.f_code.co_firstlineno
+        found = ExecutedLine(frame.f_code, line, how, call.number, call.task, call.caller)
+        if (step := self._step) is not None and len(step) < _MOST:
+            step.append(found)
+        return found
+
+    def _observe(self, line: ExecutedLine | None) -> None:
+        """Attribute the changes and the new tasks since the last event to a line."""
+        if self._expected is None or self.is_reading or len(self._step or ()) > _MOST_WATCHED:
+            return
+        if loop := asyncio._get_running_loop():
+            self._starters.update(dict.fromkeys(asyncio.all_tasks(loop) - {*self._starters}, line))
+        self.is_reading = True
+        with suppress(Exception):  # Between two lines, the state may be one that has no projection.
+            now = mismatches(self._expected, _projection(self._session))
+            if line is not None and self._mismatches is not None:
+                line.changes |= now ^ self._mismatches
+            self._mismatches = now
+        self.is_reading = False
+
+
+@dataclass
+class _TracedCall:
+    """The trace function of a frame, which keeps it while it is suspended."""
+
+    within: Callable[..., None]
+    number: int
+    task: int
+    caller: ExecutedLine | None
+    is_outermost: bool
+    last: ExecutedLine | None = None
+
+    def __call__(self, frame: FrameType, event: str, value: Any) -> Any:
+        self.within(self, frame, event, value)
+        return self
+
+
+def _projection(session: Any) -> Any:
+    """The state of a session, or None if it would have to wait for that."""
+    if not inspect.iscoroutine(shown := session.project()):
+        return shown
+    with closing(shown):
+        try:
+            shown.send(None)
+        except StopIteration as end:
+            return end.value
+    return None

@@ -26,15 +26,16 @@ class ImplementationCode:
         mixed = {adapter.__file__, *(file for file, _ in self._harness)}
         self._excluded = mixed if self._files - mixed else set()
 
-    def includes(self, file: str) -> bool:
-        """True for a file of the implementation, the adapter or the spec."""
-        return file in self._files or is_own(file)
-
     def owns(self, code: CodeType) -> bool:
         """True for code of the implementation itself."""
         file, outermost = code.co_filename, code.co_qualname.partition(".")[0]
         is_harness = file in self._excluded or (file, outermost) in self._harness
-        return self.includes(file) and not is_harness
+        return self.is_in_session(code) and not is_harness
+
+    def is_in_session(self, code: CodeType) -> bool:
+        """True for code of the implementation or its adapter, but for the projection."""
+        is_known = code.co_filename in self._files or is_own(code.co_filename)
+        return is_known and code.co_name != "project"
 
     @cached_property
     def functions(self) -> list[FunctionType]:

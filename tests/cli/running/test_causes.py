@@ -81,7 +81,7 @@ class Session:
     ("change", "text", "broken"),
     [
         (("< 1", "< 2"), "self.sold += 1", [("never_oversold", ("most",))]),
-        (("< 1", "< 0"), "async def sell(self):", []),
+        (("< 1", "< 0"), "if self.sold < 0:", []),
         (("pass", "self.open = False"), "self.open = False", []),
         (("pass", "raise KeyError(1)"), "raise KeyError(1)", []),
     ],

@@ -1,0 +1,220 @@
+"""Runs a divergence again under a tracer, and agreeing steps to compare it with."""
+
+from __future__ import annotations
+
+import asyncio
+import linecache
+import sys
+import threading
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from functools import cache, partial
+from operator import methodcaller
+from random import Random
+from typing import TypeVar, cast
+
+from ....harness.adapter import AnyAdapter, Control
+from ....harness.event_loop.intercepting import intercepting
+from ....harness.event_loop.loop import SimulatedLoop
+from ....harness.event_loop.scheduler import DelayChooser
+from ....harness.lockstep.line_tracing import (
+    ExecutedLine,
+    LineEventKind,
+    LineTrace,
+    LineTracer,
+    trace_code_lines,
+)
+from ....language.base.source_maps import original_line
+from ....language.instance import Instance
+from ....language.retries import AutoCapacityEvaluator
+from ....language.values.core import State
+from ....language.values.labels import Label, Trap
+from ....support.files import from_here
+from ....support.limits import Deadline, LimitReached
+from ....support.omissions import CodeLine
+from ....support.processes import ProcessDied, ProcessPool
+from ....traces.trace import Trace, stored
+from ..conformance.overlap import tester_of
+from ..interleaving.result import SavedSchedule
+from ..interleaving.running import run
+from ..interleaving.search import run_silenced
+from .interruptions import around_fault, around_overtaking
+from .ownership import ImplementationCode
+from .ranking import AgreeingStep, ranked
+from .statements import Execution, executions
+
+T = TypeVar("T")
+_Filter = Callable[[Label], bool]
+
+_NAMED = 3
+_CALLERS = 4
+_WALKS, _LENGTH = 20, 8  # in each instance; the steps after the part of the trace that is kept
+_ENOUGH, _FEW = 30, 5  # agreeing steps of the action
+_RUN = 20.0  # real seconds for a run on the scheduled loop
+_MOST = 300  # executions of steps that overlap
+_SECONDS = 5.0  # for code that really sleeps
+
+
+@dataclass
+class DivergenceLocator:
+    """Finds the lines of an implementation that are most likely to be wrong."""
+
+    instance: Instance
+    adapter: AnyAdapter
+    flaws: tuple[str, ...]
+    code: ImplementationCode
+
+    def __post_init__(self) -> None:
+        self._is_wanted, self._has_traced = cache(self.code.owns), False
+
+    def traced(self, trace: Trace, is_watched: _Filter = lambda _: False) -> LineTrace:
+        """Follow a trace. The adapter's lines count only if the code has none."""
+        about = trace, self.adapter, self.instance.ir, self.flaws
+        found = trace_code_lines(*about, self._is_wanted, is_watched)
+        if not (self._has_traced or found.start or any(found.visits)):
+            self._is_wanted = cache(self.code.is_in_session)
+            found = trace_code_lines(*about, self._is_wanted, is_watched)
+        self._has_traced = True
+        return found
+
+    def suspects(self, trace: Trace, instances: Iterable[Instance]) -> tuple[CodeLine, ...]:
+        """The lines to look at, best first. Agreeing steps are taken from the instances in turn."""
+        if trace.meta.overlap is not None:
+            return _apart(partial(self._interrupted, trace)) or ()
+        if self.adapter.control not in (Control.IN_PROCESS, Control.SCHEDULED):
+            return ()
+        tries = (partial(self._compared, trace, instances, watching=x) for x in (True, False))
+        return next((one for one in map(_apart, tries) if one is not None), ())
+
+    def _compared(
+        self, trace: Trace, instances: Iterable[Instance], *, watching: bool
+    ) -> tuple[CodeLine, ...] | None:
+        """Rank the lines of the step that fails. None if watching its writes blocks the code."""
+        failed, agreeing = self.traced(trace, lambda _: watching), list[AgreeingStep]()
+        if failed.is_blocked:
+            return None
+        if failed.label and any(failed.visits) and not trace.meta.processes:
+            action, deadline = failed.label.action, Deadline(_SECONDS)
+            known = path_like(trace, trace.states, trace.labels[: len(failed.visits) - 1])
+            for instance in instances:
+                for walk in _walks(instance, known, action):
+                    seen = self.traced(walk, lambda label: watching and label.action == action)
+                    agreeing += _agreeing(walk, seen)
+                    if deadline.is_over or _count(agreeing, action) >= _ENOUGH:
+                        break
+                if deadline.is_over or _count(agreeing, action) >= _FEW:
+                    break
+        return named(ranked(executions([failed.start, *failed.visits]), failed, agreeing))
+
+    def _interrupted(self, trace: Trace) -> tuple[CodeLine, ...]:
+        overlap = trace.meta.overlap
+        assert overlap is not None
+        tracer = LineTracer(self.adapter, cache(self.code.owns))
+        tester = tester_of(trace, self.instance, tracer, self.flaws)
+        tester.prepare(trace)
+        saved, visits = SavedSchedule.of(overlap.schedule), list[ExecutedLine]()
+
+        async def program() -> None:
+            loop = cast(SimulatedLoop, asyncio.get_running_loop())
+            outer, phases = loop.before_turn, [visits]
+
+            def before_turn() -> None:
+                if outer is not None:
+                    outer()
+                if overlap.fault and any(x.kind == overlap.fault for x, _ in loop.scheduler.taken):
+                    tracer.record(None)
+                elif phases and not loop.scheduler.fault_free:  # The earlier steps are over.
+                    tracer.record(phases.pop(), trace.named(-1))
+
+            loop.before_turn = before_turn
+            await tester.overlap()
+
+        with intercepting():
+            threading.settrace(tracer.entered)
+            sys.settrace(tracer.entered)
+            run(program, DelayChooser(saved.schedule), patience=saved.patience, limit=_RUN)
+            sys.settrace(None)
+        found = [x for x in executions([visits]) if x.visit.code.co_name != "__init__"][-_MOST:]
+        return named(around_fault(found) if overlap.fault else around_overtaking(found))
+
+
+def _apart(work: Callable[[], T]) -> T | None:
+    """Do work in a fork: reading the state within a step may leave a lock taken, or crash."""
+    pool = ProcessPool(time_limit=lambda _: 3 * _RUN)
+    with suppress(ProcessDied, LimitReached):
+        (finished,) = pool.run(partial(run_silenced, lambda _: work()), [None])
+        return finished.result()
+    return None
+
+
+def _agreeing(walk: Trace, seen: LineTrace) -> Iterator[AgreeingStep]:
+    found = executions([seen.start, *seen.visits])
+    for at in range(len(seen.visits) - (not seen.agrees)):
+        own = [one for one in found if one.step == at + 1]
+        yield AgreeingStep(walk.labels[at].action, walk.named(at), walk.named(at + 1), own)
+
+
+def _count(steps: Iterable[AgreeingStep], action: str) -> int:
+    return sum(one.action == action for one in steps)
+
+
+def path_like(trace: Trace, states: Sequence[State], labels: Sequence[Label]) -> Trace:
+    """A trace of the same spec that only has to be followed: no pending work is waited for."""
+    meta = replace(trace.meta, property="agreement", forbidden=None, overlap=None, trap=None)
+    return Trace(trace.variables, tuple(states[: len(labels) + 1]), tuple(labels), meta)
+
+
+def _walks(instance: Instance, known: Trace, action: str) -> Iterator[Trace]:
+    """Yield random walks that end with an action. In the trace's instance they branch off it."""
+    chance, evaluator = Random(0), AutoCapacityEvaluator(instance, instance)
+    successors: Callable[[State], list[tuple[Label, State]]] = cache(
+        lambda state: [
+            (one.label, one.target)
+            for one in evaluator(methodcaller("successors", state))
+            if not isinstance(one.target, Trap)
+        ]
+    )
+    if (parameters := stored(instance.parameters)) != known.meta.parameters:
+        starts = [x for x in evaluator(methodcaller("initial_states")) if not isinstance(x, Trap)]
+        meta = replace(known.meta, parameters=parameters)
+        known = Trace(known.variables, (starts[0],), (), meta)
+    for _ in range(_WALKS):
+        kept = chance.randint(0, len(known.labels))
+        states, labels = [*known.states[: kept + 1]], [*known.labels[:kept]]
+        try:
+            while len(labels) < kept + _LENGTH and (steps := successors(states[-1])):
+                wanted = [one for one in steps if one[0].action == action]
+                label, state = chance.choice(wanted if wanted and chance.random() < 0.5 else steps)
+                labels.append(label)
+                states.append(state)
+        except LimitReached:
+            return
+        if ends := [at for at, one in enumerate(labels, 1) if at > kept and one.action == action]:
+            yield path_like(known, states, labels[: ends[-1]])
+
+
+def named(suspects: Iterable[Execution]) -> tuple[CodeLine, ...]:
+    """The first few different statements, each with the calls that led there."""
+    found: dict[object, CodeLine] = {}
+    for one in suspects:
+        first, *callers = (_line(x.visit, x.statement.line) for x in one.stack[: _CALLERS + 1])
+        found.setdefault(one.statement, replace(first, callers=tuple(callers)))
+        if len(found) == _NAMED:
+            break
+    return tuple(found.values())
+
+
+def entered(visits: Sequence[ExecutedLine]) -> tuple[CodeLine, ...]:
+    """The functions that a step calls or resumes, but for special methods."""
+    entries = (one for one in visits if one.how in (LineEventKind.CALLED, LineEventKind.RESUMED))
+    lines = (_line(one, one.line) for one in entries if not one.code.co_name.startswith("__"))
+    return tuple(dict.fromkeys(lines))
+
+
+def _line(visit: ExecutedLine, number: int) -> CodeLine:
+    file = visit.code.co_filename
+    while (text := linecache.getline(file, number).strip()).startswith("@"):
+        number += 1
+    file, line = original_line(file, number)
+    return CodeLine(from_here(file), line, visit.code.co_name, text)

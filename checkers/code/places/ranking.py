@@ -1,0 +1,238 @@
+"""Ranks the statements of a run whose last step diverges.
+
+Suspicion begins at the symptoms: a write that differs, an exception, a branch at which the step
+parts from agreeing steps with the same effect. It spreads backwards to the statements that computed
+the values or made the decisions, and weakens on the way. Statements that agreeing steps also run
+count for less.
+"""
+
+from __future__ import annotations
+
+import ast
+import heapq
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import count, takewhile
+from operator import itemgetter
+
+from ....harness.lockstep.line_tracing import LineTrace, Mismatch, mismatches
+from ....language.ir.nodes import Kind
+from ....traces.partial_states import Named
+from .statements import Execution, Statement
+
+Weighted = Iterator[tuple[Execution, float]]
+
+_MOST = 3000  # executions at the end of a run
+_LEAST = 0.1  # the weight below which suspicion spreads no further
+
+
+@dataclass(frozen=True)
+class AgreeingStep:
+    """A step in which the code did what the spec does."""
+
+    action: str
+    before: Named
+    after: Named
+    executions: list[Execution]
+
+
+def ranked(
+    run: Sequence[Execution], failed: LineTrace, agreeing: Sequence[AgreeingStep]
+) -> list[Execution]:
+    """The executions of a run, the most suspicious first."""
+    symptoms = _Symptoms(run := run[-_MOST:], failed, agreeing)
+    weights = symptoms.spread()
+    for one, weight in symptoms.neighbours():
+        weights[one] = max(weights.get(one, 0), weight)
+    ran = Counter(x for one in symptoms.alike for x in {x.statement for x in one.executions})
+    best: dict[Statement, tuple[float, Execution]] = {}
+    for one, weight in weights.items():
+        weight *= 1 - 0.2 * ran[one.statement] / (len(symptoms.alike) + 1)
+        weight *= 0.6 if one.statement in symptoms.helpers else 1
+        weight *= 0.7 if one.statement.is_bare_jump or one.statement.is_loop else 1
+        if weight > best.get(one.statement, (0,))[0]:
+            best[one.statement] = weight, one
+    # Each further line of a step counts for less, so that other explanations get their turn.
+    taken, scores = Counter[int](), {}
+    for weight, one in sorted(best.values(), key=itemgetter(0), reverse=True):
+        scores[one] = weight * 0.9 ** taken[one.step]
+        taken[one.step] += 1
+    return sorted(scores, key=scores.__getitem__, reverse=True)
+
+
+class _Symptoms:
+    """The evidence about a run."""
+
+    def __init__(
+        self, run: Sequence[Execution], failed: LineTrace, agreeing: Sequence[AgreeingStep]
+    ) -> None:
+        self._run, self._failed, self.step = run, failed, len(failed.visits)
+        self._own = [one for one in run if one.step == self.step]
+        self._all = [*(x for one in agreeing for x in one.executions), *run]
+        self.alike = [x for x in agreeing if failed.label and x.action == failed.label.action]
+        wanted = _effect(failed.before, failed.expected)
+        same = (one for one in self.alike if _effect(one.before, one.after) == wanted)
+        self._paths = [_decisions(one.executions) for one in same]
+        decisions = _decisions(self._own).items()
+        self._confirmed = {one for key, one in decisions if any(key in x for x in self._paths)}
+        self.helpers = helpers_in(self._all)
+        agreed = (*self._all[: -len(self._own) or None],)
+        self._usual = {(x.statement, y.statement) for x in agreed for y in x.sources.values()}
+        self._wrong = mismatches(failed.expected, failed.shown)
+        self._due = mismatches(failed.expected, failed.before)
+        self._writes = [one for one in self._own if one.changes & self._wrong]
+        written = {x.field for one in self._writes for x in one.changes & self._wrong}
+        self._unwritten = {one.variable for one in self._wrong if one.field not in written}
+        self._raised = [one for one in self._own if one.has_raised and failed.has_failed][-1:]
+
+    def spread(self) -> dict[Execution, float]:
+        """Give each execution the greatest weight that reaches it from a symptom."""
+        weights: dict[Execution, float] = {}
+        order = count()
+        queue = sorted((-weight, next(order), one) for one, weight in self._wrong_statements())
+        while queue:
+            weight, _, one = heapq.heappop(queue)
+            if one not in weights and -weight >= _LEAST:
+                weights[one] = -weight
+                for source, share in self._sources(one):
+                    heapq.heappush(queue, (weight * share, next(order), source))
+        return weights
+
+    def _sources(self, user: Execution) -> Weighted:
+        """Yield the executions that another depends on, each with its share of the suspicion."""
+        for name, source in user.sources.items():
+            if not name.startswith("."):
+                yield source, 0.85
+                continue
+            share = 0.52 if (user.statement, source.statement) in self._usual else 0.7
+            if source.step == user.step:
+                share = 0.85
+            elif source.changes or not source.step:  # The adapter has confirmed that write.
+                share = 0.25
+            yield from ((one, share) for one in handling(source, self.helpers))
+        if user.result is not None:
+            yield user.result, 0.98
+        for at, one in enumerate(guards(self._run, user)):
+            yield one, 0.95 if user.statement.is_bare_jump and not at else 0.45
+
+    def _wrong_statements(self) -> Weighted:
+        """Yield the executions that went wrong, by themselves or through what they were given."""
+        yield from self._partings()
+        yield from ((one, 1.2) for one in self._raised)
+        if not (self._wrong or self._raised):  # It is the answer, or an effect that is not shown.
+            ends = {one.visit.frame: one for one in self._own if one.caller is None}
+            yield from ((one, 1) for one in ends.values())
+        for at, write in enumerate(self._writes):
+            weight = (0.55 if at else 1) * (0.75 if self._unwritten else 1)
+            yield from ((one, 1.15 * weight) for one in handling(write, self.helpers))
+            for far, one in enumerate(guards(self._run, write) if self._is_extra(write) else ()):
+                yield one, weight * (0.7 if one in self._confirmed else 1.15) * 0.9**far
+        if self._unwritten:
+            yield from self._idle()
+
+    def _partings(self) -> Weighted:
+        """Yield the branches at which agreeing steps with the expected effect go another way."""
+        own = _decisions(self._own)
+        for path in self._paths:
+            branches = {branch for branch, _ in path}
+            for decision in [x for x in own if x not in path and x[0] in branches][:1]:
+                yield own[decision], 0.6 if own[decision] in self._confirmed else 1.3
+
+    def _is_extra(self, write: Execution) -> bool:
+        """True for a write where the spec has none, as opposed to one of a wrong value."""
+        wrong = write.changes & self._wrong
+        due = {one.field for one in self._due if not one.is_element or one in self._wrong}
+        return not due & _fields(wrong)
+
+    def _idle(self) -> Weighted:
+        """Yield the writes that changed nothing though they should, and branches that skip."""
+        writers = (x for x in self._all if self._unwritten & {y.variable for y in x.changes})
+        known = {name for one in writers for name in one.statement.attributes}
+        known = known or {f".{x}{name}" for name in self._unwritten for x in ("", "_")}
+        for write in (one for one in self._own if one.statement.attributes & known):
+            yield from ((one, 1) for one in handling(write, self.helpers))
+        for (branch, following), one in _decisions(self._own).items():
+            if branch.skips(following):
+                yield one, 0.6 if one in self._confirmed else 0.95
+
+    def neighbours(self) -> Weighted:
+        """Yield the executions beside which a statement may be missing."""
+        yield from ((one, 0.2) for one in self._own)
+        if self._unwritten or not self._wrong:  # a write, beside the other effects
+            effects = (one for one in self._own if one.has_effect)
+            for one in (*effects, *self._own[-1:]):
+                weight = 0.8 if self._unwritten else 0.4
+                yield from ((x, weight) for x in handling(one, self.helpers))
+        for wrong in [*self._raised, *filter(self._is_extra, self._writes)][:1]:  # a guard
+            frames = {one.visit.frame for one in wrong.stack}
+            body = (x for x in self._own if x.visit.frame in frames and not x.statement.is_block)
+            yield next(body, wrong), 0.75
+        yield from self._earlier()
+
+    def _earlier(self) -> Weighted:
+        """Yield the latest earlier write of what differs, and the awaits around it.
+
+        They should have kept the value in some place that the adapter hides, such as a disk.
+        """
+        label = self._failed.label
+        restarts = label is not None and label.kind in (Kind.CRASH, Kind.RESTART)
+        weight = 1 if restarts else 0.45
+        fields, variables = _fields(self._wrong), {one.variable for one in self._wrong}
+        earlier = [one for one in self._run if one.step < self.step]
+        writes = [one for one in earlier if _fields(one.changes) & fields]
+        writes = writes or [x for x in earlier if any(y.variable in variables for y in x.changes)]
+        if not writes and (restarts or not self._writes):
+            writes = [x for x in earlier if x.changes]
+        for write in writes[-1:]:
+            frames = {one.visit.frame for one in write.stack}
+            near = [x for x in earlier if x.visit.frame in frames and x.step == write.step]
+            effects = [x for x in near if x.has_effect]
+            stores = [x for x in near if x.statement.awaits and x not in write.stack]
+            for one in (*stores, write, *effects[:1], *effects[-1:]):
+                share = 1 if one in stores or one is write else 0.85
+                yield from ((x, weight * share) for x in handling(one, self.helpers))
+
+
+def helpers_in(found: Sequence[Execution]) -> set[Statement]:
+    """The statements of functions that decide nothing, and get arguments from several lines."""
+    calls = {(one.visit.code, one.caller.statement) for one in found if one.caller}
+    calls = {(code, caller) for code, caller in calls if caller.passes_arguments}
+    shared = {code for code, callers in Counter(code for code, _ in calls).items() if callers > 1}
+    shared -= {one.visit.code for one in found if isinstance(one.statement.node, ast.If)}
+    return {one.statement for one in found if one.visit.code in shared}
+
+
+def handling(write: Execution, helpers: Collection[Statement]) -> list[Execution]:
+    """A statement and, while it is one of a helper, its callers."""
+    stack = write.stack
+    return stack[: 1 + sum(1 for _ in takewhile(lambda one: one.statement in helpers, stack))]
+
+
+def _fields(found: frozenset[Mismatch]) -> set[str]:
+    return {one.field for one in found}
+
+
+def _effect(before: Named, after: Named) -> set[tuple[str, bool, str]]:
+    """The variables that a step changes, with the classes of the records that come and go."""
+    found = mismatches(after, before)
+    return {(x.variable, x.is_lacking, x.value[: x.value.find("(") + 1]) for x in found}
+
+
+def _decisions(step: Sequence[Execution]) -> dict[tuple[Statement, Statement | None], Execution]:
+    """Each branch of a step with the statement that followed it."""
+    following: dict[int, Statement] = {}
+    found = []
+    for one in reversed(step):
+        if one.statement.is_branch and not one.statement.is_loop:
+            found.append(((one.statement, following.get(one.visit.frame)), one))
+        following[one.visit.frame] = one.statement
+    return dict(reversed(found))
+
+
+def guards(run: Sequence[Execution], guarded: Execution) -> Iterator[Execution]:
+    """Yield the branches that let a statement or its callers run, the nearest first."""
+    for one in (one for one in guarded.stack if one in run):
+        earlier = (x for x in run[: run.index(one)] if x.visit.frame == one.visit.frame)
+        found = {x.statement: x for x in earlier if x.statement.guards(one.statement)}
+        yield from reversed(found.values())

@@ -1,0 +1,103 @@
+"""The three lines that a divergence names, for each ordinary kind of mistake."""
+
+from __future__ import annotations
+
+import json
+import re
+import threading
+from pathlib import Path
+
+import pytest
+
+from quorate.benchmarks.mistakes.planting import PROJECTS, changed_lines, planted
+from quorate.harness.lockstep import line_tracing
+from quorate.tests.cli.running.test_causes import ADAPTER, CODE, SPEC
+from quorate.tests.cli.specs import edited, write
+from quorate.tests.depth import when_deep
+
+_NAMES = {
+    "stock": ("orders", "warehouse"),
+    "chain": ("backup", "replica"),
+    "jobs": ("claims", "worker"),
+}
+NAMED = re.compile(r"^ +(\S+\.py):(\d+), in \w+: ", re.MULTILINE)
+
+
+def _named(text: str) -> list[tuple[str, int]]:
+    return [(file, int(line)) for file, line in NAMED.findall(text)]
+
+
+@pytest.mark.parametrize(
+    ("name", "stage", "rank"),
+    [
+        ("stock/last_item_refused", "transitions", 1),
+        ("stock/sells_one", "transitions", 1),
+        ("stock/cancel_frees_one", "transitions", 3),
+        ("stock/cancel_not_noted", "transitions", 3),
+        ("stock/read_before_lock", "overlaps", 1),
+        ("stock/note_not_awaited", "crashes", 3),
+        *when_deep(
+            ("chain/put_from_old_view", "transitions", 1),
+            ("chain/ack_before_write", "crashes", 1),
+            ("chain/view_and_log_apart", "crashes", 1),
+            ("jobs/take_without_version", "overlaps", 3),
+        ),
+    ],
+)
+def test_the_changed_line_is_named(quorate, tmp_path, monkeypatch, name, stage, rank):
+    project, mistake = name.split("/")
+    monkeypatch.chdir(planted(PROJECTS / project, mistake, tmp_path))
+    monkeypatch.setenv("QUORATE_COUNTS", "crashes=60,schedules=150")
+    ran = quorate("conform", _NAMES[project][0], "--stages", stage)
+    changed = changed_lines(Path(f"mistakes/{mistake}.patch").read_text(encoding="utf-8"))
+    assert changed & {*_named(ran.out)[:rank]}, ran.out
+    replayed = quorate("replay", next(Path().rglob("*.itf.json")), "--against", _NAMES[project][1])
+    assert _named(replayed.out) == _named(ran.out)
+
+
+def test_every_output_of_ci_has_the_lines_and_their_calls(quorate, tmp_path, monkeypatch):
+    monkeypatch.chdir(planted(PROJECTS / "stock", "last_item_refused", tmp_path))
+    monkeypatch.setenv("GITHUB_ACTIONS", "true")
+    ran = quorate("ci", "--stages", "transitions", "--json", "o.json", "--sarif", "o.sarif")
+    (code,) = json.loads(Path("o.json").read_text(encoding="utf-8"))["implementations"]
+    places = [(one["file"], one["line"]) for one in code["places"]]
+    assert (len(places), places[0]) == (3, ("warehouse.py", 51))
+    assert [one["function"] for one in code["places"][0]["callers"]] == ["reserve"]
+    assert _named(ran.out) == places
+    assert "called from warehouse.py:56, in reserve" in ran.out
+    marks = re.findall(r"^::(?:error|notice) file=(.*?),line=(\d+)", ran.out, re.MULTILINE)
+    assert [(file, int(line)) for file, line in marks] == places
+    result = json.loads(Path("o.sarif").read_text(encoding="utf-8"))["runs"][0]["results"][0]
+    related = [one["physicalLocation"]["region"]["startLine"] for one in result["relatedLocations"]]
+    assert related == [line for _, line in places]
+    assert len(result["stacks"][0]["frames"]) == 2
+
+
+def _conform(quorate, folder: Path, code: str, adapter: str = ADAPTER) -> list[str]:
+    """The texts of the lines that are named."""
+    write(folder, "office.py", code)
+    against = f"{write(folder, 'adapter.py', adapter)}:Adapter"
+    ran = quorate("conform", write(folder, "seats.py", SPEC), "--against", against)
+    return [code.splitlines()[line - 1].strip() for _, line in _named(ran.out)]
+
+
+def test_a_write_is_found_under_any_name_and_in_the_handler(quorate, tmp_path):
+    code = edited(
+        CODE,
+        ("sold, open = 0, True", "open = True\n    def __init__(self): self.row = {}"),
+        ("def log(self):", "def put(self, **more):\n        self.row |= more\n    def log(self):"),
+        ("self.log()\n        await", "self.put(calls=1)\n        await"),
+        ("if self.sold < 1:\n            self.sold += 1", "self.put(n=2)"),
+    )
+    adapter = edited(ADAPTER, ("self.office.sold", "self.office.row.get('n', 0)"))
+    assert _conform(quorate, tmp_path, code, adapter)[0] == "self.put(n=2)"
+
+
+def test_a_projection_that_needs_the_codes_lock_is_not_watched(quorate, tmp_path, monkeypatch):
+    monkeypatch.setattr(line_tracing, "_STEP_LIMIT", 1.0)
+    monkeypatch.setattr(threading, "office_lock", lock := threading.Lock(), raising=False)
+    held = "with __import__('threading').office_lock:\n            "
+    code = edited(CODE, ("if self.sold < 1:\n            self.sold += 1", f"{held}self.sold = 2"))
+    adapter = edited(ADAPTER, ('return {"sold"', f'{held}return {{"sold"'))
+    assert "self.sold = 2" in _conform(quorate, tmp_path, code, adapter)
+    assert not lock.locked()
