@@ -24,11 +24,10 @@ _HISTORY = 0.01  # the worth of a new history for a kind of step, where a new ki
 
 
 class SpecRun(NamedTuple):
-    """A run of a spec. `new` are the positions of the steps that are the first of their kind."""
+    """A run of a spec."""
 
     states: tuple[State, ...]
     labels: tuple[Label, ...] = ()
-    new: frozenset[int] = frozenset()
 
     def until(self, steps: int) -> SpecRun:
         """Its first steps."""
@@ -149,13 +148,12 @@ class RunDrawer:
             for _ in range(candidates):
                 walks.append(self._resumed(chance) or _Walk(chance.choice(starts)))
                 self._extend(walks[-1], plan, chance)
-        best = islice(self._best(walks), len(walks) // candidates)
-        return [self._run(one, self._keep(one)) for one in best]
+        return list(map(self._run, islice(self._best(walks), len(walks) // candidates)))
 
-    def _run(self, walk: _Walk, new: frozenset[int] = frozenset()) -> SpecRun:
+    def _run(self, walk: _Walk) -> SpecRun:
         states = walk.start, *(one.after for one in walk.steps)
         labels = map(self._stepper.label, states, (one.move for one in walk.steps))
-        return SpecRun(tuple(map(self._stepper.values, states)), tuple(labels), new)
+        return SpecRun(tuple(map(self._stepper.values, states)), tuple(labels))
 
     # -- choosing among walks ----------------------------------------------------------------------
 
@@ -167,8 +165,11 @@ class RunDrawer:
             entry = -self._gain(walks[at]), at
             if queue and entry > queue[0]:
                 heapq.heappush(queue, entry)
-            else:
-                yield walks[at]
+                continue
+            for step in walks[at].steps:
+                self._kinds[step.kind].kept += 1
+                self._kinds[step.kind].kept_history |= step.history
+            yield walks[at]
 
     def _gain(self, walk: _Walk) -> float:
         gain = 0.0
@@ -176,17 +177,6 @@ class RunDrawer:
             kind = self._kinds[number]
             gain += 1 / (1 + kind.kept) ** 2 + _HISTORY * (history & ~kind.kept_history).bit_count()
         return gain
-
-    def _keep(self, walk: _Walk) -> frozenset[int]:
-        """Count a walk as driven. Return the positions of the first steps of their kinds."""
-        new = set()
-        for at, step in enumerate(walk.steps):
-            kind = self._kinds[step.kind]
-            if not kind.kept:
-                new.add(at)
-            kind.kept += 1
-            kind.kept_history |= step.history
-        return frozenset(new)
 
     # -- walking -----------------------------------------------------------------------------------
 

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from .....harness.adapter import Adapter
 from .....harness.lockstep.coverage import ComparedVariableCounts
@@ -20,6 +20,7 @@ from .....harness.lockstep.session_run import (
 )
 from .....harness.lockstep.torn_steps import states_after_crash
 from .....language.instance import Instance
+from .....language.ir.nodes import Kind
 from .....language.retries import AutoCapacityEvaluator
 from .....language.values.core import State
 from .....language.values.labels import Label
@@ -117,6 +118,7 @@ class _RunDriver:
         self._code, self._parameters = code, parameters
         self._names = tuple(one.name for one in instance.ir.variables)
         self._evaluator = AutoCapacityEvaluator(instance, instance)
+        self._crashing = [one.name for one in instance.ir.actions if one.kind is Kind.CRASH]
         self._passive = is_passive(instance.ir)
         about = done.compared, with_strings(instance.ir), instance.processes
         self._new = partial(
@@ -148,17 +150,21 @@ class _RunDriver:
             self.done.steps += 1
             session.step(label, before, after)
             self.done.actions[label.action] += 1
-            if at in run.new or at + 1 == len(run.labels):
-                state = run.states[at]
-                self.done.tears += session.tear(self._labels(state), partial(self._crashed, state))
+            state = run.states[at]
+            self.done.tears += session.tear(self._crashes(state), partial(self._crashed, state))
             before = after
         session.finish(before, 0, passive=self._passive)
 
     def _named(self, state: State) -> Named:
         return dict(zip(self._names, state, strict=True))
 
-    def _labels(self, state: State) -> Iterator[Label]:
-        yield from (one.label for one in self._evaluator(lambda own: own.successors(state)))
+    def _crashes(self, state: State) -> Iterator[Label]:
+        """The crashes that the spec allows in a state. They are computed only if they are read."""
+
+        def steps(own: Any) -> list[Label]:
+            return [one.label for name in self._crashing for one in own.steps_of(name, state)[0]]
+
+        yield from self._evaluator(steps)
 
     def _crashed(self, state: State) -> Iterator[Named]:
         return map(self._named, self._evaluator(lambda own: list(states_after_crash(state, own))))

@@ -34,6 +34,7 @@ RUNS = 360
 """The default number of runs, for code in this process and a compiled spec."""
 _SHRINKING = 400  # runs that a failure may cost
 _CANDIDATES = 3  # walks of a compiled spec for each one that the code is driven along
+_INTERPRETED = 3  # the cost of a run without compiled code
 _WORTH_COMPILING = 400  # steps in one size
 
 
@@ -105,7 +106,7 @@ def _cost(instance: Instance, adapter: Adapter) -> int:
         return 50
     if _is_steered(instance, adapter):
         return 10
-    return 1 if instance.compiled else 3
+    return 1 if instance.compiled else _INTERPRETED
 
 
 def _is_steered(instance: Instance, adapter: Adapter) -> bool:
@@ -236,11 +237,16 @@ class _Search:
         self, instance: Instance, size: Size, plans: Sequence[RunPlan]
     ) -> tuple[list[SpecRun], SpecRun | None]:
         length = size.length // (3 if _is_steered(instance, self.code.adapter) else 1)
-        compiles = instance.compiled and length * len(plans) >= _WORTH_COMPILING
-        kind = NativeStepper if compiles else InterpretedStepper
-        stepper: Stepper = kind(instance, claims_of(instance, self.properties))
+        claims = claims_of(instance, self.properties)
+        stepper: Stepper = InterpretedStepper(instance, claims)
+        candidates = 1
+        if instance.compiled and length * len(plans) >= _WORTH_COMPILING:
+            try:
+                stepper, candidates = NativeStepper(instance, claims), _CANDIDATES
+            except SpecErrors:  # Its states are too large to be packed.
+                plans = plans[::_INTERPRETED]
         drawer = RunDrawer(stepper, length, self.code.deadline)
-        return drawer.runs(plans, _CANDIDATES if compiles else 1), drawer.failing
+        return drawer.runs(plans, candidates), drawer.failing
 
     def _note(self, size: Size, result: _SizeResult) -> None:
         """Add the result of a size. Raises LimitReached and KeyboardInterrupt."""

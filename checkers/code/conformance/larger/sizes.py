@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple
@@ -60,7 +61,7 @@ class InstanceSizes:
     """Builds the instances of a spec in any size. `ceilings` are the most that the code is for."""
 
     def __init__(self, make: Callable[[Parameters], Instance], small: Sequence[Parameters]) -> None:
-        self.make = make
+        self._make = make
         self._made: dict[frozenset[tuple[str, Setting]], Instance | None] = {}
         instances = [make(one) for one in small]
         spec = instances[0].spec
@@ -72,8 +73,13 @@ class InstanceSizes:
         plain = {one.name: one.value for one in bounds if type(one.value) is int}
         plain = {name: value for name, value in plain.items() if self._at(small[0], name, value)}
         self._small = [{**plain, **stored(one.parameters)} for one in instances]
-        self.bounds = [one.name for one in bounds if type(self._small[0].get(one.name)) is int]
+        numbers = {name for name, value in self._small[0].items() if type(value) is int}
+        self.bounds = [one.name for one in bounds if one.name in numbers - {*self.node_sets}]
         self.ceilings: dict[str, int] = {}
+
+    def make(self, parameters: Parameters) -> Instance:
+        """An instance that may grow in capacity without harm to others. Raises UsageError."""
+        return copy.copy(self._make(parameters))
 
     def instance(self, parameters: Parameters) -> Instance | None:
         """The instance; None if a range or an assumption forbids it, or if it is too large."""
