@@ -263,7 +263,7 @@ class _CodeReplay:
 
     def replay(self, flaws: tuple[str, ...], wait: float) -> ReplayResult:
         """Replay, and give the work that is pending after the last step up to `wait` seconds."""
-        run = threaded_run(self.adapter, self.trace, self.ir, self.limit)
+        run = threaded_run(self.adapter, self.trace, self.ir, self.limit, self.semantics)
         with strict_awaiting(self.adapter):
             try:
                 result = self._finished(run, self._steps(run, flaws), wait)

@@ -22,7 +22,7 @@ from ...language.declare.processes import ALL_ENDED, ProcessStep, ProcessTable, 
 from ...language.ir.nodes import Kind as StepKind
 from ...language.values.labels import Label
 from ...traces.differences import state_differences
-from ...traces.partial_states import Named
+from ...traces.partial_states import IGNORE, Named
 from ...traces.trace import Setting
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused
 from ..event_loop.intercepting import intercepting
@@ -62,6 +62,8 @@ class _ReplayAttempt:
     is_cut: bool = False
     """True if a process was given up on that might still have come to agree."""
 
+    result: object = IGNORE
+    """The result of the last step. That of a process is not known."""
     is_resting: bool = False
     """True if nothing was under way at the end of the last call."""
 
@@ -109,7 +111,7 @@ class _ReplayAttempt:
 
     async def step(self, label: Label, before: Named, after: Named) -> None:
         """Take a step that is no process's, and read the state."""
-        await self.driver.step(label, before, after)
+        self.result = await self.driver.step(label, before, after)
         await self.look()
 
     async def look(self) -> None:
@@ -252,6 +254,11 @@ class ScheduledSession:
         """The adapter's own session."""
         return self._now.driver.session
 
+    @property
+    def result(self) -> object:
+        """The value that the adapter's `apply` has returned last."""
+        return self._now.result
+
     def __getattr__(self, name: str) -> Any:
         if name not in ("effects", "looked_at") or not self._now.driver.has(name):
             raise AttributeError(name)
@@ -311,6 +318,7 @@ class ScheduledSession:
     def _take(self, step: _ReplayedSpecStep, extra: int) -> bool:
         now = self._now
         now.moved.append(extra)
+        now.result = IGNORE
         if step.label is None:
             return now.run(now.gets_stuck)
         now.crash(step, self._tables)

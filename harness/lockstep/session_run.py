@@ -16,11 +16,12 @@ from ...language.declare.processes import ALL_ENDED, ProcessTable
 from ...language.ir.nodes import Kind, SpecIR
 from ...language.ir.types import is_string
 from ...language.ir.walk import types_of
+from ...language.semantics import Semantics
 from ...language.values.labels import Label
 from ...support.limits import Deadline
 from ...support.plurals import counted
 from ...traces.differences import FieldDiff, first_text, state_differences
-from ...traces.formatting import step_text
+from ...traces.formatting import show, step_text
 from ...traces.partial_states import Named
 from ...traces.trace import Outcome, Setting, Trace
 from ..adapter import (
@@ -45,6 +46,7 @@ from ..coroutines import AsyncCaller, lacks_loop, never_ran, with_loop
 from ..coroutines.background import BackgroundTasks, listed
 from ..user_errors import UnhandledTaskError, error_line, raised_by_code
 from .coverage import ComparedVariableCounts
+from .results import SpecResults
 from .torn_steps import described, is_covered
 
 if TYPE_CHECKING:
@@ -211,6 +213,7 @@ class SessionRun:
     are the variables that may hold strings. `background` has the session's tasks, timers and
     threads; `has_raised` is set once one of them or the code has raised, which may be as late as
     `close`. `processes` are those of the spec, which a session on the scheduled loop has steered.
+    With `results`, such a session must also return from each step what the spec's action does.
     """
 
     def __init__(
@@ -222,7 +225,10 @@ class SessionRun:
         compared: ComparedVariableCounts | None = None,
         texts: frozenset[str] = frozenset(),
         processes: Sequence[ProcessTable] = (),
+        results: SpecResults | None = None,
     ) -> None:
+        self._results = results
+        self._snapshots: list[Any] = []
         self._texts, self._processes = texts, processes
         self._scheduled: ScheduledSession | None = None
         # `AsyncCaller` awaits coroutines, so asynchronous sessions need no special handling.
@@ -269,6 +275,7 @@ class SessionRun:
         if begins is not None:
             self._work("begin", lambda: begins.begin(dict(initial)))
         self._settle("the start")
+        self._snapshots = self._results.start(initial) if self._results else []
         return self._compare(initial, tuple)
 
     def _made(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Any:
@@ -283,6 +290,12 @@ class SessionRun:
         """Take a step of the spec; the state, which agrees with the one after it."""
         self.take(label, before, after)
         shown = self._compare(after, self.effects)
+        if self._results is not None and self._scheduled is not None:
+            result = self._scheduled.result
+            self._snapshots, found = self._results.step(self._snapshots, label, after, result)
+            if found:
+                reason = f"it returns {show(result)}, which the spec's action does not"
+                raise ReplayStopped(Outcome.STATE_MISMATCH, reason, found)
         self.compared.note_step(before, after, shown)
         return shown
 
@@ -608,11 +621,21 @@ def call_limit(seconds: float, adapter: AnyAdapter, processes: Sequence[ProcessT
     return 20 * seconds if processes and adapter.control is Control.SCHEDULED else seconds
 
 
-def threaded_run(adapter: AnyAdapter, trace: Trace, ir: SpecIR, seconds: float) -> SessionRun:
-    """A run for a trace, in a thread of its own, with a time limit for each call."""
+def threaded_run(
+    adapter: AnyAdapter,
+    trace: Trace,
+    ir: SpecIR,
+    seconds: float,
+    semantics: Semantics | None = None,
+) -> SessionRun:
+    """A run for a trace, in a thread of its own, with a time limit for each call.
+
+    With the `semantics` of the spec, the results of steps are compared.
+    """
     processes = trace.meta.processes
     calls = ThreadExecutor(call_limit(seconds, adapter, processes))
-    return SessionRun(adapter, trace.variables, calls, seconds, None, with_strings(ir), processes)
+    about = with_strings(ir), processes, SpecResults.of(semantics, adapter)
+    return SessionRun(adapter, trace.variables, calls, seconds, None, *about)
 
 
 def is_passive(ir: SpecIR) -> bool:

@@ -22,6 +22,7 @@ from .program import SpecProgram
 from .properties import PropertyEvaluator
 from .rules import ActionRule, Function
 from .snapshots import FrozenObject, Snapshot, SnapshotReader, UnstorableError
+from .views import plain_result
 
 
 class MachineStep(NamedTuple):
@@ -50,6 +51,7 @@ class SpecMachine(PropertyEvaluator):
         """Is told of each step, while `output` is still that of the step."""
         self.by_identity: set[tuple[str, str]] = set()
         """Actions with a parameter that has been an object which its fields do not identify."""
+        self._returned: object = None
         self._arguments: dict[ActionRule, ArgumentEnumerator] = {}
         self._labels: dict[tuple[ActionRule, Binding], Label] = {}
 
@@ -147,6 +149,22 @@ class SpecMachine(PropertyEvaluator):
             found = self.arguments(rule).binding_of([value for _, value in label.parameters])
         return [step for one in found for step in self.taken(rule, state, one)]
 
+    def with_results(self, state: Snapshot, label: Label) -> list[tuple[MachineStep, Value]]:
+        """The steps that a label can denote, each with the value that its action returns."""
+        found: list[tuple[MachineStep, Value]] = []
+
+        def note(step: MachineStep) -> None:
+            if step.label.is_told_as(label):
+                found.append((step, self.objects.view(plain_result(self._returned))))
+
+        self.on_end = note
+        try:
+            with self.entered():
+                self.labelled(state, label)
+        finally:
+            self.on_end = None
+        return found
+
     def taken(
         self,
         rule: ActionRule,
@@ -223,14 +241,14 @@ class SpecMachine(PropertyEvaluator):
     def _ended(self, function: Function, live: Any, arguments: list[Any]) -> Snapshot | Trap | None:
         """The state after a call, or its trap; None if a guard was false, even if it was caught."""
         run = self._run
-        run.stopped = None
+        run.stopped = self._returned = None
         if self.output is not None:
             self.output.seek(0)
             self.output.truncate()
         self._runs += 1
         try:
             try:
-                function(live, *arguments)
+                self._returned = function(live, *arguments)
             finally:
                 if self.objects.store.has_weak and not run.stopped:
                     self.objects.require_alive(live)

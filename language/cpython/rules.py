@@ -42,6 +42,12 @@ class ActionRule:
     parameters: Mapping[str, DeclaredType]
     owner: type
 
+    @property
+    def is_silent(self) -> bool:
+        """True if it returns nothing, by its body or by its annotation."""
+        declared = inspect.unwrap(self.function).__annotations__.get("return", Any)
+        return only_asserts(self.function) or declared in (None, "None")
+
 
 @dataclasses.dataclass(frozen=True, eq=False)
 class PropertyRule:

@@ -7,14 +7,14 @@ import keyword
 import math
 import types
 from collections import OrderedDict, deque
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, MappingView, ValuesView
 from datetime import date, time, timedelta
 from decimal import Decimal
 from enum import Enum
 from fractions import Fraction
-from functools import lru_cache
+from functools import lru_cache, partial
 from pathlib import PurePath
-from typing import Any
+from typing import Any, cast
 from uuid import UUID
 
 from ..runtime.collections import Bag, Map, Seq, Set
@@ -197,3 +197,20 @@ def _keeps_class(cls: Any) -> bool:
     if is_frozen(cls):
         return all(one.compare for one in dataclasses.fields(cls))
     return issubclass(cls, tuple) and hasattr(cls, "_fields")
+
+
+def plain_result(value: Any, depth: int = 8) -> Any:
+    """A result with text for bytes, and lists or sets for the views of dicts.
+
+    Otherwise these would be the text of their `repr`.
+    """
+    if isinstance(value, bytes):
+        return value.decode(errors="surrogateescape")
+    if isinstance(value, MappingView):
+        value = (list if isinstance(value, ValuesView) else frozenset)(cast("Iterable[Any]", value))
+    inner = partial(plain_result, depth=depth - 1)
+    if depth and type(value) is dict:
+        return {inner(key): inner(one) for key, one in value.items()}
+    if depth and type(value) in (list, tuple, set, frozenset):
+        return type(value)(map(inner, value))
+    return value

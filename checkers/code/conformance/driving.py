@@ -12,6 +12,7 @@ import numpy as np
 
 from ....harness.adapter import Adapter
 from ....harness.lockstep.coverage import ComparedVariableCounts
+from ....harness.lockstep.results import SpecResults
 from ....harness.lockstep.session_run import (
     SHORT_WAIT,
     InlineExecutor,
@@ -143,6 +144,7 @@ class CodeWalkDriver:
         self._run: SessionRun | None = None
         self._unclosed = False
         self._processes = self.spec.graph.instance.processes
+        self._results = SpecResults.of(self.spec.graph.instance.reference(), self.adapter)
         self._passive = is_passive(self.spec.graph.instance.ir)
 
     def __call__(self, walks: Iterable[PlannedWalk]) -> None:
@@ -240,9 +242,8 @@ class CodeWalkDriver:
     def _started(self, position: int) -> SessionRun:
         """Start a new session. Copying one would hide state that sessions share by mistake."""
         spec, compared, processes = self.spec, self.done.compared, self._processes
-        self._run = run = SessionRun(
-            self.adapter, spec.names, self.calls, self.patience, compared, spec.texts, processes
-        )
+        about = compared, spec.texts, processes, self._results
+        self._run = run = SessionRun(self.adapter, spec.names, self.calls, self.patience, *about)
         try:
             run.start(self.parameters, self.flaws, spec.at(position))
         except ReplayStopped:

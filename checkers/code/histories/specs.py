@@ -13,13 +13,11 @@ from collections.abc import (
     Iterable,
     Iterator,
     Mapping,
-    MappingView,
     Sequence,
-    ValuesView,
 )
 from contextlib import AbstractContextManager, contextmanager, suppress
 from enum import Enum
-from typing import Any, cast
+from typing import Any
 
 from ....language.cpython.declared_types import (
     ANYTHING,
@@ -32,8 +30,9 @@ from ....language.cpython.declared_types import (
     DeclaredUnion,
 )
 from ....language.cpython.machine import MachineStep, SpecMachine
-from ....language.cpython.rules import ActionRule, only_asserts
+from ....language.cpython.rules import ActionRule
 from ....language.cpython.snapshots import Snapshot
+from ....language.cpython.views import plain_result
 from ....language.cpython_fallback import machine_of
 from ....language.declare.members import evaluated
 from ....language.spec import Spec
@@ -73,7 +72,7 @@ class SpecModel(SequentialModel):
             raise UsageError(f"{self.name} has no action {name} (allowed: {', '.join(self.names)})")
         self.unlogged = tuple(unlogged)
         self._keyed = any("key" in one.parameters for one in self._rules.values())
-        self._silent = {name for name, one in self._rules.items() if _is_silent(one)}
+        self._silent = {name for name, one in self._rules.items() if one.is_silent}
         self._budget = HistoryBudget()
         self._nodes: dict[Node, Any] = {}
         self._calls: dict[Hashable, tuple[ActionRule, Any]] = {}
@@ -93,7 +92,7 @@ class SpecModel(SequentialModel):
 
     def _with_result(self, rule: ActionRule) -> ActionRule:
         def function(*arguments: Any) -> None:
-            self._returned = self._machine.objects.view(_plain(rule.function(*arguments)))
+            self._returned = self._machine.objects.view(plain_result(rule.function(*arguments)))
 
         return dataclasses.replace(rule, function=function)
 
@@ -368,12 +367,6 @@ class SpecModel(SequentialModel):
             yield f"never taken: {', '.join(never)}; --unlogged ACTION lets one happen unseen"
 
 
-def _is_silent(rule: ActionRule) -> bool:
-    """True if an action returns nothing, by its body or by its annotation."""
-    declared = inspect.unwrap(rule.function).__annotations__.get("return", NOTHING)
-    return only_asserts(rule.function) or declared in (None, "None")
-
-
 def _python(value: Any) -> Any:
     """A value of the history as a spec takes it, if no type says more."""
     if isinstance(value, HashableMap):
@@ -381,22 +374,6 @@ def _python(value: Any) -> Any:
     if isinstance(value, tuple | frozenset):
         return type(value)(map(_python, value))
     return thawed(value)
-
-
-def _plain(value: Any, depth: int = 8) -> Any:
-    """A result with text for bytes, and lists or sets for the views of dicts.
-
-    Otherwise these would be the text of their `repr`.
-    """
-    if isinstance(value, bytes):
-        return frozen(value)
-    if isinstance(value, MappingView):
-        value = (list if isinstance(value, ValuesView) else frozenset)(cast("Iterable[Any]", value))
-    if depth and type(value) is dict:
-        return {_plain(key, depth - 1): _plain(one, depth - 1) for key, one in value.items()}
-    if depth and type(value) in (list, tuple, set, frozenset):
-        return type(value)(_plain(one, depth - 1) for one in value)
-    return value
 
 
 def _parsed(key: Any) -> Any:

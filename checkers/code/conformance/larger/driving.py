@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 
 from .....harness.adapter import Adapter
 from .....harness.lockstep.coverage import ComparedVariableCounts
+from .....harness.lockstep.results import SpecResults
 from .....harness.lockstep.session_run import (
     InlineExecutor,
     ReplayStopped,
@@ -120,7 +121,8 @@ class _RunDriver:
         self._evaluator = AutoCapacityEvaluator(instance, instance)
         self._crashing = [one.name for one in instance.ir.actions if one.kind is Kind.CRASH]
         self._passive = is_passive(instance.ir)
-        about = done.compared, with_strings(instance.ir), instance.processes
+        results = SpecResults.of(instance.reference(), code.adapter)
+        about = done.compared, with_strings(instance.ir), instance.processes, results
         self._new = partial(
             SessionRun, code.adapter, self._names, self.calls, code.patience, *about
         )

@@ -55,7 +55,8 @@ def _followed(stepper: InterpretedStepper, run: SpecRun, chance: random.Random |
 
 def _distance(label: Label, chance: random.Random, move: Move) -> float:
     """A measure that is low for a step with similar arguments, with some noise."""
-    return 2 * chance.random() - sum(map(eq, parts_of(label), parts_of(move.arguments)))
+    equal: int = sum(map(eq, parts_of(label), parts_of(move.arguments)))
+    return 2 * chance.random() - equal
 
 
 def smallest_spec_failure(

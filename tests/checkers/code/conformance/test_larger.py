@@ -8,10 +8,11 @@ from typing import Annotated
 import pytest
 
 from quorate.benchmarks.mistakes.planting import PROJECTS, planted
+from quorate.checkers.code.conformance import conform
 from quorate.checkers.code.conformance.larger import RUNS, run_larger
 from quorate.checkers.code.conformance.larger.sizes import InstanceSizes
-from quorate.harness import Control, StepRefused
-from quorate.harness.replay import follow
+from quorate.harness import IGNORE, Control, StepRefused
+from quorate.harness.replay import follow, replay
 from quorate.language import (
     Node,
     Nodes,
@@ -351,6 +352,55 @@ def test_a_call_that_hangs_ends_the_runs():
         released.set()
     assert first.outcome is Outcome.INCONCLUSIVE
     assert "did not return" in first.reason
+
+
+class Tickets(Spec):
+    clients: Nodes
+    max_tickets: int = parameter(2)
+    issued: int = 0
+
+    @request
+    def draw(self, client: Node) -> tuple[Node, int]:
+        within(self.issued < self.max_tickets)
+        self.issued += 1
+        return client, self.issued
+
+
+class Dispenser:
+    control = Control.SCHEDULED
+
+    def __init__(self, answer):
+        self.answer, self.issued = answer, 0
+
+    def start(self, parameters, flaws):
+        return Dispenser(self.answer)
+
+    async def apply(self, label, before, after):
+        self.issued += 1
+        return self.answer(dict(label.parameters)["client"], self.issued)
+
+    def project(self):
+        return {"issued": self.issued}
+
+    def close(self):
+        pass
+
+
+@pytest.mark.parametrize("answer", [lambda client, n: (client.name, n), lambda *_: IGNORE])
+def test_a_result_may_name_a_node_or_be_ignored(answer):
+    assert larger(Dispenser(answer), Tickets, runs=6).finding is None
+
+
+@pytest.mark.parametrize("make", [instantiate, under_cpython])
+def test_a_wrong_result_is_found_in_both_stages_and_in_replay(make):
+    code = Dispenser(lambda client, number: (client, min(number, 2)))
+    instance, group = larger(code, Tickets, make=make, runs=6).finding
+    assert instance.parameters["max_tickets"] == 3
+    assert [one.field for one in group.first.differences] == ["result[1]"]
+    about = {"ir": instance.ir, "universe": instance.universe}
+    again = replay(group.trace, instance.reference(), code, **about)
+    assert (again.outcome, again.step) == (Outcome.STATE_MISMATCH, 3)
+    assert conform(instance, code).groups[0].first.fields == ("result",)
 
 
 SERVICES = {

@@ -248,7 +248,7 @@ def test_right_code_conforms_though_it_sleeps_and_relies_on_a_guard(conform, nam
     [
         ("BothAreToldYes", "book(client1) → True and book(client2) → True overlap, and no order"),
         ("NobodyIsRefused", "grab(client2) overlap, and no order of them explains what the code"),
-        ("WrongAnswer", "→ True"),
+        ("WrongAnswer", "it returns True"),
         ("KeepsTheLock", "book(client2) is refused or blocked"),
         ("Raises", "client2 raised AssertionError: busy (seats.py:"),
         ("TaskDies", "TaskDies.audit#1 raised KeyError: 'row' (seats.py:"),

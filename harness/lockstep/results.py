@@ -1,0 +1,81 @@
+"""Compares the result of a step with the value that the spec's action returns."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from enum import Enum
+from functools import lru_cache
+from typing import TYPE_CHECKING
+
+from ...language.semantics import Semantics
+from ...language.values.core import Node, Value
+from ...language.values.labels import Label, Trap
+from ...traces.differences import FieldDiff, differences, state_differences
+from ...traces.partial_states import Named
+from ..adapter import AnyAdapter, Control
+
+if TYPE_CHECKING:
+    from ...language.cpython.machine import MachineStep, SpecMachine
+    from ...language.cpython.snapshots import Snapshot
+
+_KEPT = 1 << 16  # steps whose results are kept in memory
+
+
+class SpecResults:
+    """The results of a spec's steps. Compiled code has none, so CPython follows each run.
+
+    A run is in one of some snapshots: its values need not show all that Python's objects hold.
+    """
+
+    def __init__(self, machine: SpecMachine, returning: frozenset[str]) -> None:
+        self._machine, self._returning = machine, returning
+        self._steps = lru_cache(_KEPT)(machine.with_results)
+        with machine.entered():
+            self._starts = machine.initial_states()
+
+    @classmethod
+    def of(cls, semantics: Semantics | None, adapter: AnyAdapter) -> SpecResults | None:
+        """None unless the adapter is scheduled, and some action of the spec returns a value."""
+        if adapter.control is not Control.SCHEDULED:
+            return None
+        machine: SpecMachine | None = getattr(semantics, "machine", None)
+        actions = machine.rules.actions.values() if machine else ()
+        returning = frozenset(one.name for one in actions if not one.is_silent)
+        return cls(machine, returning) if machine and returning else None
+
+    def start(self, initial: Named) -> list[Snapshot]:
+        """The snapshots of an initial state."""
+        return [one for one in self._starts if self._shows(one, initial)]  # type: ignore[misc]
+
+    def step(
+        self, snapshots: Iterable[Snapshot], label: Label, after: Named, result: object
+    ) -> tuple[list[Snapshot], tuple[FieldDiff, ...]]:
+        """The snapshots after a step, and the differences of the code's result from the spec's."""
+        steps: Sequence[tuple[MachineStep, Value]]
+        steps = [one for snapshot in snapshots for one in self._steps(snapshot, label)]
+        steps = [one for one in steps if self._shows(one[0].target, after)]
+        ends = dict.fromkeys(one.target for one, _ in steps if not isinstance(one.target, Trap))
+        wanted = [value for _, value in steps if label.action in self._returning]
+        found = (result_differences(one, result) for one in wanted)
+        return list(ends), min(found, key=len, default=())
+
+    def _shows(self, snapshot: Snapshot | Trap, state: Named) -> bool:
+        if isinstance(snapshot, Trap):
+            return False
+        own = zip(self._machine.program.names, self._machine.objects.state(snapshot), strict=True)
+        return not state_differences({name: one for name, one in own if name in state}, state)
+
+
+def result_differences(expected: Value, result: object) -> tuple[FieldDiff, ...]:
+    """The differences between two results. A node or a member may go by its name."""
+    if not any(differences(_by_name(expected), result, "")):
+        return ()
+    return tuple(differences(expected, result, "result"))
+
+
+def _by_name(value: Value) -> Value:
+    if isinstance(value, Node | Enum):
+        return value.name
+    if isinstance(value, tuple | frozenset):
+        return (tuple if isinstance(value, tuple) else frozenset)(map(_by_name, value))
+    return value
