@@ -45,6 +45,8 @@ def conformance_result(report: ConformanceReport) -> CommandResult[ConformanceRe
 
 def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
     """The lines below the verdict."""
+    from ...checkers.code.conformance.result import REMARKED
+
     result = report.result
     first = decisive(result)
     if first is not None:
@@ -59,8 +61,8 @@ def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
         yield _coverage(result)
         yield from _sampled(result)
         yield from result.remarks
-        limits = map(str, limits_among(report.omissions))
-        yield f"not checked: {'; '.join(one for one in limits if one not in result.remarks)}"
+        limits = (one for one in limits_among(report.omissions) if one.kind not in REMARKED)
+        yield f"not checked: {'; '.join(map(str, limits))}"
         yield from more("the figures of each action and variable")
 
 

@@ -24,13 +24,15 @@ from ..stages import CampaignStage
 if TYPE_CHECKING:
     from ..interleaving import Interleaving
 
-_REMARKED = (
+_NAMED = 12  # functions in a remark
+REMARKED = (
     OmissionKind.UNSCHEDULED,
     OmissionKind.UNSTARTED_INSTANCE,
     OmissionKind.FIXED_SIZE,
     OmissionKind.NO_CRASH,
     OmissionKind.UNCALLED_FUNCTION,
 )
+"""The kinds of omission that `Conformance.remarks` has."""
 
 
 class CoverageGoal(Enum):
@@ -252,7 +254,11 @@ class Conformance:
     @property
     def remarks(self) -> tuple[str, ...]:
         """The limits that stand beside `tried`, even where other limits are not listed."""
-        found = (one for one in self.omissions(beyond=False) if one.kind in _REMARKED)
+        names = [one.text for one in self.never_ran]
+        names[_NAMED:] = [f"and {len(names) - _NAMED} more"] * (len(names) > _NAMED)
+        kinds = set(REMARKED) - {OmissionKind.UNCALLED_FUNCTION}
+        found = [one for one in self.omissions(beyond=False) if one.kind in kinds]
+        found += OmissionKind.UNCALLED_FUNCTION.each(names)
         return () if self.failed_stage else sentences(found)
 
     @property

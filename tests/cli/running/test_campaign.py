@@ -265,11 +265,12 @@ def test_the_stages_share_the_time(
 
 TILL = """
 from dataclasses import dataclass
+from typing import Annotated
 from quorate.language import *
 
 @dataclass(frozen=True)
 class Coin:
-    value: int
+    value: Annotated[int, between(1, 2)]
 
 class Till(Spec):
     max_crashes: int = parameter(0)
@@ -278,9 +279,8 @@ class Till(Spec):
     till: Set[Coin] = empty()
 
     @request
-    def pay(self) -> None:
-        require(len(self.purse) > 0)
-        coin = Coin(1) if Coin(1) in self.purse else Coin(2)
+    def pay(self, coin: Coin) -> None:
+        require(coin in self.purse)
         self.purse.remove(coin)
         self.till.add(coin)
 
@@ -300,9 +300,9 @@ class Cashier:
     def __init__(self, disk):
         self.disk = disk
 
-    async def pay(self):
-        if self.disk["purse"]:
-            coin = self.disk["purse"].pop(0)
+    async def pay(self, coin):
+        if coin in self.disk["purse"]:
+            self.disk["purse"].remove(coin)
             await asyncio.sleep(0.001)
             self.disk["till"].append(coin)
 """
@@ -318,7 +318,7 @@ class Session:
 
     async def apply(self, label, before, after):
         if label.action == "pay":
-            await self.cashier.pay()
+            await self.cashier.pay(dict(label.parameters)["coin"].value)
         else:
             self.cashier = Cashier(self.cashier.disk)
 
@@ -328,7 +328,18 @@ class Adapter:
     def start(self, parameters, flaws):
         return Session()
 """
-RACING = CASHIER.replace(".pop(0)", "[0]") + '            self.disk["purse"] = [2][coin - 1 :]\n'
+RACING = """
+import asyncio
+
+class Cashier:
+    def __init__(self, disk):
+        self.disk = disk
+
+    async def pay(self, coin):
+        till = {*self.disk["till"], coin}
+        await asyncio.sleep(0.001)
+        self.disk.update(till=till, purse={1, 2} - till)
+"""
 
 
 def put_till(monkeypatch, store, crashes):
@@ -342,7 +353,7 @@ def put_till(monkeypatch, store, crashes):
     ("store", "crashes", "stage", "words"),
     [
         (CASHIER, 0, "crashes", ", in a larger instance with max_crashes=1"),
-        (RACING, 1, "overlaps", "code has a race: pay() and pay()"),
+        (RACING, 1, "overlaps", "code has a race: pay(Coin(value="),
         *when_deep((CASHIER, 1, "crashes", "code fails inside a step: reboot()")),
     ],
     ids=lambda value: str(value)[:7].strip(),
@@ -368,4 +379,4 @@ def test_the_number_of_workers_changes_nothing(quorate, monkeypatch):
     )
     one, two = (conform(quorate, "--workers", number) for number in (1, 2))
     assert (one["verdict"], one["tried"]) == ("conforms", two["tried"])
-    assert re.fullmatch(r"7 transitions, \d+ crashes inside steps, 20 schedules", one["tried"])
+    assert re.fullmatch(r"12 transitions, \d+ crashes inside steps, 20 schedules", one["tried"])
