@@ -8,13 +8,14 @@ from dataclasses import dataclass
 from itertools import count, islice
 from typing import Any
 
+from .....harness.lockstep.results import result_differences
 from .....language.declare.processes import ALL_ENDED
 from .....language.instance import Instance
 from .....language.ir.nodes import Kind
 from .....language.values.labels import Label, Trap
 from .....support.errors import UsageError
 from .....support.limits import LimitReached
-from .....traces.differences import differences, state_differences
+from .....traces.differences import state_differences
 from .....traces.formatting import show
 from .....traces.partial_states import Named
 from ...histories.deciding import Linearizer
@@ -154,7 +155,7 @@ class SpecOracle(SpecModel):
             return theirs is result or (result is REFUSED and not self._strict)
         if result is NOTHING or theirs == self.answer(result):  # a node may go by its name
             return True
-        return next(differences(result, theirs, ""), None) is None
+        return not result_differences(result, theirs)
 
     def follows(self, seen: Sequence[Named], end: str) -> bool | None:
         """True if processes and time-outs can lead through the states that were seen.

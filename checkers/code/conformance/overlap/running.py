@@ -46,7 +46,7 @@ from .sampling import OverlapSampler, spread
 
 T = TypeVar("T")
 
-SCHEDULES, SECONDS = 1000, 120.0
+SCHEDULES = 1000
 _DELAY = 0.05
 """The seconds of all delays in a run. More would let the code's leases run out unasked."""
 _RESTS = 40  # times that the state of free processes is read
@@ -80,10 +80,7 @@ class OverlapTester(CaseRunner):
         """Search a sample of the cases of a graph. The options are those of `interleave`."""
         sampler = OverlapSampler(spec, options["seed"], concurrent=bool(self._concurrent))
         search = _OverlapSearch(Deadline(seconds), options)
-        each = partial(self._all, search)
-        returns = any(self._oracle.returns(one.name) for one in self.instance.ir.actions)
-        failed = [*filter(None, each(self._wrong_result, [*sampler.walks()] if returns else []))]
-        failed = failed or self._at_awaits(search, sampler, schedules * 3 // 4)
+        failed = self._at_awaits(search, sampler, schedules * 3 // 4)
         aimed = len(search.ran)
         if failed:
             found = self._shown_again(min(failed, key=lambda one: len(one.labels)))
@@ -202,26 +199,6 @@ class OverlapTester(CaseRunner):
     def _start(self, case: OverlapCase) -> None:
         steps = self._paths.steps(case.states, case.labels)
         self._oracle.start_after(self._paths.named(case.states[0]), steps)
-
-    def _wrong_result(self, walk: OverlapCase) -> OverlapCase | None:
-        """The part of a walk up to the first step whose result is not the spec's."""
-        labels, start = (*walk.labels, *walk.steps), OverlapCase(walk.states[:1], (), ())
-        steps = [*self._paths.steps(walk.states, walk.labels), *self._paths.lanes(walk)[0]]
-        calls, clock = list[ObservedCall](), count()
-
-        async def follow(driver: SessionDriver) -> None:
-            for step in steps:
-                await self._call(step.label, partial(driver.step, *step), clock, calls)
-                calls.append(ObservedCall(None, next(clock), next(clock), step.after, True))
-
-        self._ran(start, follow)
-        self._start(start)
-        explains = partial(self._oracle.explains, strict=True)
-        if explains(calls):
-            return None
-        wrong = (at for at in range(len(labels)) if not explains(calls[: 2 * at + 2]))
-        at = next(wrong, len(labels) - 1)
-        return OverlapCase(walk.states[: at + 1], labels[:at], ((labels[at],),))
 
     def _meetings(self, case: OverlapCase) -> list[tuple[Hashable, OverlapCase]]:
         """A case for each moment of the first step, with the awaits that meet in it."""

@@ -27,7 +27,7 @@ from .....traces.display.events import SYSTEM, message_of
 from .....traces.formatting import show
 from ..graph import SpecGraph
 from ..moves import edge_coverage
-from ..planning import ShortestPathTree, plan_walks
+from ..planning import ShortestPathTree
 from .cases import Lanes, OverlapCase, client
 
 T = TypeVar("T")
@@ -225,16 +225,6 @@ class OverlapSampler:
         lanes = tuple((one,) for one in firsts.values())
         cases = (self._case(_Choice(one, lanes)) for one in self._states[:_FREE] if lanes)
         return [replace(one, strict=self._ends) for one in cases]
-
-    def walks(self) -> Iterator[OverlapCase]:
-        """Runs that cover every edge which needs no process, each with its last step as a lane."""
-        moves, graph = self._moves, self._graph
-        wanted = self._usable & self._tree.reached()[moves.source]
-        for run in plan_walks(self._tree, wanted):
-            states = [int(moves.source[one]) for one in run]
-            edges = zip(states, run, strict=True)
-            labels = [self._spec.labels(at)[edge - graph.first[at]] for at, edge in edges]
-            yield OverlapCase(tuple(map(graph.state, states)), tuple(labels[:-1]), ((labels[-1],),))
 
     # -- faults ------------------------------------------------------------------------------------
 
