@@ -82,6 +82,7 @@ class ExecutedLine:
     task: int = 0
     caller: ExecutedLine | None = None
     changes: frozenset[Mismatch] = frozenset()
+    starts_task: bool = False
 
 
 @dataclass
@@ -224,6 +225,7 @@ class LineTracer:
             # A job in a thread has done its work for the line that awaited it.
             self._observe(self._running or self._latest.get(call.task))
             self._note(call, frame, LineEventKind.RESUMED)
+            self._running = call.last
             return call
         self._observe(self._running)
         outer = frame.f_back
@@ -259,11 +261,14 @@ class LineTracer:
         return found
 
     def _observe(self, line: ExecutedLine | None) -> None:
-        """Attribute the changes and the new tasks since the last event to a line."""
+        """Attribute the changes since the last event to a line, and note the new tasks."""
         if self._expected is None or self.is_reading or len(self._step or ()) > _MOST_WATCHED:
             return
-        if loop := asyncio._get_running_loop():
-            self._starters.update(dict.fromkeys(asyncio.all_tasks(loop) - {*self._starters}, line))
+        loop = asyncio._get_running_loop()
+        for task in asyncio.all_tasks(loop) - {*self._starters} if loop else ():
+            self._starters[task] = self._running
+            if self._running is not None:
+                self._running.starts_task = True
         self.is_reading = True
         with suppress(Exception):  # Between two lines, the state may be one that has no projection.
             now = mismatches(self._expected, _projection(self._session))

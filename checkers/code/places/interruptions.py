@@ -15,12 +15,14 @@ from .statements import Execution
 
 
 def around_fault(run: Sequence[Execution]) -> Iterator[Execution]:
-    """Yield the effects before the await at which a run was cut off, and that await."""
+    """Yield the tasks that nobody awaited, the effects before the last await, and that await."""
+    yield from (one for one in reversed(run) if one.starts_task and not one.statement.awaits)
     for wait in [one for one in run if one.statement.awaits][-1:] or run[-1:]:
-        effects = [one for one in reversed(run) if one.has_effect and one not in wait.stack]
+        effects = [one for one in reversed(run) if one.has_effect or one.statement.awaits]
         for effect in sorted(effects, key=lambda one: not one.changes):
-            yield from _in_one_call(effect, wait)
-        yield from (_handlers_await(wait, run), *wait.stack)
+            yield from _in_one_call(effect, wait) if effect not in wait.stack else ()
+        yield _handlers_await(wait, run)
+        yield from (one for one in reversed(run) if one.statement.is_branch)
 
 
 def around_overtaking(run: Sequence[Execution]) -> list[Execution]:

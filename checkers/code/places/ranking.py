@@ -114,7 +114,7 @@ class _Symptoms:
         if user.result is not None:
             yield user.result, 0.98
         for at, one in enumerate(guards(self._run, user)):
-            yield one, 0.95 if user.statement.is_bare_jump and not at else 0.45
+            yield one, 0.95 if user.statement.is_bare_jump and not (at or user.sources) else 0.45
 
     def _wrong_statements(self) -> Weighted:
         """Yield the executions that went wrong, by themselves or through what they were given."""
@@ -195,10 +195,14 @@ class _Symptoms:
 
 
 def helpers_in(found: Sequence[Execution]) -> set[Statement]:
-    """The statements of functions that decide nothing, and get arguments from several lines."""
+    """The statements of functions that decide nothing and only serve the lines that call them.
+
+    Such a function gets arguments, and either awaits or has several callers.
+    """
     calls = {(one.visit.code, one.caller.statement) for one in found if one.caller}
     calls = {(code, caller) for code, caller in calls if caller.passes_arguments}
     shared = {code for code, callers in Counter(code for code, _ in calls).items() if callers > 1}
+    shared |= {x.visit.code for x in found if x.statement.awaits} & {code for code, _ in calls}
     shared -= {one.visit.code for one in found if isinstance(one.statement.node, ast.If)}
     return {one.statement for one in found if one.visit.code in shared}
 

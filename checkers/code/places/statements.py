@@ -99,6 +99,7 @@ class Execution:
     caller: Execution | None
     changes: frozenset[Mismatch] = frozenset()
     has_raised: bool = False
+    starts_task: bool = False
     sources: dict[str, Execution] = field(default_factory=dict)
     result: Execution | None = None
 
@@ -137,6 +138,7 @@ def executions(steps: Iterable[Iterable[ExecutedLine]]) -> list[Execution]:
             last = Execution(statement, visit, number, of_visit.get(visit.caller))
             found.append(last)
         of_visit[visit] = latest[visit.frame] = last
+        last.starts_task |= visit.starts_task
         last.changes |= visit.changes
         last.has_raised |= visit.how is LineEventKind.RAISED
     _link(found)

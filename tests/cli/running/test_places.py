@@ -35,7 +35,7 @@ def _named(text: str) -> list[tuple[str, int]]:
         ("stock/cancel_frees_one", "transitions", 3),
         ("stock/cancel_not_noted", "transitions", 3),
         ("stock/read_before_lock", "overlaps", 1),
-        ("stock/note_not_awaited", "crashes", 3),
+        ("stock/note_not_awaited", "crashes", 1),
         *when_deep(
             ("chain/put_from_old_view", "transitions", 1),
             ("chain/ack_before_write", "crashes", 1),
