@@ -3,7 +3,7 @@
 Suspicion begins at the symptoms: a write that differs, an exception, a branch at which the step
 parts from agreeing steps with the same effect. It spreads backwards to the statements that computed
 the values or made the decisions, and weakens on the way. Statements that agreeing steps also run
-count for less.
+count for less. The weights only order the statements; `benchmarks/mistakes` measures a change.
 """
 
 from __future__ import annotations
@@ -127,7 +127,7 @@ class _Symptoms:
             weight = (0.55 if at else 1) * (0.75 if self._unwritten else 1)
             yield from ((one, 1.15 * weight) for one in handling(write, self.helpers))
             for far, one in enumerate(guards(self._run, write) if self._is_extra(write) else ()):
-                yield one, weight * (0.7 if one in self._confirmed else 1.15) * 0.9**far
+                yield one, weight * (0.7 if one in self._confirmed else 1.2) * 0.9**far
         if self._unwritten:
             yield from self._idle()
 

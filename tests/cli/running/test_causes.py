@@ -80,7 +80,7 @@ class Session:
 @pytest.mark.parametrize(
     ("change", "text", "broken"),
     [
-        (("< 1", "< 2"), "self.sold += 1", [("never_oversold", ("most",))]),
+        (("< 1", "< 2"), "if self.sold < 2:", [("never_oversold", ("most",))]),
         (("< 1", "< 0"), "if self.sold < 0:", []),
         (("pass", "self.open = False"), "self.open = False", []),
         (("pass", "raise KeyError(1)"), "raise KeyError(1)", []),
