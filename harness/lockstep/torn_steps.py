@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from ...language.ir.nodes import Kind
 from ...language.semantics import Semantics
@@ -22,12 +22,21 @@ def steps_from(state: State, semantics: Semantics) -> list[tuple[Label, State]]:
 
 def states_after_crash(state: State, semantics: Semantics) -> Iterator[State]:
     """The states after at most one step and a crash, with and without a restart."""
-    for near in dict.fromkeys((state, *(target for _, target in steps_from(state, semantics)))):
-        for label, down in steps_from(near, semantics):
-            if label.kind is Kind.CRASH:
-                yield down
-                onward = steps_from(down, semantics)
-                yield from (up for one, up in onward if one.kind is Kind.RESTART)
+
+    def ends(state: State, kind: Kind | None) -> list[State]:
+        return [to for one, to in steps_from(state, semantics) if kind in (None, one.kind)]
+
+    return ends_after_crash(state, ends)
+
+
+def ends_after_crash(
+    state: State, ends: Callable[[State, Kind | None], Iterable[State]]
+) -> Iterator[State]:
+    """The same, given the `ends` of the steps of a kind, or of all steps, out of a state."""
+    for near in dict.fromkeys((state, *ends(state, None))):
+        for down in ends(near, Kind.CRASH):
+            yield down
+            yield from ends(down, Kind.RESTART)
 
 
 def is_covered(crash: TornStep, states: Iterable[Named]) -> bool:

@@ -6,7 +6,8 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Any, NamedTuple
+from operator import methodcaller
+from typing import NamedTuple
 
 from .....harness.adapter import Adapter
 from .....harness.lockstep.coverage import ComparedVariableCounts
@@ -19,12 +20,12 @@ from .....harness.lockstep.session_run import (
     is_passive,
     with_strings,
 )
-from .....harness.lockstep.torn_steps import states_after_crash
+from .....harness.lockstep.torn_steps import ends_after_crash
 from .....language.instance import Instance
 from .....language.ir.nodes import Kind
 from .....language.retries import AutoCapacityEvaluator
 from .....language.values.core import State
-from .....language.values.labels import Label
+from .....language.values.labels import Transition, Trap
 from .....support.limits import Deadline, LimitReached
 from .....support.plurals import counted
 from .....traces.partial_states import Named
@@ -34,6 +35,7 @@ from ..timeouts import StopReason, run_with_timeouts
 from .drawing import SpecRun
 from .sizes import Parameters
 
+_TEARS = 20  # crashes between the effects of one action in one size: each copies the session
 _ACCIDENTS = LookupError, TypeError, AttributeError, ArithmeticError, NameError
 """Exceptions by which code does not say that it is full."""
 
@@ -119,18 +121,19 @@ class _RunDriver:
         self._code, self._parameters = code, parameters
         self._names = tuple(one.name for one in instance.ir.variables)
         self._evaluator = AutoCapacityEvaluator(instance, instance)
-        self._crashing = [one.name for one in instance.ir.actions if one.kind is Kind.CRASH]
+        self._actions = instance.ir.actions
+        self._torn: Counter[str] = Counter()
         self._passive = is_passive(instance.ir)
         results = SpecResults.of(instance.reference(), code.adapter)
         about = done.compared, with_strings(instance.ir), instance.processes, results
         self._new = partial(
             SessionRun, code.adapter, self._names, self.calls, code.patience, *about
         )
-        self._session, self._run, self._steps = self._new(), SpecRun(()), 0
+        self._session, self._run, self._taken = self._new(), SpecRun(()), 0
 
     def __call__(self, runs: Iterable[SpecRun]) -> None:
         for run in runs:
-            self._session, self._run, self._steps = self._new(), run, 0
+            self._session, self._run, self._taken = self._new(), run, 0
             try:
                 self._drive(self._session, run)
             except ReplayStopped as stopped:
@@ -148,31 +151,36 @@ class _RunDriver:
         for at, label in enumerate(run.labels):
             if self.given_up:
                 return
-            self._steps, after = at + 1, self._named(run.states[at + 1])
+            self._taken, after = at + 1, self._named(run.states[at + 1])
             self.done.steps += 1
             session.step(label, before, after)
             self.done.actions[label.action] += 1
-            state = run.states[at]
-            self.done.tears += session.tear(self._crashes(state), partial(self._crashed, state))
+            if self._torn[label.action] < _TEARS or at + 1 == len(run.labels):
+                crashes = (one.label for one in self._steps(run.states[at], Kind.CRASH))
+                tears = session.tear(crashes, partial(self._crashed, run.states[at]))
+                self._torn[label.action] += tears
+                self.done.tears += tears
             before = after
         session.finish(before, 0, passive=self._passive)
 
     def _named(self, state: State) -> Named:
         return dict(zip(self._names, state, strict=True))
 
-    def _crashes(self, state: State) -> Iterator[Label]:
-        """The crashes that the spec allows in a state. They are computed only if they are read."""
-
-        def steps(own: Any) -> list[Label]:
-            return [one.label for name in self._crashing for one in own.steps_of(name, state)[0]]
-
-        yield from self._evaluator(steps)
+    def _steps(self, state: State, kind: Kind | None) -> Iterator[Transition]:
+        """The spec's steps of a kind, or of any. They are computed only as they are read."""
+        for name in (one.name for one in self._actions if kind in (None, one.kind)):
+            self.calls.number += 1  # This time is not that of a call which hangs.
+            yield from self._evaluator(methodcaller("steps_of", name, state))[0]
 
     def _crashed(self, state: State) -> Iterator[Named]:
-        return map(self._named, self._evaluator(lambda own: list(states_after_crash(state, own))))
+        def ends(state: State, kind: Kind | None) -> Iterator[State]:
+            targets = (one.target for one in self._steps(state, kind))
+            return (one for one in targets if not isinstance(one, Trap))
+
+        return map(self._named, ends_after_crash(state, ends))
 
     def _failed(self, stopped: ReplayStopped) -> RunFailure:
-        run = self._run.until(self._steps)
+        run = self._run.until(self._taken)
         state, label = (run.states[-2], run.labels[-1]) if run.labels else (run.states[0], None)
         about = stopped.outcome, stopped.reason, stopped.differences
         divergence = Divergence(state, label, *about, reason_parts=stopped.reason_parts)

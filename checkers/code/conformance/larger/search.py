@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import NamedTuple
@@ -91,10 +92,10 @@ def run_larger(
     (None: all); `model` names it in the command that shows its failure. The result depends on
     `seed`, and not on `workers`.
     """
-    sizes, small = InstanceSizes(make, parameters), make(parameters[0])
+    sizes = InstanceSizes(make, parameters)
     code = CodeUnderTest(adapter, flaws, step_limit, deadline)
-    cost = _cost(small, adapter)
-    plans = drawn_plans(len(small.ir.actions), runs or RUNS // cost, seed)
+    cost = _cost(sizes.example, adapter)
+    plans = drawn_plans(len(sizes.example.ir.actions), runs or RUNS // cost, seed)
     search = _Search(sizes, code, plans, _SHRINKING // min(cost, 10), properties, model)
     with strict_awaiting(adapter):
         return search.result(workers, lambda steps: progress(f"larger instances: {steps:,} steps"))
@@ -221,9 +222,9 @@ class _Search:
         result = _SizeResult()
         if not plans:
             return result
+        if (instance := self.sizes.fresh(size.parameters)) is None:
+            return _SizeResult(too_large="the spec cannot be built in that size")
         try:
-            # A new one, so that its capacity does not depend on what this process has done before.
-            instance = self.sizes.make(size.parameters)
             drawn = partial(self._drawn, instance, size, plans)
             runs, result.spec_failure = with_capacity(instance, drawn)
             result.failure = self.code.failure(instance, size.parameters, runs, result.counts, tell)
@@ -240,11 +241,11 @@ class _Search:
         claims = claims_of(instance, self.properties)
         stepper: Stepper = InterpretedStepper(instance, claims)
         candidates = 1
-        if instance.compiled and length * len(plans) >= _WORTH_COMPILING:
-            try:
-                stepper, candidates = NativeStepper(instance, claims), _CANDIDATES
-            except SpecErrors:  # Its states are too large to be packed.
-                plans = plans[::_INTERPRETED]
+        if self.sizes.example.compiled and length * len(plans) >= _WORTH_COMPILING:
+            with suppress(SpecErrors):  # This size may be too large to compile.
+                if instance.compiled:
+                    stepper, candidates = NativeStepper(instance, claims), _CANDIDATES
+            plans = plans if candidates > 1 else plans[::_INTERPRETED]
         drawer = RunDrawer(stepper, length, self.code.deadline)
         return drawer.runs(plans, candidates), drawer.failing
 

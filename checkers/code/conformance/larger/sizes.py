@@ -8,7 +8,8 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from .....language.base.diagnostics import SpecErrors
-from .....language.bound_parameters import bound_names
+from .....language.bound_parameters import BoundNames, bound_names
+from .....language.cpython_fallback import under_cpython
 from .....language.declare.members import node_class_of
 from .....language.inference.variables import written_attributes
 from .....language.instance import Instance
@@ -16,6 +17,7 @@ from .....support.errors import UsageError
 from .....traces.trace import Setting, stored
 
 Parameters = Mapping[str, Setting]
+_Instances = dict[frozenset[tuple[str, Setting]], Instance | None]
 
 
 class Growth(NamedTuple):
@@ -37,6 +39,8 @@ GROWTHS = (
 """Most mistakes show best in an instance that is only a little larger: its steps meet more often.
 The last one reaches numbers of two digits, and the sizes of batches.
 """
+_MORE_VALUES = 2
+"""The most that a declared size grows: it multiplies the steps out of each state."""
 
 
 class Size(NamedTuple):
@@ -62,36 +66,61 @@ class InstanceSizes:
 
     def __init__(self, make: Callable[[Parameters], Instance], small: Sequence[Parameters]) -> None:
         self._make = make
-        self._made: dict[frozenset[tuple[str, Setting]], Instance | None] = {}
         instances = [make(one) for one in small]
-        spec = instances[0].spec
+        self.example, spec = instances[0], instances[0].spec
+        self._made: _Instances = {frozenset(stored(i.parameters).items()): i for i in instances}
+        self._used: _Instances = {}
+        self._typed = {
+            setting: one.parameters[setting[0]]
+            for one in instances
+            for setting in stored(one.parameters).items()
+        }
         attributes = written_attributes(spec) if spec else ()
-        names = bound_names(spec) if spec else None
+        names = bound_names(spec) if spec else BoundNames(frozenset(), frozenset())
         self.node_sets = [one.name for one in attributes if node_class_of(one.annotation)]
-        bounds = [one for one in attributes if names and names.is_bound(one.name)]
+        bounds = [one for one in attributes if names.is_bound(one.name)]
         # A plain `max_writes = 2` becomes a parameter by being given a value.
         plain = {one.name: one.value for one in bounds if type(one.value) is int}
-        plain = {name: value for name, value in plain.items() if self._at(small[0], name, value)}
+        plain = {
+            name: value
+            for name, value in plain.items()
+            if self._is_valid({**small[0], name: value})
+        }
         self._small = [{**plain, **stored(one.parameters)} for one in instances]
         numbers = {name for name, value in self._small[0].items() if type(value) is int}
-        self.bounds = [one.name for one in bounds if one.name in numbers - {*self.node_sets}]
+        self._bounds = {
+            one.name: GROWTHS[-1].bounds if names.cuts_steps(one.name) else _MORE_VALUES
+            for one in bounds
+            if one.name in numbers - {*self.node_sets}
+        }
         self.ceilings: dict[str, int] = {}
-
-    def make(self, parameters: Parameters) -> Instance:
-        """An instance that may grow in capacity without harm to others. Raises UsageError."""
-        return copy.copy(self._make(parameters))
 
     def instance(self, parameters: Parameters) -> Instance | None:
         """The instance; None if a range or an assumption forbids it, or if it is too large."""
         key = frozenset(parameters.items())
+        if key not in self._used:
+            self._used[key] = self.fresh(parameters)
+        return self._used[key]
+
+    def fresh(self, parameters: Parameters) -> Instance | None:
+        """The same, with a capacity that does not depend on what this process has done before."""
+        key = frozenset(parameters.items())
         if key not in self._made:
             self._made[key] = None
             with suppress(UsageError, SpecErrors):
-                self._made[key] = self.make(parameters)
-        return self._made[key]
+                self._made[key] = self._make(parameters)
+        return copy.copy(self._made[key])
 
-    def _at(self, parameters: Parameters, name: str, value: int) -> Instance | None:
-        return self.instance({**parameters, name: value})
+    def _is_valid(self, parameters: Parameters) -> bool:
+        """True if ranges and assumptions allow some parameters. Nothing is translated for it."""
+        typed = {name: self._typed.get((name, one), one) for name, one in parameters.items()}
+        try:
+            assert self.example.spec is not None
+            with suppress(SpecErrors):
+                under_cpython(self.example.spec, typed, self.example.flaws)
+        except UsageError:
+            return False
+        return True
 
     def chosen(self) -> list[Size]:
         """A size for each of `GROWTHS`, from the small instances in turn; some may be the same."""
@@ -101,13 +130,13 @@ class InstanceSizes:
     def _grown(self, small: Parameters, growth: Growth) -> Size:
         """Raise all parameters or, if that is not allowed, each as nearly as it is."""
         more = dict.fromkeys(self.node_sets, growth.nodes)
-        more |= dict.fromkeys(self.bounds, growth.bounds)
+        more |= {name: min(growth.bounds, most) for name, most in self._bounds.items()}
         # Each parameter starts from its highest value in any small instance.
         wanted = {n: max(int(one[n]) for one in self._small) + step for n, step in more.items()}
         for name, ceiling in self.ceilings.items():
             wanted[name] = max(int(small[name]), min(wanted[name], ceiling))
         size = Size({**small, **wanted}, small, growth.length)
-        if self.instance(size.parameters):
+        if not wanted or self._is_valid(size.parameters):
             return size
         size = Size(small, small, growth.length)
         for name, value in [*wanted.items()] * 2:  # One parameter may make room for another.
@@ -115,6 +144,6 @@ class InstanceSizes:
             # An assumption may ask for an odd number.
             above = [value + 1] if low < value and name not in self.ceilings else []
             values = value, *above, *range(value - 1, low, -1)
-            allowed = (one for one in values if self._at(size.parameters, name, one))
+            allowed = (one for one in values if self._is_valid({**size.parameters, name: one}))
             size = size.with_value(name, next(allowed, int(size.parameters[name])))
         return size
