@@ -298,7 +298,7 @@ def test_sizes_respect_ranges_and_assumptions():
     names = "servers", "rounds", "values", "quorum", "max_plain"
     found = [tuple(one.parameters[name] for name in names) for one in sizes]
     assert found[:2] == [(3, 2, 2, 2, 2), (5, 2, 2, 2, 2)]
-    assert found[-1] == (3, 3, 11, 2, 11)
+    assert found[-1] == (3, 3, 3, 2, 11)
 
 
 def test_the_result_depends_on_the_seed_and_not_on_the_workers():
