@@ -27,6 +27,11 @@ class OverlappingStep(NamedTuple):
     before: Named
     after: Named
 
+    @property
+    def changes(self) -> set[str]:
+        """The variables that it changes."""
+        return {name for name, old in self.before.items() if old != self.after[name]}
+
 
 @dataclass(frozen=True)
 class OverlapCase:
@@ -39,6 +44,7 @@ class OverlapCase:
     4. A case `is_blind` if an order of its steps leaves the spec's types, and so explains anything.
     5. `moment`, `fault`, `then` and `messages` are those of `StepOverlap`.
     6. `kinds` number how the first step, and the pair, look in the spec.
+    7. A restart `is_shown` if at that moment the adapter shows the node as up.
     """
 
     states: tuple[State, ...]
@@ -51,6 +57,7 @@ class OverlapCase:
     then: tuple[Label, ...] = ()
     messages: tuple[str, ...] = ()
     kinds: tuple[int, ...] = ()
+    is_shown: bool = True
 
     @classmethod
     def of(cls, trace: Trace) -> OverlapCase:
@@ -110,6 +117,10 @@ class LabelFollower:
         for label in labels:
             states = [after for one in states for _, after in self._next(one, label)]
         return list(map(self.named, states))
+
+    def labels(self, state: State) -> list[Label]:
+        """The steps out of a state."""
+        return [one.label for one in self._semantics(methodcaller("successors", state))]
 
     def steps(self, states: Sequence[State], labels: Sequence[Label]) -> list[OverlappingStep]:
         """The steps of a path."""

@@ -16,6 +16,7 @@ from .....harness.event_loop.frames import innermost_line
 from .....harness.event_loop.schedule import CANCEL, CRASH, ScheduleDecision
 from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import SessionDriver, StepBlocked
+from .....harness.lockstep.session_run import BY_ENVIRONMENT
 from .....harness.user_errors import error_line, raised_by_code
 from .....support.limits import NO_DEADLINE, Deadline
 from .....support.omissions import Omission, OmissionKind
@@ -163,7 +164,7 @@ class CrashTester(CaseRunner):
             (restart,) = self._paths.lane(case.states[-1], case.steps)
             way = self._paths.steps(case.states, case.labels)
             steps = restart, *(one for one in way if one.label.action == case.then[0].action)
-            changed = {n for _, before, after in steps for n in before if before[n] != after[n]}
+            changed = {name for one in steps for name in one.changes}
             return judge.differences(restart.after, shown, changed)
         recovery, probe = case.then if case.fault == CRASH else (), self._probe
         done = self._paths.ends(case.states[-1], (*case.steps, *recovery))
@@ -176,6 +177,13 @@ class CrashTester(CaseRunner):
             found.append(judge.differences(one, shown, free))
         if not strike.is_answered:
             found += [judge.differences(one, shown, probe.given) for one in undone]
+        if all(found) and not strike.is_answered:
+            # The spec may have a step of its own for that half, such as a job that runs in vain.
+            start = case.states[-1]
+            labels = (one for one in self._paths.labels(start) if one.kind not in BY_ENVIRONMENT)
+            ends = (end for one in labels for end in self._paths.ends(start, (one, *recovery)))
+            if any(not judge.differences(one, shown, probe.given) for one in ends):
+                return ()
         return min(found, key=len)
 
 

@@ -11,7 +11,7 @@ import gc
 import inspect
 import sys
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from copy import deepcopy
 from dataclasses import dataclass, field
@@ -25,6 +25,7 @@ from .....harness.event_loop.sessions import SessionDriver
 from .....harness.lockstep.session_run import BY_ENVIRONMENT
 from .....harness.user_errors import is_foreign
 from .....language.ir.nodes import Kind
+from .....traces.differences import state_differences
 from .....traces.display.events import SYSTEM
 from .....traces.formatting import show
 from .....traces.partial_states import Named
@@ -40,7 +41,7 @@ class StepMoment(NamedTuple):
     """A moment of a step, with the lines at which its tasks wait.
 
     It `is_repeat` if only a timer has fired since the last. `callees` are the classes of the other
-    objects that the node is waiting in.
+    objects that the node is waiting in. For `is_shown`, see `OverlapCase`.
     """
 
     number: int
@@ -48,6 +49,7 @@ class StepMoment(NamedTuple):
     is_answered: bool
     is_repeat: bool
     callees: frozenset[str] = frozenset()
+    is_shown: bool = True
 
 
 @dataclass(frozen=True)
@@ -66,10 +68,14 @@ class StepProbe:
 
 @dataclass
 class StepProber:
-    """Probes a step in a session that has come to the state before it."""
+    """Probes a step in a session that has come to the state before it.
+
+    If it is a restart, `restored` are the variables that both it and the crash change.
+    """
 
     driver: SessionDriver
     step: OverlappingStep
+    restored: Collection[str] = ()
     _moments: list[StepMoment] = field(default_factory=list)
     _waiting: list[list[list[object]]] = field(default_factory=list)
     _holdings: list[dict[int, tuple[int, object]]] = field(default_factory=list)
@@ -86,7 +92,14 @@ class StepProber:
             self._moments.append(StepMoment(number, awaits, self._lone.is_answered, is_repeat))
             session = self.driver.session
             self._waiting.append([_owners((f for f, _ in one), session) for one in stacks])
-            self._holdings += [_held_by(session)] if self.step.label.kind in BY_ENVIRONMENT else []
+            if self.step.label.kind in BY_ENVIRONMENT:
+                self._holdings.append(_held_by(session))
+                shown = _projected(session)
+                is_shown = any(
+                    name in shown and not state_differences({name: self.step.after[name]}, shown)
+                    for name in self.restored
+                )
+                self._moments[-1] = self._moments[-1]._replace(is_shown=is_shown)
 
     async def for_overlap(self) -> StepProbe:
         """The moments at which another step can begin: not while it would reach a dead node."""
@@ -168,7 +181,7 @@ class _CallWatcher:
                 is_applying = bool(frames) and asyncio.current_task() is task()
                 self._enter(frozenset(map(id, owners)) if is_applying else None)
 
-        outer, self._shown = sys.getprofile(), self._projected()
+        outer, self._shown = sys.getprofile(), _projected(self._session) or self._shown
         sys.setprofile(profile)
         try:
             yield
@@ -178,22 +191,10 @@ class _CallWatcher:
 
     def _enter(self, within: frozenset[int] | None) -> None:
         if within != self._within:
-            shown = self._projected()
+            shown = _projected(self._session) or self._shown
             changed = {name for name, value in shown.items() if value != self._shown.get(name)}
             self._stretches.append((self._within, changed))
             self._within, self._shown = within, shown
-
-    def _projected(self) -> Named:
-        with suppress(Exception):  # in the middle of a step there may be no state to show
-            found = self._session.project()
-            if inspect.iscoroutine(found):
-                try:
-                    found.send(None)
-                    found.close()
-                except StopIteration as ended:
-                    found = ended.value
-            return deepcopy(dict(found))
-        return self._shown
 
     def outside(self, mine: set[int]) -> tuple[frozenset[str], frozenset[str]]:
         """The variables that changed only before these objects were called, and only after."""
@@ -205,6 +206,20 @@ class _CallWatcher:
         if not inside:  # the session does the work itself
             return frozenset(), frozenset()
         return frozenset(before - inside), frozenset(after - inside)
+
+
+def _projected(session: Any) -> Named:
+    """The state in the middle of a turn of the loop; empty if the session has none to show."""
+    with suppress(Exception):
+        found = session.project()
+        if inspect.iscoroutine(found):
+            try:
+                found.send(None)
+                found.close()
+            except StopIteration as ended:
+                found = ended.value
+        return deepcopy(dict(found))
+    return {}
 
 
 def _callers(frame: FrameType | None) -> list[FrameType]:

@@ -49,6 +49,7 @@ T = TypeVar("T")
 SCHEDULES = 1000
 _DELAY = 0.05
 """The seconds of all delays in a run. More would let the code's leases run out unasked."""
+_STILL_STARTING = "; if a node does not listen until it has recovered, let the adapter refuse steps"
 _RESTS = 40  # times that the state of free processes is read
 _EARLY = 100  # positions in a history before its first call
 
@@ -187,9 +188,10 @@ class OverlapTester(CaseRunner):
         return not self._concurrent and nodes[0] != SYSTEM and nodes[0] in nodes[1:]
 
     def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
+        text = ending.text
         if ending.data is None and not self._is_of_processes(case):
-            return f"{ending.text}, while {' and '.join(map(step_text, case.steps))} overlap"
-        return ending.text
+            text += f", while {' and '.join(map(step_text, case.steps))} overlap"
+        return text + _STILL_STARTING * case.is_of_restart
 
     def _is_of_processes(self, case: OverlapCase) -> bool:
         return move_of(self.instance.processes, case.lanes[0][0]) is not None
@@ -203,9 +205,12 @@ class OverlapTester(CaseRunner):
     def _meetings(self, case: OverlapCase) -> list[tuple[Hashable, OverlapCase]]:
         """A case for each moment of the first step, with the awaits that meet in it."""
         (first,), (second,) = self._paths.lanes(replace(case, moment=1))
+        way = self._paths.steps(case.states, case.labels) if case.is_of_restart else ()
+        crashes = (one.changes for one in way if one.label.kind is Kind.CRASH)
+        restored = first.changes & set().union(*crashes)
 
         async def probe(driver: SessionDriver) -> list[tuple[Hashable, OverlapCase]]:
-            moments = (await StepProber(driver, first).for_overlap()).moments
+            moments = (await StepProber(driver, first, restored).for_overlap()).moments
             moments = tuple(x for x in moments if x.is_answered or not self._take_turns(case))
             awaits: Hashable = None
             if moments and second.before == first.after:
@@ -213,7 +218,10 @@ class OverlapTester(CaseRunner):
                     x.awaits for x in (await StepProber(driver, second).for_overlap()).moments
                 )
             return [
-                ((case.kinds, one.awaits, one.is_repeat, awaits), replace(case, moment=one.number))
+                (
+                    (case.kinds, one.awaits, one.is_repeat, awaits),
+                    replace(case, moment=one.number, is_shown=one.is_shown or not restored),
+                )
                 for one in moments
                 if one.awaits or one.is_answered
             ]
@@ -247,7 +255,8 @@ class OverlapTester(CaseRunner):
                 case = replace(
                     case, strict=self._oracle.explains(calls, strict=case.strict) and case.strict
                 )
-        return self._with_sight(case)
+        # An adapter that shows a node as down, and refuses nothing, relies on the guard as well.
+        return self._with_sight(case) if case.strict or case.is_shown else None
 
     def _with_sight(self, case: OverlapCase) -> OverlapCase:
         self._start(case)
@@ -265,7 +274,7 @@ class OverlapTester(CaseRunner):
                 step.label, partial(driver.step, *step, expected=expected), clock, calls
             )
             state = next((after for _, after in self._paths.taken(state, [step.label])), state)
-        calls.append(ObservedCall(None, next(clock), next(clock), await driver.shown()))
+            calls.append(ObservedCall(None, next(clock), next(clock), await driver.shown()))
         return calls
 
     async def _call(
