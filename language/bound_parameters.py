@@ -14,10 +14,14 @@ from .declare.flaws import with_flaws
 
 
 class BoundNames(NamedTuple):
-    """The names that a spec reads in a `within`, and in a `between` or an `at_most`."""
+    """The names that a spec reads in a `within`, and in a `between` or an `at_most`.
+
+    Those `in_counts` end a `range`, or are what a `require` wants something to stay below.
+    """
 
     in_guards: frozenset[str]
     in_sizes: frozenset[str]
+    in_counts: frozenset[str] = frozenset()
 
     def cuts_steps(self, parameter: str) -> bool:
         """True for a bound that leaves steps out: a `within` reads it, or it is `max_...`."""
@@ -47,7 +51,16 @@ def bound_names(spec: type) -> BoundNames:
         followed |= left
         guards |= _names(part for name in left for part in definitions[name])
     parts = (part for call in _calls(nodes, "between", "at_most") for part in ast.walk(call))
-    return BoundNames(frozenset(guards), frozenset(_names(map(_unquoted, parts))))
+    sizes, counts = _names(map(_unquoted, parts)), _names(_upper_ends(nodes))
+    return BoundNames(frozenset(guards), frozenset(sizes), frozenset(counts))
+
+
+def _upper_ends(nodes: list[ast.AST]) -> Iterator[ast.AST]:
+    yield from (part for call in _calls(nodes, "range") for part in call.args[:2][-1:])
+    for node in (one for call in _calls(nodes, "require") for one in ast.walk(call)):
+        match node:
+            case ast.Compare(_, [*_, ast.Lt() | ast.LtE()], [*_, ast.Attribute() as end]):
+                yield end
 
 
 def _syntax(spec: type) -> Iterator[ast.AST]:

@@ -51,6 +51,8 @@ class _Suspect:
         """True if the code is never told the value, and cannot know it or declines to exceed it."""
         failure, lower = self.shrunk.failure, self._lower
         is_given = failure.has_begin and any(map(self._has, parts_of(failure.run.states[0])))
+        if self.name in self.shrunk.sizes.numbers:
+            return not self._is_read()
         if lower is None or is_given:
             return False
         left = failure.run.labels[self._fitting(failure.run, lower) :]

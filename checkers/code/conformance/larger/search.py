@@ -265,8 +265,8 @@ class _Search:
     def _spec_failure(self, size: Size, run: SpecRun) -> Iterator[Omission]:
         size, failed = smallest_spec_failure(self.sizes, size, run, self.properties)
         instance = self.sizes.instance(size.parameters)
-        if failed is None or instance is None:
-            return
+        if failed is None or instance is None or size.raised.keys() & self.sizes.numbers:
+            return  # The spec need not hold with another quorum.
         if isinstance(failed.cause, Trap) and is_limit(failed.cause):
             yield OmissionKind.TOO_LARGE.of(_options(size), str(failed))
             return

@@ -21,17 +21,19 @@ _Instances = dict[frozenset[tuple[str, Setting]], Instance | None]
 
 
 class Growth(NamedTuple):
-    """The increase of each node set and of each bound, and the longest run of such an instance."""
+    """The increase of each node set, each bound and each other number, and the longest run."""
 
     nodes: int
     bounds: int
     length: int
+    numbers: int = 0
 
 
 GROWTHS = (
     Growth(0, 1, 40),
     Growth(1, 1, 40),
-    Growth(0, 2, 50),
+    Growth(0, 2, 50, numbers=1),
+    Growth(0, 4, 100, numbers=4),
     Growth(1, 2, 60),
     Growth(2, 2, 60),
     Growth(0, 10, 120),
@@ -39,8 +41,8 @@ GROWTHS = (
 """Most mistakes show best in an instance that is only a little larger: its steps meet more often.
 The last one reaches numbers of two digits, and the sizes of batches.
 """
-_MORE_VALUES = 2
-"""The most that a declared size grows: it multiplies the steps out of each state."""
+_MORE_VALUES = 4
+"""The most that a declared size or a count grows: it multiplies the steps out of each state."""
 
 
 class Size(NamedTuple):
@@ -78,9 +80,15 @@ class InstanceSizes:
         attributes = written_attributes(spec) if spec else ()
         names = bound_names(spec) if spec else BoundNames(frozenset(), frozenset())
         self.node_sets = [one.name for one in attributes if node_class_of(one.annotation)]
-        bounds = [one for one in attributes if names.is_bound(one.name)]
+        bounds = [
+            one for one in attributes if names.is_bound(one.name) or one.name in names.in_counts
+        ]
         # A plain `max_writes = 2` becomes a parameter by being given a value.
-        plain = {one.name: one.value for one in bounds if type(one.value) is int}
+        plain = {
+            one.name: one.value
+            for one in bounds
+            if type(one.value) is int and names.is_bound(one.name)
+        }
         plain = {
             name: value
             for name, value in plain.items()
@@ -93,6 +101,8 @@ class InstanceSizes:
             for one in bounds
             if one.name in numbers - {*self.node_sets}
         }
+        self.numbers = sorted(numbers - {*self.node_sets, *self._bounds})
+        """The numbers that belong to the protocol, such as a quorum or a balance."""
         self.ceilings: dict[str, int] = {}
 
     def instance(self, parameters: Parameters) -> Instance | None:
@@ -131,10 +141,11 @@ class InstanceSizes:
         """Raise all parameters or, if that is not allowed, each as nearly as it is."""
         more = dict.fromkeys(self.node_sets, growth.nodes)
         more |= {name: min(growth.bounds, most) for name, most in self._bounds.items()}
+        more |= dict.fromkeys(self.numbers if growth.numbers else (), growth.numbers)
         # Each parameter starts from its highest value in any small instance.
         wanted = {n: max(int(one[n]) for one in self._small) + step for n, step in more.items()}
         for name, ceiling in self.ceilings.items():
-            wanted[name] = max(int(small[name]), min(wanted[name], ceiling))
+            wanted[name] = max(int(small[name]), min(wanted.get(name, 0), ceiling))
         size = Size({**small, **wanted}, small, growth.length)
         if not wanted or self._is_valid(size.parameters):
             return size
