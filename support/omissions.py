@@ -128,6 +128,11 @@ class OmissionKind(Enum):
         "a fault within {} was not judged",
         "let the adapter take it at any await",
     )
+    HALF_STEP = (
+        _DOUBT,
+        "a crash can leave half a step, which a retry completes and no property minds: {}",
+        "make the writes atomic, or give the spec an action for that half",
+    )
     UNPLACED_CRASH = (
         _DOUBT,
         "crashes that struck no step, since the node's code was not recognised: {}",

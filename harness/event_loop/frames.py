@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import gc
+import inspect
 import sys
 import traceback
-from collections.abc import Iterable
-from types import FrameType
+from collections.abc import Iterable, Iterator
+from types import AsyncGeneratorType, CoroutineType, FrameType, GeneratorType
 from typing import Any
 
 from ..user_errors import is_foreign, place
@@ -13,17 +15,28 @@ from ..user_errors import is_own as is_own
 
 Line = tuple[FrameType, int]
 IN_PYTHON = "in Python's library"
+_PARTS: dict[type, tuple[str, str]] = {
+    CoroutineType: ("cr_frame", "cr_await"),
+    GeneratorType: ("gi_frame", "gi_yieldfrom"),
+    AsyncGeneratorType: ("ag_frame", "ag_await"),
+}
+
+
+def await_chain(coroutine: Any) -> Iterator[tuple[Any, FrameType]]:
+    """A suspended coroutine and all that it awaits, each with its frame, outermost first."""
+    while coroutine is not None:
+        if type(coroutine).__name__ in ("async_generator_asend", "async_generator_athrow"):
+            coroutine = next(filter(inspect.isasyncgen, gc.get_referents(coroutine)), None)
+        frame, awaited = _PARTS.get(type(coroutine), _PARTS[CoroutineType])
+        if (found := getattr(coroutine, frame, None)) is None:
+            return
+        yield coroutine, found
+        coroutine = getattr(coroutine, awaited)
 
 
 def await_stack(coroutine: Any) -> list[Line]:
     """The lines at which a suspended coroutine waits, outermost first."""
-    found = []
-    while (
-        frame := getattr(coroutine, "cr_frame", getattr(coroutine, "gi_frame", None))
-    ) is not None:
-        found.append((frame, frame.f_lineno))
-        coroutine = getattr(coroutine, "cr_await", getattr(coroutine, "gi_yieldfrom", None))
-    return found
+    return [(frame, frame.f_lineno) for _, frame in await_chain(coroutine)]
 
 
 def thread_stack(frame: FrameType | None) -> list[Line]:

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import gc
+import inspect
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from typing import Any
 
 from ..user_errors import is_foreign
-from .frames import Line, await_stack
+from .frames import Line, await_chain, await_stack
 from .loop import SimulatedLoop
 from .set_order import NumberedFuture
 
@@ -96,6 +97,7 @@ class StepMoments:
                 with suppress(RuntimeError, ValueError):  # it has not got that one yet
                     lock.release()
         loop.killed += tasks
+        loop._asyncgens.clear()  # some are theirs, and must not be wound up
 
 
 def _places(task: Any) -> list[tuple[object, int]]:
@@ -103,13 +105,13 @@ def _places(task: Any) -> list[tuple[object, int]]:
 
 
 def _held(coroutine: Any) -> Iterator[Any]:
-    """The locks whose `async with` a coroutine is in."""
-    while coroutine is not None:
-        inner = getattr(coroutine, "cr_await", None)
-        awaited = getattr(inner, "cr_frame", None)
-        wanted = awaited.f_locals.get("self") if awaited is not None else None
-        for one in gc.get_referents(coroutine):
-            is_exit = getattr(one, "__name__", "") == "__aexit__"
-            if is_exit and isinstance(one.__self__, _LOCKS) and one.__self__ is not wanted:
-                yield one.__self__
-        coroutine = inner
+    """The locks whose `async with` a coroutine is in, also through a generator's context."""
+    chain = [*await_chain(coroutine)]
+    wanted = [frame.f_locals.get("self") for _, frame in chain]  # it waits for these
+    for one in gc.get_referents(*(one for one, _ in chain)):
+        if inspect.ismethod(one) and one.__name__ == "__aexit__":
+            owner = one.__self__
+            if isinstance(owner, _LOCKS) and not any(owner is other for other in wanted):
+                yield owner
+            elif inspect.isasyncgen(generator := getattr(owner, "gen", None)):
+                yield from _held(generator)

@@ -114,6 +114,10 @@ class CompiledStepper:
         """The values of the spec's variables in a packed state."""
         return self._own.unpack(self._words(state))
 
+    def pack(self, state: State) -> int:
+        """The inverse of `unpack`."""
+        return sum(word << 64 * at for at, word in enumerate(self._own.pack(state)))
+
     def value(self, variable: int, state: int) -> Value:
         """The value of one variable in a packed state."""
         return self._own.value(self._words(state), self.ir.variables[variable].name)

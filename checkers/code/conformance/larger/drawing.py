@@ -17,6 +17,7 @@ from .steppers import Move, SpecFailed, Stepper
 _WEIGHTS = 9, 3, 27, 0.01
 """The weights that a plan can give an action. The last one all but leaves it out."""
 _BOUNDED = 6  # An action with a bound is so much rarer, or its uses would be spent at the start.
+_LONG = 100  # steps of the runs in which bounds are high, and are to be reached
 _RESUMED = 0.6  # the share of walks that go on from a rare step of an earlier one
 _STALE = 10  # plans in a row that show nothing new, after which the rest are left out
 _LEVELS = 3  # repetitions of an effect that a history tells apart
@@ -221,8 +222,9 @@ class RunDrawer:
     ) -> Move | None:
         """Draw an enabled action by weight, then its arguments. Steps are `held` until a time."""
         stepper, now, state = self._stepper, len(walk.steps), walk.last
+        rarity = _BOUNDED if self._length < _LONG else 1
         times = [
-            chance.expovariate(weight / _BOUNDED if action in stepper.bounded else weight)
+            chance.expovariate(weight / rarity if action in stepper.bounded else weight)
             for action, weight in enumerate(plan.weights)
         ]
         waiting: list[Move] = []

@@ -7,18 +7,61 @@ message may wait for ever as well, and a client that hears nothing knows nothing
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
+from itertools import islice
+from operator import methodcaller
 
 from .....language.cpython.views import as_viewed
 from .....language.instance import Instance
 from .....language.ir.nodes import Assign, For, If, Mutate, PropertyKind, SpecIR
 from .....language.ir.walk import state_read, statements_of
-from .....language.values.core import FrozenBag, Value
-from .....language.values.labels import Label, Trapped
+from .....language.retries import AutoCapacityEvaluator
+from .....language.values.core import FrozenBag, State, Value
+from .....language.values.labels import Label, Trap, Trapped
 from .....traces.differences import FieldDiff, differences, state_differences
 from .....traces.display.events import message_of
 from .....traces.partial_states import IGNORE, Named
+from ....specs.stateful.code import CompiledCodeTrapped
+from ....specs.stateful.stepper import CompiledStepper
+
+_SAFETY = PropertyKind.ALWAYS, PropertyKind.STEP
+_ONWARD = 30_000  # states that are searched from half a step
+
+
+class HarmSearch:
+    """Searches the spec from states that it cannot reach itself, for a violated property."""
+
+    def __init__(self, instance: Instance) -> None:
+        claims = tuple(one for one in instance.ir.properties if one.kind in _SAFETY)
+        self._code = CompiledStepper(
+            instance, replace(instance.ir, properties=claims, refinements=())
+        )
+        self._exact = AutoCapacityEvaluator(instance, instance)
+
+    def finds_harm(self, starts: Sequence[State]) -> bool:
+        """True if a property fails near one of the states, or the spec cannot go on."""
+        code = self._code
+        states = list(dict.fromkeys(map(code.pack, starts)))
+        seen = set(states)
+        for state in islice(states, _ONWARD):
+            try:
+                actions = range(len(code.ir.actions)) if code.allowed(state) else ()
+                ends = [code.plain(one) for at in actions for one in code.expand(state, at)]
+                if code.in_state(state) or any(code.on_step(state, one) for one in ends):
+                    return True
+            except CompiledCodeTrapped as trapped:
+                if not trapped.of_step or self._fails(code.unpack(state)):
+                    return True
+                continue  # Compiled code only has no room for what follows.
+            states += (fresh := [one for one in dict.fromkeys(ends) if one not in seen])
+            seen.update(fresh)
+        return False
+
+    def _fails(self, state: State) -> bool:
+        steps = self._exact(methodcaller("successors", state))
+        return any(isinstance(one.target, Trap) for one in steps)
 
 
 class AtomicityJudge:
@@ -52,6 +95,13 @@ class AtomicityJudge:
                 return old
         return set()
 
+    def half(self, done: Named, undone: Named, shown: Named) -> Named | None:
+        """The state with only a part of the step, if that is the code's and properties read it."""
+        part = {one: done[one] for one in done if self.differences({one: undone[one]}, shown)}
+        is_judged = part.keys() <= _claimed(self._instance.ir) - {*self._messages}
+        mixed = {**undone, **part}
+        return mixed if is_judged and not self.differences(mixed, shown) else None
+
     def _lacks(self, ours: Value, theirs: Value) -> bool:
         """True if the code's network has no message beyond the spec's and that of the step."""
         if not any(differences(ours, theirs, "")):
@@ -75,8 +125,12 @@ class AtomicityJudge:
 
 def _history(ir: SpecIR) -> set[str]:
     """The variables that only record what has happened: properties read them, and no step does."""
-    claimed = state_read(tuple(one.predicate for one in ir.properties))
-    return set(claimed).difference(*_reads(ir))
+    return _claimed(ir).difference(*_reads(ir))
+
+
+def _claimed(ir: SpecIR) -> set[str]:
+    claims = (one for one in ir.properties if one.kind in _SAFETY)
+    return set(state_read(tuple(one.predicate for one in claims)))
 
 
 def _reads(ir: SpecIR) -> Iterator[frozenset[str]]:

@@ -18,15 +18,17 @@ from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import SessionDriver, StepBlocked
 from .....harness.lockstep.session_run import BY_ENVIRONMENT
 from .....harness.user_errors import error_line, raised_by_code
+from .....language.values.core import State
 from .....support.limits import NO_DEADLINE, Deadline
 from .....support.omissions import Omission, OmissionKind
 from .....traces.differences import FieldDiff, state_differences
 from .....traces.formatting import step_text
 from .....traces.partial_states import Named
 from .....traces.trace import Trace
+from ...interleaving import Interleaving
 from ..graph import SpecGraph
 from ..result import CrashCoverage, DivergenceGroup
-from .atomicity import AtomicityJudge
+from .atomicity import AtomicityJudge, HarmSearch
 from .cases import OverlapCase, OverlappingStep
 from .probing import StepProbe, StepProber
 from .runner import CaseRunner, ClosestOrder, LoneStep, fields_of, until
@@ -43,6 +45,7 @@ class _FaultRun(NamedTuple):
     callees: frozenset[str]
     ending: AbortKind | None
     text: str
+    half: State | None
 
 
 @dataclass
@@ -68,9 +71,16 @@ class CrashTester(CaseRunner):
         progress(f"{len(cases):,} steps")
         found = self._each(self._struck, cases, workers, Deadline(seconds))
         runs = list(_of_the_node(cases, found))
-        failed = [case for case, run in runs if run.ending not in (None, *_UNJUDGED)]
+        harmless = self._harmless(runs)
+        failed = [
+            case
+            for case, run in runs
+            if run.ending not in (None, *_UNJUDGED)
+            if run.half is None or case.steps[0].action not in harmless
+        ]
         judged = Counter(case.fault for case, run in runs if run.ending not in _UNJUDGED)
         omissions = [*_omissions(cases[: len(found)], runs)]
+        omissions += OmissionKind.HALF_STEP.each(harmless)
         if len(found) < len(cases):
             late = f"faults within {len(cases) - len(found):,} more steps, for lack of time"
             omissions.append(OmissionKind.STOPPED.of(late))
@@ -82,6 +92,24 @@ class CrashTester(CaseRunner):
             text = f"a {case.fault} within {step_text(case.steps[0])} failed, but not a second time"
             omissions += [] if group else [OmissionKind.UNREPEATED_FAILURE.of(text)]
         return CrashCoverage(judged[CRASH], judged[CANCEL], tuple(omissions)), group
+
+    def _harmless(self, runs: Sequence[tuple[OverlapCase, _FaultRun]]) -> list[str]:
+        """The actions whose half steps, which a retry completes, lead to no violation."""
+        halves: dict[str, list[State]] = {}
+        for case, run in runs:
+            if run.half is not None:
+                halves.setdefault(case.steps[0].action, []).append(run.half)
+        search = HarmSearch(self.instance) if halves else None
+        return [name for name, some in halves.items() if search and not search.finds_harm(some)]
+
+    def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
+        """A harmless half step is no failure here either."""
+        found, group = super().repeated(trace)
+        half = found.ending.data.half if found.ending and found.ending.data else None
+        if half is None or HarmSearch(self.instance).finds_harm([half]):
+            return found, group
+        doubt = OmissionKind.HALF_STEP.of(self.cases[0].steps[0].action)
+        return Interleaving(schedules=1, different=1, omissions=(doubt,)), None
 
     def prepare(self, trace: Trace) -> None:
         """Also learn whose the variables are, from the code as it is now."""
@@ -109,7 +137,8 @@ class CrashTester(CaseRunner):
         for number, callees in moments:
             _, ending = self._ran(case, partial(self._test, replace(case, moment=number)))
             kind, text = (ending.kind, ending.text) if ending else (None, "")
-            runs.append(_FaultRun(number, callees, kind, text))
+            half = ending.data.half if ending and ending.data else None
+            runs.append(_FaultRun(number, callees, kind, text, half))
         return probe.classes, runs
 
     async def _test(self, case: OverlapCase, driver: SessionDriver) -> None:
@@ -134,8 +163,8 @@ class CrashTester(CaseRunner):
             return _diverge(driver, case, text, ())
         agrees, shown = await until(driver, lambda shown: not judge(shown))
         if not agrees:
-            found = judge(shown)
-            return _diverge(driver, case, strike.unexplained(fields_of(found)), found)
+            found, half = judge(shown), None if strike.is_over else self._half(case, shown)
+            return _diverge(driver, case, strike.unexplained(fields_of(found)), found, half)
         if case.fault == CANCEL and then:
             try:
                 await driver.step(*then[0], expected=then[0].before)
@@ -145,6 +174,19 @@ class CrashTester(CaseRunner):
             except StepRefused:
                 pass
         return None
+
+    def _half(self, case: OverlapCase, shown: Named) -> State | None:
+        """The code's state if it has a part of the step, and a retry in the spec completes that."""
+        if case.fault != CRASH or case.is_of_restart or not self.instance.compiled:
+            return None
+        ends, start = self._paths.ends, case.states[-1]
+        done, undone = ends(start, (*case.steps, *case.then))[0], ends(start, case.then)[0]
+        judge = AtomicityJudge(self.instance, case.steps[0], case.messages)
+        seen = {name: one for name, one in shown.items() if name not in self._probe.given}
+        if (half := judge.half(done, undone, seen)) is None:
+            return None
+        retried = ends(state := tuple(half.values()), case.steps)
+        return state if retried and retried == ends(tuple(undone.values()), case.steps) else None
 
     async def _next(self, driver: SessionDriver, step: OverlappingStep) -> None:
         """Take a step of the recovery. If the adapter cannot, the run says nothing."""
@@ -197,6 +239,11 @@ class _Strike:
         self.is_after = self.is_answered = False
         self.text = ""
 
+    @property
+    def is_over(self) -> bool:
+        """True if the step had ended or answered when the fault came."""
+        return self.is_after or self.is_answered
+
     async def run(self) -> None:
         """Take the step up to the fault. What is cancelled runs to its end."""
         running = self._driver.spawn(self._lone.run(), "the step")
@@ -236,7 +283,7 @@ class _Strike:
         """The words for a state that the spec does not have."""
         if self._case.is_of_restart:
             return f"{self.text}, and the next restart finds something lost ({fields})"
-        if self.is_after or self.is_answered:
+        if self.is_over:
             return f"{self.text}, and the step is lost in part or whole ({fields})"
         return f"{self.text}, and leaves neither the whole step nor none of it ({fields})"
 
@@ -248,9 +295,13 @@ def _is_held(error: Exception) -> bool:
 
 
 def _diverge(
-    driver: SessionDriver, case: OverlapCase, text: str, found: tuple[FieldDiff, ...]
+    driver: SessionDriver,
+    case: OverlapCase,
+    text: str,
+    found: tuple[FieldDiff, ...],
+    half: State | None = None,
 ) -> None:
-    order = ClosestOrder((*case.steps, *(case.then if case.fault == CRASH else ())), found)
+    order = ClosestOrder((*case.steps, *(case.then if case.fault == CRASH else ())), found, half)
     driver.loop.scheduler.end(AbortReason(AbortKind.RAISED, text, "not atomic", data=order))
 
 

@@ -5,21 +5,24 @@ from __future__ import annotations
 import asyncio
 import gc
 from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import takewhile
 from typing import Any, TypeVar, cast
 
-from .....harness.adapter import AnyAdapter, NondeterministicStep
+from .....harness.adapter import AnyAdapter, NondeterministicStep, StepRefused
+from .....harness.event_loop.frames import IN_PYTHON
 from .....harness.event_loop.intercepting import intercepting
 from .....harness.event_loop.loop import SimulatedLoop
 from .....harness.event_loop.moments import StepMoments
 from .....harness.event_loop.schedule import Schedule
 from .....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser, PendingEvent
-from .....harness.event_loop.sessions import LATE, SessionDriver
+from .....harness.event_loop.sessions import LATE, SessionDriver, StepBlocked
 from .....harness.event_loop.set_order import hash_by_number
 from .....language.instance import Instance
 from .....language.ir.nodes import Kind
+from .....language.values.core import State
 from .....language.values.labels import Label
 from .....support.limits import Deadline
 from .....support.processes import ProcessPool
@@ -43,10 +46,14 @@ _TURNS = 100_000  # of one run
 
 @dataclass(frozen=True)
 class ClosestOrder:
-    """The order of the steps that comes nearest to what the code did, and the differences."""
+    """The order of the steps that comes nearest to what the code did, and the differences.
+
+    `half` is the code's state in the spec's values, if it is half a step that a retry completes.
+    """
 
     order: tuple[Label, ...] = ()
     differences: tuple[FieldDiff, ...] = ()
+    half: State | None = None
 
 
 @dataclass
@@ -96,7 +103,8 @@ class CaseRunner:
             not_controlled(loop, error)
         loop.scheduler.fault_free = True
         await loop.idle()
-        await driver.close()
+        with suppress(*[Exception] * bool(case.fault)):  # it may not expect what a fault has left
+            await driver.close()
 
     def _ran(
         self, case: OverlapCase, work: Callable[[SessionDriver], Awaitable[T]]
@@ -110,6 +118,8 @@ class CaseRunner:
         program = partial(self._in_session, case, keep)
         ending = run(program, DelayChooser(Schedule.fixed()), patience=_TURNS, limit=_RUN).ending
         gc.collect(0)
+        if ending is not None and _is_ours(ending):
+            raise RuntimeError(ending.text)
         return next(iter(found), None), ending
 
     def _each(
@@ -266,6 +276,13 @@ def lane_name(lanes: Sequence[Sequence[Label]], number: int) -> str:
     if names[number] and names.count(names[number]) == 1:
         return names[number]
     return f"{names[number] or lanes[number][0].action}#{number + 1}"
+
+
+def _is_ours(ending: AbortReason) -> bool:
+    """True for an exception in the test itself, which must not be laid to the code."""
+    is_driver = ending.text.startswith((CaseRunner.__name__, "it raised"))
+    is_refusal = ending.exception in (StepRefused.__name__, StepBlocked.__name__)
+    return is_driver and ending.signature.endswith(IN_PYTHON) and not is_refusal
 
 
 def _loop() -> SimulatedLoop:

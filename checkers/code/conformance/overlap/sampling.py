@@ -132,15 +132,18 @@ class OverlapSampler:
 
         Those are left out whose first step is of a kind that is, by then, in `without`.
         """
-        found = sorted(islice(self._pairs(), _PAIRS), key=lambda one: one[1].state)
-        close, apart = (
-            iter(spread(((x.kinds, x) for near, x in found if near is wanted), self._chance))
-            for wanted in (True, False)
+        tiers: list[dict[Hashable, list[tuple[Hashable, _Choice]]]] = [{}, {}, {}]
+        for tier, choice in sorted(islice(self._pairs(), _PAIRS), key=lambda one: one[1].state):
+            actions = tuple(label.action for (label,) in choice.lanes)
+            tiers[tier].setdefault(actions, []).append((choice.kinds, choice))
+        first, second, third = (
+            _in_turn(spread(some, self._chance) for some in tier.values()) for tier in tiers
         )
-        for some in zip_longest(*[close] * 7, apart):
+        for some in zip_longest(*[first] * 5, *[second] * 2, third):
             yield from (self._followed(x) for x in some if x and x.kinds[0] not in without)
 
-    def _pairs(self) -> Iterator[tuple[bool, _Choice]]:
+    def _pairs(self) -> Iterator[tuple[int, _Choice]]:
+        """Pairs with their rank: 0 if their order matters, 1 if they may share a node, else 2."""
         kinds: dict[Hashable, int] = {}
         near, far = self._states[:_WIDTH], self._states[_WIDTH:]
         for state in (*near, *self._chance.sample(far, len(far))):
@@ -161,7 +164,7 @@ class OverlapSampler:
                     lanes = (first.label,), (second.label,)
                     both = (first.label.action, first.changes), kind
                     numbers = tuple(kinds.setdefault(one, len(kinds)) for one in both)
-                    yield together or not commute, _Choice(state, lanes, (), numbers)
+                    yield commute * (2 - together), _Choice(state, lanes, (), numbers)
 
     def _can_meet(self, first: _Edge, second: _Edge, *, is_later: bool) -> bool:
         """True if the second step can begin within the first."""
@@ -301,4 +304,8 @@ def spread(found: Iterable[tuple[Hashable, T]], chance: Random) -> list[T]:
     for kind, item in found:
         kinds.setdefault(kind, []).append(item)
     mixed = ([first, *chance.sample(rest, len(rest))] for first, *rest in kinds.values())
-    return [one for each in zip_longest(*mixed) for one in each if one is not None]
+    return list(_in_turn(mixed))
+
+
+def _in_turn(lists: Iterable[Sequence[T]]) -> Iterator[T]:
+    return (one for each in zip_longest(*lists) for one in each if one is not None)
