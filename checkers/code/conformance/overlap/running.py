@@ -34,6 +34,7 @@ from .....traces.differences import state_differences
 from .....traces.display.events import SYSTEM
 from .....traces.formatting import show, step_text
 from .....traces.partial_states import Named
+from .....traces.trace import Trace
 from ...interleaving import Interleaving, interleave
 from ..graph import SpecGraph
 from ..result import DivergenceGroup, OverlapCoverage
@@ -159,6 +160,17 @@ class OverlapTester(CaseRunner):
                 return found
             self.cases = [one for one in self.cases if one.actions != case.actions]
         return Interleaving()
+
+    def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
+        """A step that the adapter now keeps from a node that is starting is no failure."""
+        found, group = super().repeated(trace)
+        (case,) = self.cases
+        if group is None or case.strict or not case.is_of_restart:
+            return found, group
+        (meetings,) = self._each(self._meetings, [case], 1, NO_DEADLINE)
+        if any(one.is_shown for _, one in meetings if one.moment == case.moment):
+            return found, group
+        return Interleaving(schedules=1, different=1), None
 
     def _coverage(
         self, found: Interleaving, ran: Sequence[OverlapCase], left_out: Sequence[OverlapCase]

@@ -12,10 +12,11 @@ from quorate.checkers.code.conformance.overlap import CrashTester, OverlapTester
 from quorate.checkers.specs.explorer.queries.graph import graph_of
 from quorate.language.instance import instantiate
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
+from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.imports import forgetting
 
-__all__ = ["intercepted_once"]
+__all__ = ["intercepted_once", "own_imports", "quorate"]
 
 
 @pytest.fixture(scope="module")
@@ -88,3 +89,123 @@ def test_a_cancelled_request_does_all_or_nothing(tested, server, reason):
     coverage, group = tested(server, cancellable=True)
     assert coverage.cancellations > 0
     assert reason in group.first.reason if reason else group is None
+
+
+SLOT = """
+import asyncio
+from contextlib import asynccontextmanager
+from quorate.harness import Control, StepRefused
+from quorate.language import Spec, crash, invariant, request, require, restart
+
+class Slot(Spec):
+    data: int = 0
+    valid: bool = False
+    seen: int = 1
+    up: bool = True
+
+    @request
+    def store(self) -> None:
+        require(self.up)
+        self.data, self.valid = 1, True
+
+    @request
+    def read(self) -> None:
+        require(self.up)
+        self.seen = self.data if self.valid else 1
+
+    @crash
+    def fail(self) -> None:
+        require(self.up)
+        self.up = False
+
+    @restart
+    def recover(self) -> None:
+        require(not self.up)
+        self.up = True
+
+    @invariant
+    def nothing_false_is_read(self) -> bool:
+        return self.seen == 1 and self.data <= 1 and self.valid <= 1
+
+class Disk:
+    def __init__(self):
+        self.rows, self.lock = {"data": 0, "valid": False, "seen": 1}, asyncio.Lock()
+
+    @asynccontextmanager
+    async def transaction(self):
+        async with self.lock:
+            yield (writes := {})
+            await asyncio.sleep(0.001)
+            self.rows.update(writes)
+
+class Server:
+    def __init__(self, disk, order):
+        self.disk, self.order, self.rows = disk, order, None
+
+    async def recover(self):
+        async with self.disk.transaction():
+            pass
+        self.rows = self.disk.rows
+
+    async def store(self):
+        for key in self.order:
+            async with self.disk.transaction() as writes:
+                await asyncio.sleep(0.001)
+                writes[key] = True if key == "valid" else 1
+
+    async def read(self):
+        self.rows["seen"] = self.rows["data"] if self.rows["valid"] else 1
+
+class DataFirst:
+    control, order, is_early = Control.SCHEDULED, ("data", "valid"), False
+
+    def start(self, parameters, flaws):
+        return type(self)()
+
+    async def begin(self, initial):
+        self.disk = Disk()
+        await self.recover()
+
+    async def recover(self):
+        self.server, self.up = Server(self.disk, self.order), self.is_early
+        await self.server.recover()
+        self.up = True
+
+    async def apply(self, label, before, after):
+        if label.action == "fail":
+            self.up = False
+        elif label.action == "recover":
+            await self.recover()
+        else:
+            await getattr(self.server, label.action)()
+
+    def project(self):
+        return {**self.disk.rows, "up": self.up}
+
+    def close(self): ...
+
+class FlagFirst(DataFirst):
+    order = "valid", "data"
+
+class UpAtOnce(DataFirst):
+    is_early = True
+"""
+
+
+@pytest.mark.parametrize(
+    ("name", "stage", "status", "words"),
+    [
+        ("DataFirst", "crashes", 0, "doubt: a crash can leave half a step"),
+        ("FlagFirst", "crashes", 1, "neither the whole step nor none of it"),
+        ("DataFirst", "overlaps", 0, "conforms"),
+        ("UpAtOnce", "overlaps", 1, "recover() and read() overlap"),
+    ],
+)
+def test_half_a_step_and_a_node_that_is_starting(quorate, name, stage, status, words):
+    Path("slot.py").write_text(SLOT)
+    options = "--against", f"slot.py:{name}", "--stages", stage, "--schedules", 40
+    ran = quorate("conform", "slot.py", *options)
+    assert (ran.status, words in ran.out) == (status, True), ran.out
+    if status:
+        assert quorate("replay", "quorate-traces", "--against", f"slot.py:{name}").status == 1
+        assert quorate("replay", "quorate-traces", "--against", "slot.py:DataFirst").status == 0
