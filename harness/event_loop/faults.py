@@ -95,6 +95,7 @@ class FaultTargets:
         for one in sockets:
             self._loop._remove_reader(one.fileno())
             self._loop._remove_writer(one.fileno())
+            one.last_fd = one.fileno()
             Context().run(one.close)
 
     def started(self, task: Any, context: Context | None) -> None:

@@ -60,6 +60,8 @@ class DeterministicTask(asyncio.Task[Any]):
     label: str
     number: int = 0
     group: TaskGroup | None = None
+    has_parent: bool = True
+    """False if a callback has started it, and not a task."""
 
     def __hash__(self) -> int:
         return self.number
@@ -274,6 +276,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         function = function_name(getattr(coro, "__qualname__", "task"))
         task.number = self._made = self._made + 1
         task.label = self.scheduler.numbered(f"{function}#")
+        task.has_parent = asyncio.current_task(self) is not None
         options["name"] = options.get("name") or f"Task-{task.number}"
         DeterministicTask.__init__(task, self.faults.hosted(coro, task.label), loop=self, **options)
         self.adopt(task)

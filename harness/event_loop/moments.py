@@ -18,9 +18,10 @@ _LOCKS = asyncio.Lock, asyncio.Semaphore, asyncio.Condition
 
 
 class StepMoments:
-    """Counts the moments of a step from 1, and tells of each between two turns of the loop.
+    """Counts the moments of a step from 1, and tells of each while no task runs.
 
-    A moment is one at which a task has just reached an await, or is about to go on from one.
+    A moment is one at which a task has just reached an await, or is about to go on from one. It
+    `is_within_turn` if it lies between two tasks that go on in the same turn of the loop.
     """
 
     def __init__(self, loop: SimulatedLoop, tell: Callable[[int], None]) -> None:
@@ -29,13 +30,15 @@ class StepMoments:
         self._timers = {id(one): one for one in loop._scheduled}
         self._sockets = {*loop.network.open}
         self._woken: dict[Any, None] = {}
-        self._has_run, self._count = False, 0
+        self._count, self.is_within_turn = 0, False
+        self.has_run = False
+        """True if a task has run since the last moment."""
         self.others: set[object] = {asyncio.current_task()}
         """The tasks that are no part of the step."""
 
     def begin(self) -> None:
         """Start counting. The step's first task calls it."""
-        self._has_run, self._loop.before_turn = True, self._before_turn
+        self.has_run, self._loop.before_turn = True, self._before_turn
 
     def end(self) -> None:
         """Stop counting."""
@@ -46,13 +49,25 @@ class StepMoments:
             self._outer()
         due = dict.fromkeys(self._due())
         self._woken |= due
-        if due or self._has_run:
-            self._has_run, self._count = bool(due), self._count + 1
-            self._tell(self._count)
+        if due or self.has_run:
+            self._reach(is_within_turn=False)
+            self.has_run = bool(due)
+        ready = self._loop._ready
+        turns = [at for at, one in enumerate(ready) if _task_of(one) in due]
+        for at in reversed(turns[1:]):
+            ready.insert(at, asyncio.Handle(self._within_turn, (), self._loop))
+
+    def _within_turn(self) -> None:
+        if self._loop.before_turn == self._before_turn:
+            self._reach(is_within_turn=True)
+
+    def _reach(self, *, is_within_turn: bool) -> None:
+        self._count, self.is_within_turn = self._count + 1, is_within_turn
+        self._tell(self._count)
 
     def _due(self) -> Iterator[Any]:
-        tasks = (getattr(one._callback, "__self__", None) for one in self._loop._ready)
-        return (one for one in tasks if isinstance(one, asyncio.Task) and one not in self.others)
+        tasks = map(_task_of, self._loop._ready)
+        return (one for one in tasks if one is not None and one not in self.others)
 
     def working(self) -> list[Any]:
         """The tasks that the step has started or woken, and that are not yet done with it."""
@@ -60,6 +75,10 @@ class StepMoments:
         alive = (one for one in self._loop.tasks if not one.done() and one not in self.others)
         woken = (one for one in alive if one not in idle or one in self._woken)
         return [one for one in woken if one in due or _places(one) != idle.get(one)]
+
+    def is_serving(self, task: Any) -> bool:
+        """True for a task that is older than the step, or that a connection has started."""
+        return task in self._idle or not task.has_parent
 
     def stacks(self) -> list[list[Line]]:
         """The lines of the program and its libraries at which each working task waits."""
@@ -70,10 +89,11 @@ class StepMoments:
         """Stop the working tasks as `kill -9` does: no `finally` runs, no job and no timer.
 
         To those who wait for them they look cancelled, and their locks and new sockets are free.
+        Within a turn, the jobs that were handed to threads win the race with the crash.
         """
         loop, tasks = self._loop, self.working()
         for handle in loop._ready:
-            if getattr(handle._callback, "__self__", None) in tasks:
+            if _task_of(handle) in tasks:
                 handle.cancel()
         for timer in list[Any](loop._scheduled):
             is_sleep = getattr(timer._callback, "__module__", "") == "asyncio.futures"
@@ -81,7 +101,8 @@ class StepMoments:
                 timer.cancel()
         loop.faults.close([one for fd, one in loop.network.open.items() if fd not in self._sockets])
         for task in tasks:
-            loop.threads.dropped.add(task.label)
+            if not self.is_within_turn:
+                loop.threads.dropped.add(task.label)
             if (awaited := task._fut_waiter) is not None:
                 for callback, _ in awaited._callbacks or ():
                     if getattr(callback, "__self__", None) is task:
@@ -98,6 +119,11 @@ class StepMoments:
                     lock.release()
         loop.killed += tasks
         loop._asyncgens.clear()  # some are theirs, and must not be wound up
+
+
+def _task_of(handle: Any) -> Any:
+    owner = getattr(handle._callback, "__self__", None)
+    return owner if isinstance(owner, asyncio.Task) else None
 
 
 def _places(task: Any) -> list[tuple[object, int]]:

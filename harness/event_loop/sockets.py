@@ -96,6 +96,7 @@ class SimulatedSocket(socket.socket):
 
     def _real_close(self, *_: Any) -> None:
         if here.scheduler is self._end.network.scheduler:
+            self._end.last_fd = -1
             self._end.close()
 
     __del__ = _real_close
@@ -132,6 +133,8 @@ class SocketEndpoint:
         self._timeout = socket.getdefaulttimeout()
         self._options: dict[tuple[int, int], Any] = {}
         self._fd = network.fds = network.fds + 1
+        self.last_fd = -1
+        """The number of a socket that a crash has closed, until the program closes it too."""
         network.open[self._fd] = self
 
     def socket(self) -> Any:
@@ -438,7 +441,7 @@ class SocketEndpoint:
 
     def fileno(self) -> int:
         """A number that only the scheduler knows."""
-        return self._fd
+        return max(self._fd, self.last_fd)
 
     def settimeout(self, value: float | None, /) -> None:
         """Set the virtual time for which a call blocks."""

@@ -112,9 +112,12 @@ class CrashTester(CaseRunner):
         return Interleaving(schedules=1, different=1, omissions=(doubt,)), None
 
     def prepare(self, trace: Trace) -> None:
-        """Also learn whose the variables are, from the code as it is now."""
+        """Also learn whose the variables are and where faults may strike, in the present code."""
         super().prepare(trace)
         self._probe = self._each(self._probed, self.cases, 1, NO_DEADLINE)[0] or StepProbe()
+        (case,) = self.cases
+        later = (one.number for one in self._probe.moments if one.number >= case.moment > 0)
+        self.cases = [replace(case, moment=next(later, 0))]
 
     def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
         fault = step_text(case.then[0]) if case.fault == CRASH else "a cancellation"

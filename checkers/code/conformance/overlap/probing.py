@@ -13,7 +13,7 @@ import sys
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import contextmanager, suppress
-from copy import deepcopy
+from copy import copy, deepcopy
 from dataclasses import dataclass, field
 from functools import cache
 from types import CodeType, FrameType
@@ -78,20 +78,25 @@ class StepProber:
     restored: Collection[str] = ()
     _moments: list[StepMoment] = field(default_factory=list)
     _waiting: list[list[list[object]]] = field(default_factory=list)
+    _servers: list[list[list[object]]] = field(default_factory=list)
     _holdings: list[dict[int, tuple[int, object]]] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         self._lone = LoneStep(self.driver, self.step, self._note)
 
     def _note(self, number: int) -> None:
-        stacks, last = self._lone.moments.stacks(), self._moments[-1:]
+        moments = self._lone.moments
+        stacks, last = moments.stacks(), self._moments[-1:]
         awaits = tuple(innermost_line(one[: at + 1]) for one in stacks for at in range(len(one)))
         if len(self._moments) < _MOST and [x.awaits for x in self._moments].count(awaits) < _VISITS:
             is_same = [(x.number + 1, x.awaits) for x in last] == [(number, awaits)]
-            is_repeat = is_same and " timer " in self.driver.loop.scheduler.last
+            is_timer = " timer " in self.driver.loop.scheduler.last
+            is_repeat = is_same and is_timer and not moments.has_run
             self._moments.append(StepMoment(number, awaits, self._lone.is_answered, is_repeat))
             session = self.driver.session
             self._waiting.append([_owners((f for f, _ in one), session) for one in stacks])
+            tasks = zip(moments.working(), self._waiting[-1], strict=True)
+            self._servers.append([one for task, one in tasks if one and moments.is_serving(task)])
             if self.step.label.kind in BY_ENVIRONMENT:
                 self._holdings.append(_held_by(session))
                 shown = _projected(session)
@@ -118,7 +123,7 @@ class StepProber:
         driver, own, recovery = self.driver, _CallWatcher(self.driver), _CallWatcher(self.driver)
         with own.watching(lambda: self._lone.task):
             await self._lone.run()
-        mine = set(own.ran)
+        mine, alive = set(own.ran), set[int]()
         if case.is_of_restart:
             return StepProbe(tuple(self._moments))
         if case.fault == CRASH:
@@ -128,15 +133,22 @@ class StepProber:
                     await driver.step(*step)
             gone, is_named = _let_go(before, _held_by(driver.session)), _is_named(case)
             mine &= gone or (recovery.called or mine if is_named else set())
+            alive = before.keys() - gone if gone else alive
             if not mine:
                 return StepProbe() if is_named and not own.ran.keys() & before.keys() else None
         classes = {type(own.ran[one]) for one in mine} - {CodeType}
         moments = []
-        for moment, stacks in zip(self._moments, self._waiting, strict=True):
+        for moment, stacks, servers in zip(
+            self._moments, self._waiting, self._servers, strict=True
+        ):
             callees = {type(one) for stack in stacks for one in _below(stack, mine)}
-            if not callees & classes:  # else it waits in the code of a peer, which lives on
+            # A peer lives on, and so does a service with a task of its own: neither may be killed.
+            others = (one[0] for one in servers if mine.isdisjoint(map(id, one)))
+            if not callees & classes and not any(
+                id(x) in alive or type(x) in classes for x in others
+            ):
                 moments.append(moment._replace(callees=_names(callees)))
-        return StepProbe(tuple(moments), _names(classes), *own.outside(mine))
+        return StepProbe(tuple(moments), _names(classes), *await own.outside(mine))
 
 
 def _is_named(case: OverlapCase) -> bool:
@@ -158,13 +170,21 @@ class _CallWatcher:
     """A profile function. It notes the objects whose methods run, and what changes meanwhile."""
 
     def __init__(self, driver: SessionDriver) -> None:
-        self._session = driver.session
+        self._driver, self._session = driver, driver.session
         self.ran: dict[int, object] = {}
         self.called: set[int] = set()
         """The objects with coroutines that the session calls itself."""
         self._stretches: list[tuple[frozenset[int] | None, set[str]]] = []
         self._within: frozenset[int] | None = None  # the objects that `apply` is in, while it runs
-        self._shown: Named = {}
+        self._can_project = bool(_projected(self._session))
+        self._first = self._shown = self._look()
+
+    def _look(self) -> Named:
+        """The state. If `project` has to wait, the session's own attributes stand in for it."""
+        if self._can_project:
+            return _projected(self._session)
+        own = getattr(self._session, "__dict__", {}).items()
+        return {name: copy(one) if isinstance(one, _CONTAINERS) else one for name, one in own}
 
     @contextmanager
     def watching(self, task: Callable[[], object]) -> Iterator[None]:
@@ -181,7 +201,7 @@ class _CallWatcher:
                 is_applying = bool(frames) and asyncio.current_task() is task()
                 self._enter(frozenset(map(id, owners)) if is_applying else None)
 
-        outer, self._shown = sys.getprofile(), _projected(self._session) or self._shown
+        outer, self._shown = sys.getprofile(), self._look() or self._shown
         sys.setprofile(profile)
         try:
             yield
@@ -191,21 +211,33 @@ class _CallWatcher:
 
     def _enter(self, within: frozenset[int] | None) -> None:
         if within != self._within:
-            shown = _projected(self._session) or self._shown
+            shown = self._look() or self._shown
             changed = {name for name, value in shown.items() if value != self._shown.get(name)}
             self._stretches.append((self._within, changed))
             self._within, self._shown = within, shown
 
-    def outside(self, mine: set[int]) -> tuple[frozenset[str], frozenset[str]]:
+    async def outside(self, mine: set[int]) -> tuple[frozenset[str], frozenset[str]]:
         """The variables that changed only before these objects were called, and only after."""
         before, inside, after, has_entered = set[str](), set[str](), set[str](), False
         for at, (within, changed) in enumerate(self._stretches):
             is_inside = bool(at) if within is None else bool(within & mine)
             has_entered |= is_inside
             (inside if is_inside else after if has_entered else before).update(changed)
-        if not inside:  # the session does the work itself
+        if not (inside if self._can_project else has_entered):  # the session does the work itself
             return frozenset(), frozenset()
-        return frozenset(before - inside), frozenset(after - inside)
+        return await self._variables(before - inside), await self._variables(after - inside)
+
+    async def _variables(self, names: set[str]) -> frozenset[str]:
+        """The variables behind names of `_look`: those that change with the attributes."""
+        if self._can_project:
+            return frozenset(names)
+        own, shown = getattr(self._session, "__dict__", {}), await self._driver.shown()
+        now, other = dict(own), shown
+        own.update({name: self._first[name] for name in names & self._first.keys()})
+        with suppress(Exception):
+            other = await self._driver.shown()
+        own.update(now)
+        return frozenset(name for name, value in shown.items() if value != other.get(name))
 
 
 def _projected(session: Any) -> Named:

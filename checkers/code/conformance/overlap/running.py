@@ -374,7 +374,7 @@ class OverlapTester(CaseRunner):
 
         agrees, shown = await until(driver, explains)
         if not agrees:
-            if not self._is_dropped(case, calls, shown):
+            if not self._is_dropped(case, driver, calls[-1], shown):
                 self._diverge(case, driver, calls, shown)
             return
         if is_done and is_passive(self.instance.ir):
@@ -394,9 +394,12 @@ class OverlapTester(CaseRunner):
             if not agrees:
                 self._diverge(case, driver, calls, shown, history[len(calls) + 1 :])
 
-    def _is_dropped(self, case: OverlapCase, calls: list[ObservedCall], shown: Named) -> bool:
-        """True if a node that was still starting has dropped a message or a request."""
-        if not case.is_of_restart or calls[-1].result not in (None, REFUSED):
+    def _is_dropped(
+        self, case: OverlapCase, driver: SessionDriver, call: ObservedCall, shown: Named
+    ) -> bool:
+        """True if a node that was still starting has dropped a step, and has not answered it."""
+        is_silent = call.result is None and not is_answer(driver, case.steps[-1], None)
+        if not case.is_of_restart or not (is_silent or call.result is REFUSED):
             return False
         judge = AtomicityJudge(self.instance, case.steps[-1], case.messages)
         started = self._paths.ends(case.states[-1], case.steps[:1])

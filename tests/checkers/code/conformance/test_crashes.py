@@ -48,6 +48,18 @@ def test_right_code_survives_a_crash_at_each_await(tested, server, disk):
     assert (coverage.crashes >= 10, coverage.omissions) == (True, ())
 
 
+@pytest.mark.parametrize(("server", "disk"), [("Listens", "SlowToWrite"), ("Right", "WithAWorker")])
+def test_a_crash_leaves_listeners_closable_and_other_services_running(tested, server, disk):
+    coverage, group = tested(server, disk)
+    assert group is None, group.first.reason
+    assert (coverage.crashes >= 10, coverage.omissions) == (True, ())
+
+
+@pytest.mark.parametrize(("server", "is_right"), [("Right", True), ("SendsFirst", False)])
+def test_an_adapter_whose_project_waits_may_keep_count(tested, server, is_right):
+    assert (tested(server, waits=True)[1] is None) == is_right
+
+
 @pytest.mark.parametrize("server", ["Right", *when_deep("Worker")])
 def test_right_code_has_no_race(tested, server):
     coverage, group = tested(server, "InAThread", tester=OverlapTester)
@@ -60,6 +72,9 @@ def test_right_code_has_no_race(tested, server):
     [
         ("TwoWrites", "SlowToAnswer", "neither the whole step nor none of it"),
         ("TwoWritesInAWorker", "SlowToWrite", "neither the whole step nor none of it"),
+        ("WritesInALoop", "SlowToWrite", "neither the whole step nor none of it"),
+        ("WritesSideBySide", "SlowToAnswer", "neither the whole step nor none of it"),
+        ("WritesSideBySide", "InAThread", "neither the whole step nor none of it"),
         ("UndoesInFinally", "SlowToWrite", "neither the whole step nor none of it"),
         ("SendsFirst", "InAThread", "comes within pay(server1)"),
         ("ReceiptFirst", "SlowToWrite", "receipts"),
@@ -189,6 +204,18 @@ class FlagFirst(DataFirst):
 
 class UpAtOnce(DataFirst):
     is_early = True
+
+class AnswersInVain(DataFirst):
+    async def recover(self):
+        self.server, self.up = Server(self.disk, ()), True
+        await self.server.recover()
+        self.server.order = self.order
+
+    async def apply(self, label, before, after):
+        if label.action in ("store", "read") and not self.up:
+            raise StepRefused("it is down")
+        if label.action != "read" or self.server.rows:
+            await super().apply(label, before, after)
 """
 
 
@@ -198,6 +225,7 @@ class UpAtOnce(DataFirst):
         ("DataFirst", "crashes", 0, "doubt: a crash can leave half a step"),
         ("FlagFirst", "crashes", 1, "neither the whole step nor none of it"),
         ("DataFirst", "overlaps", 0, "conforms"),
+        ("AnswersInVain", "overlaps", 1, "recover() and store() overlap"),
         ("UpAtOnce", "overlaps", 1, "recover() and read() overlap"),
     ],
 )

@@ -29,6 +29,29 @@ class InAThread(SlowToWrite):
         await asyncio.to_thread(self.data.update, changes)
 
 
+class WithAWorker(SlowToWrite):
+    """It outlives the servers. Its own task writes key by key, and a load waits for that."""
+
+    task = None
+
+    async def load(self):
+        if self.task is None:
+            self.jobs, self.task = asyncio.Queue(), asyncio.create_task(self.work())
+        await self.jobs.join()
+        return dict(self.data)
+
+    async def write(self, **changes):
+        self.jobs.put_nowait(changes)
+        await self.jobs.join()
+
+    async def work(self):
+        while True:
+            for key, value in (await self.jobs.get()).items():
+                await asyncio.sleep(0.001)
+                self.data[key] = value
+            self.jobs.task_done()
+
+
 class Right:
     def __init__(self, disk, send, receipt):
         self.disk, self.send, self.receipt = disk, send, receipt
@@ -37,6 +60,8 @@ class Right:
     async def start(self):
         async with self.lock:
             self.book = await self.disk.load()
+
+    def stop(self): ...
 
     async def save(self, **changes):
         await self.disk.write(**changes)
@@ -76,6 +101,19 @@ class Worker(Right):
         await done
 
 
+class Listens(Right):
+    listener = None
+
+    async def start(self):
+        await super().start()
+        self.listener = await asyncio.start_server(print, "127.0.0.1", 0)
+        await asyncio.sleep(0.001)
+
+    def stop(self):
+        if self.listener:
+            self.listener.close()
+
+
 class Journal(Right):
     """It writes twice, and its recovery completes a payment."""
 
@@ -96,6 +134,19 @@ class TwoWrites(Journal):
 
 class TwoWritesInAWorker(Worker):
     enter = Journal.enter
+
+
+class WritesInALoop(Right):
+    async def enter(self, number):
+        for key in ("debit", "credit"):
+            await self.save(**{key: number})
+        self.send(number)
+
+
+class WritesSideBySide(Right):
+    async def enter(self, number):
+        await asyncio.gather(self.save(debit=number), self.save(credit=number))
+        self.send(number)
 
 
 class UndoesInFinally(Right):

@@ -1,5 +1,6 @@
 """An adapter that shows a server's memory while it is up, and counts requests and answers."""
 
+import asyncio
 from functools import partial
 
 from ledger import Note
@@ -11,6 +12,7 @@ class Session:
     def __init__(self, server, disk):
         self.make, self.make_disk = server, disk
         self.servers, self.network, self.receipts = {}, set(), set()
+        self.made = {}
         self.asked = self.answered = self.crashes = 0
 
     async def begin(self, initial):
@@ -22,7 +24,7 @@ class Session:
         def send(number):
             self.network.add(Note(node, number))
 
-        server = self.make(self.disks[node], send, partial(self.receipt, node))
+        server = self.made[node] = self.make(self.disks[node], send, partial(self.receipt, node))
         await server.start()
         self.servers[node] = server
 
@@ -47,6 +49,7 @@ class Session:
                 await server.note(message.number)
             case "crash_node", {"node": node}:
                 self.crashes += 1
+                self.made[node].stop()
                 del self.servers[node]
             case "restart_node", {"node": node}:
                 await self.boot(node)
@@ -62,11 +65,18 @@ class Session:
     def close(self): ...
 
 
+class WaitsToProject(Session):
+    async def project(self):
+        await asyncio.sleep(0)
+        return super().project()
+
+
 class Adapter:
     control, concurrent = Control.SCHEDULED, True
 
-    def __init__(self, server, disk, *, cancellable=False):
+    def __init__(self, server, disk, *, cancellable=False, waits=False):
+        self.session = WaitsToProject if waits else Session
         self.server, self.disk, self.cancellable = server, disk, cancellable
 
     def start(self, parameters, flaws):
-        return Session(self.server, self.disk)
+        return self.session(self.server, self.disk)
