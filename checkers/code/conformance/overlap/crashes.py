@@ -18,6 +18,7 @@ from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import SessionDriver, StepBlocked
 from .....harness.lockstep.session_run import BY_ENVIRONMENT
 from .....harness.user_errors import error_line, raised_by_code
+from .....language.ir.nodes import Kind
 from .....language.values.core import State
 from .....support.limits import NO_DEADLINE, Deadline
 from .....support.omissions import Omission, OmissionKind
@@ -36,6 +37,7 @@ from .sampling import OverlapSampler
 
 CRASHES = 1200
 """The default number of crashes, roughly: a step is chosen for each three."""
+_MARGIN = 1e-4  # virtual seconds
 
 
 class _FaultRun(NamedTuple):
@@ -150,6 +152,8 @@ class CrashTester(CaseRunner):
         scheduler.fault_free = False
         strike = _Strike(driver, step, case)
         await strike.run()
+        while case.fault == CANCEL and await driver.next_timer(self._probe.ends + _MARGIN):
+            pass  # Work that is shielded from the cancellation takes its usual time.
         if case.is_of_restart:
             for crash in then[:-1]:
                 with suppress(NondeterministicStep):  # to the adapter, it may still be down
@@ -168,7 +172,18 @@ class CrashTester(CaseRunner):
         if not agrees:
             found, half = judge(shown), None if strike.is_over else self._half(case, shown)
             return _diverge(driver, case, strike.unexplained(fields_of(found)), found, half)
-        if case.fault == CANCEL and then:
+        if case.fault == CANCEL and then and then[0].label.kind is Kind.CRASH:
+            for one in then:
+                await self._next(driver, one)
+            kept = {name: shown[name] for name in self._durable(case) if name in shown}
+            agrees, shown = await until(driver, lambda shown: not state_differences(kept, shown))
+            if not agrees:
+                found = state_differences(kept, shown)
+                text = (
+                    f"{strike.text}, and then {step_text(case.then[0])} changes {fields_of(found)}"
+                )
+                _diverge(driver, case, text, found)
+        elif case.fault == CANCEL and then:
             try:
                 await driver.step(*then[0], expected=then[0].before)
             except StepBlocked as blocked:
@@ -177,6 +192,12 @@ class CrashTester(CaseRunner):
             except StepRefused:
                 pass
         return None
+
+    def _durable(self, case: OverlapCase) -> list[str]:
+        """The variables that a step changes, and the recovery neither after it nor without it."""
+        step, *then = self._paths.lane(case.states[-1], (*case.steps, *case.then))
+        recoveries = *then, *self._paths.lane(case.states[-1], case.then)
+        return sorted(step.changes.difference(*(one.changes for one in recoveries)))
 
     def _half(self, case: OverlapCase, shown: Named) -> State | None:
         """The code's state if it has a part of the step, and a retry in the spec completes that."""

@@ -57,13 +57,14 @@ class StepProbe:
     """The moments of a step. For a crash, `classes` are those of the node's objects.
 
     The adapter, or a client's code, changes the variables `given` before it calls the node, and the
-    `answers` afterwards.
+    `answers` afterwards. The step is over at the virtual time `ends`.
     """
 
     moments: tuple[StepMoment, ...] = ()
     classes: frozenset[str] = frozenset()
     given: frozenset[str] = frozenset()
     answers: frozenset[str] = frozenset()
+    ends: float = 0.0
 
 
 @dataclass
@@ -123,7 +124,7 @@ class StepProber:
         driver, own, recovery = self.driver, _CallWatcher(self.driver), _CallWatcher(self.driver)
         with own.watching(lambda: self._lone.task):
             await self._lone.run()
-        mine, alive = set(own.ran), set[int]()
+        mine, alive, ends = set(own.ran), set[int](), driver.loop.scheduler.now
         if case.is_of_restart:
             return StepProbe(tuple(self._moments))
         if case.fault == CRASH:
@@ -148,7 +149,7 @@ class StepProber:
                 id(x) in alive or type(x) in classes for x in others
             ):
                 moments.append(moment._replace(callees=_names(callees)))
-        return StepProbe(tuple(moments), _names(classes), *await own.outside(mine))
+        return StepProbe(tuple(moments), _names(classes), *await own.outside(mine), ends)
 
 
 def _is_named(case: OverlapCase) -> bool:

@@ -276,13 +276,17 @@ class OverlapSampler:
                 yield crash, *islice(restarts, 1)
 
     def cancellations(self, most: int) -> list[OverlapCase]:
-        """Cases of a request, with a further step of its node that is possible either way."""
+        """Cases of a request, with a step or a recovery of its node that is possible either way."""
         found = []
         for state in self._states:
             for step in (x for x in self._working(state) if x.label.kind is Kind.REQUEST):
                 steps = (one for one in self._working(state) if step.node in (one.node, SYSTEM))
                 thens = [[x.label] for x in steps if self._after([step.target], x.label)]
-                for then in thens or [[]]:
+                ways = self._recoveries([state, step.target])
+                for then in (
+                    *(thens or [[]]),
+                    *(x for x in ways if client(x[0]) in (step.node, SYSTEM)),
+                ):
                     kind = step.label.action, step.changes, *(one.action for one in then)
                     found.append((kind, _Choice(state, ((step.label,),), tuple(then))))
         return [self._case(one, CANCEL) for one in spread(found, self._chance)[:most]]

@@ -97,7 +97,13 @@ def test_the_result_does_not_depend_on_the_workers(tested):
 
 @pytest.mark.parametrize(
     ("server", "reason"),
-    [("Right", None), ("Journal", "a cancellation comes within"), ("KeepsTheLock", "is blocked")],
+    [
+        ("Right", None),
+        ("Journal", "a cancellation comes within"),
+        ("KeepsTheLock", "is blocked"),
+        ("ShieldsAll", None),
+        ("MemoryFirst", "and then crash_node(server1) changes"),
+    ],
 )
 def test_a_cancelled_request_does_all_or_nothing(tested, server, reason):
     assert tested(server)[0].cancellations == 0

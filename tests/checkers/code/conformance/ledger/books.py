@@ -195,6 +195,17 @@ class RewritesAtStart(Right):
         await self.disk.write(**self.book)
 
 
+class MemoryFirst(Right):
+    async def save(self, **changes):
+        self.book.update(changes)
+        await self.disk.write(**changes)
+
+
+class ShieldsAll(Journal):
+    async def pay(self):
+        await asyncio.shield(super().pay())
+
+
 class KeepsTheLock(Right):
     async def pay(self):
         await self.lock.acquire()
