@@ -54,7 +54,9 @@ def measured(model: Model, entry: str) -> tuple[float, float]:
     """The steps a second of one round: scheduled, and on plain asyncio."""
     adapter = model.adapter(model.only_implementation())
     explored = explore(build(model, model.instance(entry).parameters, ()), None, None)
-    options = ConformanceOptions(CoverageGoal.EDGES, (), False, 1, None, None, 10, lambda _: None)
+    options = ConformanceOptions(
+        CoverageGoal.EDGES, (), False, None, 1, None, None, 10, lambda _: None
+    )
     tester = TransitionTester(explored, adapter, options, ComparedVariableCounts())
     with strict_awaiting(adapter):
         ours = timed(lambda: tester.drive(NO_DEADLINE))

@@ -32,6 +32,9 @@ RATE_TABLES = ("rates", "choices", "counters", "dependencies", "bounds")
 DEADLOCK = "deadlock"
 """The name under which the absence of deadlocks is asked for among the properties."""
 
+SMALL = 1_000
+"""The number of distinct states that an implementation can be driven through in seconds."""
+
 
 class ManifestError(FileError):
     """A manifest that cannot be used; the message says which file, which entry and why."""
@@ -376,6 +379,28 @@ class Manifest:
             if entry.name == name:
                 return entry
         raise unknown(f"instance of {self.name}", name, [entry.name for entry in self.instances])
+
+    def driven_on(self, code: ImplementationEntry) -> InstanceEntry:
+        """The instance for an implementation that is tested in only one, as with `--cover`.
+
+        That is the one it names, else the largest that is small: of those without flaws that hold
+        and have at most `SMALL` distinct states, the one with the most. Where all are larger, it is
+        the smallest, and where nothing is counted, or there are other `parameters`, the first.
+        """
+        if code.instance or code.parameters:
+            return self.instance(code.instance or self.instances[0].name)
+        usual = [one for one in self.instances if not one.flaws and one.expected == "holds"]
+        usual = [one for one in usual if one.distinct is not None and not one.partial_order]
+        sizes = {one.name: _size(one) for one in usual}
+        small = {name: size for name, size in sizes.items() if size <= SMALL}
+        if small:
+            return self.instance(max(small, key=small.__getitem__))
+        return self.instance(min(sizes, key=sizes.__getitem__, default=self.instances[0].name))
+
+
+def _size(entry: InstanceEntry) -> int:
+    """Estimate the unreduced state count: three symmetric nodes have six permutations."""
+    return (entry.distinct or 0) * (6 if entry.symmetry else 1)
 
 
 def describes_a_model(path: Path) -> bool:

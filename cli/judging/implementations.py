@@ -90,8 +90,7 @@ def code_cases(
         own = [one for one in judged if one.model == manifest.name and one.engine == EXPLORE]
         for code in manifest.implementations if manifest.instances else ():
             if code.fast or slow:
-                entry = manifest.instance(code.instance or manifest.instances[0].name)
-                found.append(ConformanceJob(manifest, entry, code))
+                found.append(ConformanceJob(manifest, manifest.driven_on(code), code))
                 found += _tried(manifest, code, own)
         for lift in manifest.lifts:
             tried = _tried(manifest, ImplementationEntry(lift.name), own)

@@ -262,7 +262,7 @@ def _campaign(
     limits = *asked.limits, STEP_LIMIT
     sample = asked.schedules, asked.seed, asked.selected
     options = ConformanceOptions(
-        cover, flaws, asked.beyond, workers, *limits, progress.say, *sample
+        cover, flaws, asked.beyond, None, workers, *limits, progress.say, *sample
     )
     recording: AbstractContextManager[FunctionRecorder] = nullcontext(FunctionRecorder())
     if not isinstance(adapter, RemoteAdapter):

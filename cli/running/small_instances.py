@@ -57,12 +57,13 @@ class InstanceChooser:
     def listed(self, against: str, flaws: Sequence[str], *, single: bool) -> list[ChosenInstance]:
         """The instances for an implementation, smallest first. See docs/conformance.md.
 
-        With `single`, only the one that its entry names, or else the largest of them.
+        With `single`, only that of `small_instance`.
         """
-        assert self.model.manifest is not None
-        name = against.removesuffix(CORRECT).partition("@")[0]
-        entries = self.model.manifest.implementations
-        code = next((one for one in entries if one.name == name), ImplementationEntry(name))
+        code = _entry(self.model, against)
+        if single:
+            code = ImplementationEntry(
+                code.name, instance=small_instance(self.model, against) or ""
+            )
         candidates = self._candidates(code, flaws)
         self.omissions = {x: OmissionKind.UNDRIVEN_INSTANCE.of(x) for x in map(_name, candidates)}
         if code.instance:
@@ -74,7 +75,6 @@ class InstanceChooser:
         else:
             found = (len(candidates) > 1 and self._small(candidates)) or self._smallest(candidates)
         found.sort(key=lambda one: (one.explored.graph.edges, one.explored.name))
-        found = found[-1:] if single else found
         for one in found:
             del self.omissions[one.explored.name]
         return found
@@ -163,6 +163,20 @@ class InstanceChooser:
             explored = explore(instance, self.max_states, self.time_limit)
         explored = replace(explored, name=_name(settings), is_named=False)
         return ChosenInstance(settings, explored, opinion)
+
+
+def small_instance(model: Model, against: str) -> str | None:
+    """Choose a small default instance; None if the model has no instances."""
+    if model.manifest is None or not model.instances:
+        return None
+    # The parameters that it is driven with in CI belong to an instance that may be large.
+    return model.manifest.driven_on(replace(_entry(model, against), parameters={})).name
+
+
+def _entry(model: Model, against: str) -> ImplementationEntry:
+    assert model.manifest is not None
+    name, entries = against.removesuffix(CORRECT).partition("@")[0], model.manifest.implementations
+    return next((one for one in entries if one.name == name), ImplementationEntry(name))
 
 
 def _name(settings: CheckSettings) -> str:

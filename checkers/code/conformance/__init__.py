@@ -7,14 +7,13 @@ beyond the bounds, and `overlap` crashes nodes inside steps and lets steps overl
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from dataclasses import replace
 
 from ....harness.adapter import Adapter
 from ....language.instance import Instance
 from ....support.errors import UsageError
 from ..stages import CampaignStage, stages_named
-from .campaign import run_campaign
-from .engine import ConformanceOptions, explore
+from .campaign import run
+from .engine import ConformanceOptions
 from .result import Conformance, ConformanceVerdict, CoverageGoal, Divergence, DivergenceGroup
 
 __all__ = [
@@ -71,8 +70,6 @@ def conform(
     limits = max_states, time_limit, step_limit
     selected = tuple(CampaignStage) if stages is None else stages_named(stages)
     options = ConformanceOptions(
-        cover, chosen, beyond, workers, *limits, progress, schedules, seed, selected
+        cover, chosen, beyond, roomy, workers, *limits, progress, schedules, seed, selected
     )
-    progress("exploring")
-    explored = replace(explore(instance, max_states, time_limit), roomy=roomy)
-    return run_campaign([explored], adapter, options).conformance
+    return run(instance, adapter, options)

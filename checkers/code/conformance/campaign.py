@@ -38,7 +38,8 @@ _SHARES = {
     CampaignStage.OVERLAPS: 2,
 }
 """The weights by which the time that is left is divided among the stages that are left."""
-_UNLIMITED = 120.0  # seconds of a search through schedules, if the campaign has no limit
+SECONDS = 120.0
+"""The time of a search through schedules, if the campaign has no limit."""
 _UNPLACED = OmissionKind.UNPLACED_CRASH
 _OF_TIME = OmissionKind.STOPPED, OmissionKind.CUT_RUNS
 
@@ -63,6 +64,13 @@ class CampaignResult:
     conformance: Conformance
     about: ExploredInstance
     instance: Instance
+
+
+def run(instance: Instance, adapter: Adapter, options: ConformanceOptions) -> Conformance:
+    """Run the campaign in one instance. See `conform`."""
+    options.progress("exploring")
+    explored = explore(instance, options.max_states, options.time_limit)
+    return run_campaign([explored], adapter, options).conformance
 
 
 def run_campaign(
@@ -307,7 +315,7 @@ class _Campaign:
         """Give a search on the scheduled loop its part of the time, and its options."""
         options, seconds = self.options, deadline.remaining / parts
         if seconds == math.inf:
-            seconds = 1e9 if options.schedules else _UNLIMITED
+            seconds = 1e9 if options.schedules else SECONDS
 
         def progress(runs: str) -> None:
             options.progress(f"{what}: {runs}")

@@ -44,6 +44,8 @@ class ConformanceOptions:
     cover: CoverageGoal
     flaws: tuple[str, ...]
     beyond: bool
+    larger: Instance | None
+    """The `roomy` of an instance that has none of its own."""
     workers: int
     max_states: int | None
     time_limit: float | None
@@ -96,7 +98,7 @@ class TransitionTester:
         covering = pairs if self.options.cover is CoverageGoal.PATHS else edge_coverage
         self.moves = moves = covering(self.graph)
         trusted = self.adapter.trusted if isinstance(self.adapter, TrustingAdapter) else ()
-        beyond, larger = self.options.beyond, self.explored.roomy
+        beyond, larger = self.options.beyond, self.explored.roomy or self.options.larger
         self.spec = SpecGraph(self.graph, moves, beyond=beyond, trusted=trusted, larger=larger)
         self.done = replace(WalkResults.empty(moves.number), compared=self.compared)
         self.parameters = stored(self.graph.instance.parameters)

@@ -312,6 +312,19 @@ def test_what_a_manifest_cannot_mean_of_code(about: str, problem: str) -> None:
     assert problem in str(error.value)
 
 
+def test_the_largest_small_instance_is_driven(quorate: Quorate) -> None:
+    put(ADAPTER)
+    manifest = load(Path("specs/manifest.toml"))
+    assert manifest.driven_on(manifest.implementations[0]).name == "three"
+    more = "\n".join(
+        f'[[instances]]\nname = "{name}"\nparameters = {{}}\ndistinct = {size}\nprovenance = "x"\n'
+        for name, size in (("small", 999), ("large", 1001))
+    )
+    write(Path(), "specs/manifest.toml", MANIFEST + CODE + more)
+    manifest = load(Path("specs/manifest.toml"))
+    assert manifest.driven_on(manifest.implementations[0]).name == "small"
+
+
 @pytest.mark.parametrize(("code", "status"), [(ADAPTER, 0), (STEALS, 1), (KEEPS, 1)])
 def test_code_is_judged_where_no_counterexample_can_be_saved(
     quorate: Quorate, code: str, status: int

@@ -114,7 +114,7 @@ def said(document, kind):
         (["huge", "large"], "", [], ["large"]),
         (["wide", "huge", "large", "many"], 'instance = "large"', [], ["many", "large"]),
         (["many", "large"], "parameters = { max_items = 2 }", [], ["many", "large"]),
-        (["clearing", "many", "large"], "", ["--cover", "edges"], ["many"]),
+        (["clearing", "many", "large"], "", ["--cover", "edges"], ["clearing"]),
         (["clearing", "many"], "", ["--instance", "clearing"], ["clearing"]),
     ],
 )
