@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from functools import cache, partial
 from operator import methodcaller
 from random import Random
+from types import CodeType
 from typing import TypeVar, cast
 
 from ....harness.adapter import AnyAdapter, Control
@@ -81,7 +82,9 @@ class DivergenceLocator:
     def suspects(self, trace: Trace, instances: Iterable[Instance]) -> tuple[CodeLine, ...]:
         """The lines to look at, best first. Agreeing steps are taken from the instances in turn."""
         if trace.meta.overlap is not None:
-            return _apart(partial(self._interrupted, trace)) or ()
+            filters = self.code.owns, self.code.is_in_session  # The session may be all the code.
+            found = (_apart(partial(self._interrupted, trace, one)) for one in filters)
+            return next(filter(None, found), ())
         if self.adapter.control not in (Control.IN_PROCESS, Control.SCHEDULED):
             return ()
         tries = (partial(self._compared, trace, instances, watching=x) for x in (True, False))
@@ -107,10 +110,12 @@ class DivergenceLocator:
                     break
         return named(ranked(executions([failed.start, *failed.visits]), failed, agreeing))
 
-    def _interrupted(self, trace: Trace) -> tuple[CodeLine, ...]:
+    def _interrupted(
+        self, trace: Trace, is_wanted: Callable[[CodeType], bool]
+    ) -> tuple[CodeLine, ...]:
         overlap = trace.meta.overlap
         assert overlap is not None
-        tracer = LineTracer(self.adapter, cache(self.code.owns))
+        tracer = LineTracer(self.adapter, cache(is_wanted))
         tester = tester_of(trace, self.instance, tracer, self.flaws)
         tester.prepare(trace)
         saved, visits = SavedSchedule.of(overlap.schedule), list[ExecutedLine]()
