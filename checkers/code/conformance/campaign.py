@@ -20,9 +20,10 @@ from ....language.instance import Instance
 from ....language.ir.capacity import CapacityLimitReached
 from ....language.ir.nodes import Kind
 from ....support.errors import UsageError
-from ....support.limits import Deadline
+from ....support.limits import NO_DEADLINE, Deadline, Limit
 from ....support.omissions import INTERRUPTION, Omission, OmissionKind
 from ....support.plurals import counted
+from ....support.processes import ProcessDied
 from ....traces.trace import Outcome, Setting
 from ...errors import SpecProblem
 from ..stages import CampaignCounts, CampaignStage
@@ -83,17 +84,20 @@ def run_campaign(
 
     The verdict needs every transition of the named instance, or else of the smallest. All other
     work that does not fit into the time limit is a doubt. Larger instances need a `family`.
+
+    If a failure with several workers does not repeat, one worker runs the campaign again.
     """
     spent = min(sum(one.seconds for one in instances), (options.time_limit or math.inf) / 2)
     campaign = _Campaign(adapter, options, family, Deadline(options.time_limit, spent))
-    compared = ComparedVariableCounts()
-    campaign.testers += [TransitionTester(one, adapter, options, compared) for one in instances]
-    try:
-        campaign.run()
-    except KeyboardInterrupt:
-        campaign.reasons.append(str(INTERRUPTION))
-    with strict_awaiting(adapter):
-        return campaign.result()
+    found = campaign.completed(instances)
+    if not campaign.may_be_disturbed(found):
+        return found
+    alone = _Campaign(adapter, replace(options, workers=1), family, campaign.deadline)
+    found = alone.completed(instances)
+    if found.conformance.is_cut_short and not found.conformance.divergences:
+        reasons = *found.conformance.reasons, "a failure did not repeat within the time limit"
+        return replace(found, conformance=replace(found.conformance, reasons=reasons))
+    return found
 
 
 def _crashes_in(tester: TransitionTester) -> set[str]:
@@ -131,7 +135,37 @@ class _Campaign:
     reasons: list[str] = field(default_factory=list)
     omissions: list[Omission] = field(default_factory=list)
 
-    def run(self) -> None:
+    def completed(self, instances: Sequence[ExploredInstance]) -> CampaignResult:
+        """Run the stages, up to an interrupt, and add them up."""
+        about = self.adapter, self.options, ComparedVariableCounts()
+        self.testers = [TransitionTester(one, *about) for one in instances]
+        try:
+            self._run()
+        except KeyboardInterrupt:
+            self.reasons.append(str(INTERRUPTION))
+        with strict_awaiting(self.adapter):
+            return self._result()
+
+    def may_be_disturbed(self, found: CampaignResult) -> bool:
+        """True if a failure may stem from sessions in several workers that share a file."""
+        result, options = found.conformance, self.options
+        if options.workers == 1 or self.adapter.control is not Control.SCHEDULED:
+            return False
+        if self.deadline.is_over or str(INTERRUPTION) in result.reasons:
+            return False
+        if not result.groups or result.groups[0].race is not None:
+            return bool(self.reasons) and not result.groups  # A search repeats its own failures.
+        from .larger.drawing import SpecRun
+        from .larger.driving import CodeUnderTest
+
+        code = CodeUnderTest(self.adapter, options.flaws, options.step_limit, NO_DEADLINE)
+        trace = result.groups[0].trace
+        with suppress(KeyboardInterrupt), strict_awaiting(self.adapter):
+            runs = [SpecRun(trace.states, trace.labels)]
+            return code.failure(found.instance, trace.meta.parameters, runs) is None
+        return False
+
+    def _run(self) -> None:
         """Run the stages. Time that is left goes to the transitions that are left."""
         work = self._later_stages()
         later = [one for one in work if one in self.options.stages and not self.counts.skips(one)]
@@ -140,7 +174,14 @@ class _Campaign:
             if self._can_go_on(stage):
                 self.ran.append(stage)
                 self.options.progress(f"stage {stage.value}")
-                work[stage](self._share(later[at:]))
+                try:
+                    work[stage](self._share(later[at:]))
+                except ProcessDied as died:
+                    self.reasons.append(
+                        f"stage {stage.value}: the code's process ended with {died}"
+                    )
+                except Limit.TIME.reached():
+                    self.reasons.append(f"stage {stage.value}: the code ran past the time limit")
         for tester in sorted(self.testers, key=lambda one: one is not self._needed):
             is_open = self._can_go_on(CampaignStage.TRANSITIONS) and not self.deadline.is_over
             if is_open and tester.ended is StopReason.LATE:
@@ -341,7 +382,7 @@ class _Campaign:
 
     # -- the result --------------------------------------------------------------------------------
 
-    def result(self) -> CampaignResult:
+    def _result(self) -> CampaignResult:
         """Add up what the stages have done."""
         named = [one for one in self.testers if one.explored.is_named]
         failed = [one for one in self.testers if one.done.failures]
@@ -374,6 +415,8 @@ class _Campaign:
             failed_stage=CampaignStage.TRANSITIONS if failed else None,
             left_out=tuple(dict.fromkeys(self.omissions)),
         )
+        if result.is_untried and not (failed or self.finding or result.reasons):
+            result = replace(result, reasons=("the selected stages have nothing to try",))
         if (found := self.finding) is None:
             return CampaignResult(result, main.explored, main.instance)
         divergences, groups = (

@@ -24,6 +24,7 @@ from ..stages import CampaignStage
 if TYPE_CHECKING:
     from ..interleaving import Interleaving
 
+_NOTHING = "nothing was tried"
 _NAMED = 12  # functions in a remark
 REMARKED = (
     OmissionKind.UNSCHEDULED,
@@ -249,7 +250,12 @@ class Conformance:
             (self.cancellations, counted(self.cancellations, "cancellation")),
             (schedules, counted(schedules, "schedule")),
         ]
-        return ", ".join(text for number, text in parts if number) or "nothing was tried"
+        return ", ".join(text for number, text in parts if number) or _NOTHING
+
+    @property
+    def is_untried(self) -> bool:
+        """True if no stage has done any work."""
+        return self.tried == _NOTHING
 
     @property
     def remarks(self) -> tuple[str, ...]:

@@ -185,6 +185,22 @@ def test_an_instance_that_cannot_start_is_a_limit_unless_it_is_needed(quorate):
     assert conform(quorate)["verdict"] == "error"
 
 
+def test_stages_that_try_nothing_are_no_pass(quorate):
+    put("many")
+    assert conform(quorate, "--stages", "crashes")["verdict"] == "inconclusive"
+
+
+@pytest.mark.parametrize(("store", "verdict"), [(STORE, "conforms"), (KEEPS_ONE, "diverged")])
+def test_workers_that_disturb_each_other_cause_no_alarm(quorate, monkeypatch, store, verdict):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=7")
+    shares = ADAPTER.replace("IN_PROCESS", "SCHEDULED").replace("items}", "items + disturbed()}")
+    shares += "import os\nFIRST = os.getpid()\ndef disturbed(): return os.getpid() != FIRST\n"
+    put("clearing", store=store, adapter=shares)
+    found = conform(quorate, "--stages", "transitions,larger", "--workers", 2)
+    assert (found["verdict"], len(found["groups"])) == (verdict, verdict == "diverged")
+    assert all(one["length"] == 3 for one in found["groups"])
+
+
 def test_every_form_says_what_was_tried(quorate):
     put("many", "clearing")
     ran = quorate("ci", "--junit", "out.xml", "--markdown", "out.md", "--json", "out.json")
