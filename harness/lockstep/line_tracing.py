@@ -271,7 +271,7 @@ class LineTracer:
                 self._running.starts_task = True
         self.is_reading = True
         with suppress(Exception):  # Between two lines, the state may be one that has no projection.
-            now = mismatches(self._expected, _projection(self._session))
+            now = mismatches(self._expected, projection_now(self._session))
             if line is not None and self._mismatches is not None:
                 line.changes |= now ^ self._mismatches
             self._mismatches = now
@@ -294,7 +294,7 @@ class _TracedCall:
         return self
 
 
-def _projection(session: Any) -> Any:
+def projection_now(session: Any) -> Any:
     """The state of a session, or None if it would have to wait for that."""
     if not inspect.iscoroutine(shown := session.project()):
         return shown

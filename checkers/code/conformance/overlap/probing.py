@@ -22,6 +22,7 @@ from typing import Any, NamedTuple, cast
 from .....harness.event_loop.frames import innermost_line
 from .....harness.event_loop.schedule import CRASH
 from .....harness.event_loop.sessions import SessionDriver
+from .....harness.lockstep.line_tracing import projection_now
 from .....harness.lockstep.session_run import BY_ENVIRONMENT
 from .....harness.user_errors import is_foreign
 from .....language.ir.nodes import Kind
@@ -244,14 +245,7 @@ class _CallWatcher:
 def _projected(session: Any) -> Named:
     """The state in the middle of a turn of the loop; empty if the session has none to show."""
     with suppress(Exception):
-        found = session.project()
-        if inspect.iscoroutine(found):
-            try:
-                found.send(None)
-                found.close()
-            except StopIteration as ended:
-                found = ended.value
-        return deepcopy(dict(found))
+        return deepcopy(dict(projection_now(session)))
     return {}
 
 

@@ -138,26 +138,27 @@ class OverlapTester(CaseRunner):
         self.cases = [*filter(None, fair)]
         for case in self.cases:  # once, and not in each process of the search
             self._with_sight(case)
-        found = self._with_delays(most, search.deadline, search.options)
+        found = self._with_delays(search, most)
         search.ran += [one for one in self.cases[: found.schedules] if len(one.lanes) > 1]
         search.is_late |= bool(found) and found.schedules < len(self.cases)
         return found
 
-    def _with_delays(self, most: int, deadline: Deadline, options: dict[str, Any]) -> Interleaving:
+    def _with_delays(self, search: _OverlapSearch, most: int) -> Interleaving:
         """Run the cases under random delays. One that fails without overlap too is no race."""
         while self.cases:
-            runs, left = min(most, 200 * len(self.cases)), max(deadline.remaining, 1)
+            runs, left = min(most, 200 * len(self.cases)), max(search.deadline.remaining, 1)
             found = interleave(
                 self.overlap,
                 schedules=runs,
                 time_limit=left,
                 max_delay=_DELAY,
                 fixed_clocks=True,
-                **options,
+                **search.options,
             )
             case = found.failure and self._case_of(found.failure.schedule)
             if not case or self._each(partial(self._fair, every=True), [case], 1, NO_DEADLINE)[0]:
                 return found
+            search.left_out += [one for one in self.cases if one.actions == case.actions]
             self.cases = [one for one in self.cases if one.actions != case.actions]
         return Interleaving()
 
