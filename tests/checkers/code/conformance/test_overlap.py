@@ -6,13 +6,15 @@ from pathlib import Path
 
 import pytest
 
+from quorate.benchmarks.mistakes.planting import PROJECTS
+from quorate.checkers.code.conformance.overlap import running
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import by_depth, when_deep
 
 __all__ = ["intercepted_once", "own_imports", "quorate"]
 
-JOB_SERVICE = Path(__file__).parent / "job_service"
+EARLIER_TRACES = Path(__file__).parent / "earlier_traces"
 RUNS = by_depth(40, 2000)
 
 SEAT = """
@@ -44,7 +46,7 @@ class Seat(Spec):
 """
 
 CODE = """
-import asyncio
+import asyncio, os
 from quorate.harness import Control, StepRefused
 
 class Right:
@@ -108,6 +110,12 @@ class KeepsTheLock(Right):
 class Raises(Right):
     async def book(self, client):
         assert not self.lock.locked(), "busy"
+        return await super().book(client)
+
+class Exits(Right):
+    async def book(self, client):
+        if self.lock.locked():
+            os._exit(7)
         return await super().book(client)
 
 class TaskDies(Right):
@@ -262,6 +270,31 @@ def test_wrong_code_diverges_and_its_trace_shows_it_again(conform, quorate, name
     again = quorate("replay", group["trace"], "--against", f"seats.py:{name}")
     assert (again.status, reason in " ".join(again.out.split())) == (1, True), again.out
     assert quorate("replay", group["trace"], "--against", "seats.py:Right").status == 0
+
+
+@pytest.mark.parametrize(
+    ("code", "name"),
+    [
+        ("seats.py", "BothAreToldYes"),
+        ("seats.py", "WrongAnswer"),
+        *when_deep(("seats.py", "KeepsTheLock"), ("workers.py", "OneCallDown")),
+    ],
+)
+def test_a_trace_of_an_earlier_release_shows_its_overlap_again(conform, quorate, code, name):
+    """These files have no `moment`, `fault`, `then` or `messages`. Never write them again."""
+    replay = "replay", EARLIER_TRACES / f"{name}.itf.json", "--against"
+    assert [quorate(*replay, f"{code}:{one}").status for one in (name, "Right")] == [1, 0]
+
+
+def test_code_that_ends_its_process_is_no_internal_error(conform):
+    ran = conform("Exits")
+    assert (ran.status, "exit status 7" in str(ran.json["reasons"])) == (3, True)
+
+
+def test_an_error_of_the_judge_is_not_blamed_on_the_code(conform, monkeypatch):
+    monkeypatch.setattr(running, "_close", None)
+    ran = conform("Right")
+    assert (ran.status, "TypeError" in ran.err) == (4, True)
 
 
 @pytest.mark.parametrize(("name", "status"), [("Right", 0), ("NobodyIsRefused", 1)])
@@ -419,14 +452,14 @@ RACES = {
 
 @pytest.mark.parametrize("race", [*when_deep(None, "in the worker"), "in the store"])
 def test_both_races_of_the_job_service(quorate, race):
-    shutil.copytree(JOB_SERVICE, ".", dirs_exist_ok=True)
-    adapter = "specs/claims_adapter.py"
+    shutil.copytree(PROJECTS / "jobs", ".", dirs_exist_ok=True)
+    adapter = "claims_adapter.py"
     if race:
         name, old, new = RACES[race]
         file = Path("jobsvc", name)
         file.write_text(file.read_text().replace(old, new))
     options = "--set", "workers=2", "--schedules", RUNS, "--against", f"{adapter}:Adapter"
-    ran = quorate("conform", "specs/claims.py", *options)
+    ran = quorate("conform", "claims.py", *options)
     assert ran.status == bool(race)
     assert not race or ("overlap, and no order" in ran.out and "worker.py:32" in ran.out)
 
