@@ -17,10 +17,11 @@ from .steppers import Move, SpecFailed, Stepper
 _WEIGHTS = 9, 3, 27, 0.01
 """The weights that a plan can give an action. The last one all but leaves it out."""
 _BOUNDED = 6  # An action with a bound is so much rarer, or its uses would be spent at the start.
-_LONG = 100  # steps of the runs in which bounds are high, and are to be reached
+LONG = 100
+"""The steps of a run whose bounds are high, and are to be reached."""
 _RESUMED = 0.6  # the share of walks that go on from a rare step of an earlier one
 _STALE = 10  # plans in a row that show nothing new, after which the rest are left out
-_LEVELS = 3  # repetitions of an effect that a history tells apart
+_LEVELS = 3, 14  # repetitions of an effect that a history tells apart, in short and in long runs
 _HISTORY = 0.01  # the worth of a new history for a kind of step, where a new kind is worth 1
 
 
@@ -86,7 +87,7 @@ class _Step(NamedTuple):
 
     Steps of one `kind` have the same action, take the same branches and change the same variables.
     An effect is an action with the variables that it changes. `history` has a bit for each effect
-    so far, and for its second and third time.
+    so far, and for each of its next few times.
     """
 
     move: Move
@@ -208,8 +209,9 @@ class RunDrawer:
         if number == len(self._kinds):
             self._kinds.append(_KindCoverage())
         kind, history = self._kinds[number], walk.steps[-1].history if walk.steps else 0
-        first = 1 << (effect * _LEVELS)
-        history |= (history << 1 | first) & ((first << _LEVELS) - first)  # its next bit
+        levels = _LEVELS[self._length >= LONG]
+        first = 1 << (effect * levels)
+        history |= (history << 1 | first) & ((first << levels) - first)  # its next bit
         walk.steps.append(_Step(move, after, number, history))
         kind.drawn += 1
         if history & ~kind.drawn_history:
@@ -222,7 +224,7 @@ class RunDrawer:
     ) -> Move | None:
         """Draw an enabled action by weight, then its arguments. Steps are `held` until a time."""
         stepper, now, state = self._stepper, len(walk.steps), walk.last
-        rarity = _BOUNDED if self._length < _LONG else 1
+        rarity = _BOUNDED if self._length < LONG else 1
         times = [
             chance.expovariate(weight / rarity if action in stepper.bounded else weight)
             for action, weight in enumerate(plan.weights)

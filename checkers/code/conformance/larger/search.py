@@ -24,7 +24,7 @@ from .....support.plurals import counted
 from .....traces.trace import Outcome, Trace, TraceMeta
 from ..result import DivergenceGroup
 from ..workers import together
-from .drawing import RunDrawer, RunPlan, SpecRun, drawn_plans
+from .drawing import LONG, RunDrawer, RunPlan, SpecRun, drawn_plans
 from .driving import CodeUnderTest, RunCounts, RunFailure
 from .fixed_sizes import fixed_parameter
 from .shrinking import FailureShrinker, smallest_spec_failure
@@ -246,6 +246,8 @@ class _Search:
                 if instance.compiled:
                     stepper, candidates = NativeStepper(instance, claims), _CANDIDATES
             plans = plans if candidates > 1 else plans[::_INTERPRETED]
+        if length >= LONG:  # Few of these are worth the code's time, and they are hard to find.
+            plans, candidates = plans[::2], candidates * (2 if candidates > 1 else 1)
         drawer = RunDrawer(stepper, length, self.code.deadline)
         return drawer.runs(plans, candidates), drawer.failing
 

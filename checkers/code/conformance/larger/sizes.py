@@ -36,12 +36,13 @@ GROWTHS = (
     Growth(0, 4, 100, numbers=4),
     Growth(1, 2, 60),
     Growth(2, 2, 60),
-    Growth(0, 10, 120),
+    Growth(0, 12, 200),
+    Growth(4, 12, 160),
 )
 """Most mistakes show best in an instance that is only a little larger: its steps meet more often.
-The last one reaches numbers of two digits, and the sizes of batches.
+The long ones reach numbers of two digits, and the sizes of batches.
 """
-_MORE_VALUES = 4
+_MORE_VALUES = 6
 """The most that a declared size or a count grows: it multiplies the steps out of each state."""
 
 
