@@ -50,8 +50,8 @@ class LargerFinding(NamedTuple):
 class LargerRuns:
     """The random runs in larger instances.
 
-    1. `sizes` are the parameters of the instances in which code ran. `reached` has the highest
-       value of each parameter that was raised; `node_sets` are those of them that count nodes.
+    1. `reached` has the highest value of each parameter that was raised, and `node_sets` are those
+       of them that count nodes.
     2. `actions` counts the agreeing steps of each action, and `tears` the crashes between effects.
     3. The outcome of a `finding` may also be INCONCLUSIVE, or an error that a small instance has.
     4. `is_complete` is false if the deadline or an interrupt ended the runs.
@@ -59,7 +59,6 @@ class LargerRuns:
 
     runs: int = 0
     steps: int = 0
-    sizes: tuple[Parameters, ...] = ()
     reached: Mapping[str, int] = field(default_factory=dict)
     node_sets: tuple[str, ...] = ()
     actions: Mapping[str, int] = field(default_factory=dict)
@@ -155,7 +154,6 @@ class _Search:
         return LargerRuns(
             runs=done.runs,
             steps=done.steps,
-            sizes=tuple(one.parameters for one in self._driven),
             reached=reached,
             node_sets=tuple(name for name in self.sizes.node_sets if name in reached),
             actions=dict(done.actions),
