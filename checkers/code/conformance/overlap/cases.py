@@ -68,6 +68,10 @@ class OverlapCase:
         case = cls(*way, saved.lanes, saved.strict, then=saved.then, messages=saved.messages)
         return replace(case, moment=saved.moment, fault=saved.fault)
 
+    def at(self, sent: OverlapCase) -> OverlapCase:
+        """A worker's case with the states that it was sent. Under CPython, copies have no steps."""
+        return replace(self, states=sent.states)
+
     @property
     def steps(self) -> tuple[Label, ...]:
         """The steps of all lanes."""

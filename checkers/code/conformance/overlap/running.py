@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable, Hashable, Iterator, Sequence
 from copy import deepcopy
 from dataclasses import dataclass, field, replace
 from functools import partial
-from itertools import chain, count, islice
+from itertools import count, islice
 from random import Random
 from typing import Any, TypeVar
 
@@ -115,12 +115,14 @@ class OverlapTester(CaseRunner):
         for number in (1 + most // 4, most // 2):
             search.pairs += (cases := list(islice(pairs, number)))
             found = self._all(search, self._meetings, cases)
-            meetings += chain.from_iterable(found)
+            for case, some in zip(cases, found, strict=False):
+                meetings += [(awaits, one.at(case)) for awaits, one in some]
             probes = Counter(one.kinds[0] for one in cases if not self._take_turns(one))
             atomic |= {kind for kind, times in probes.items() if times > 2}
             atomic -= {case.kinds[0] for _, case in meetings}
         aimed = spread(meetings, Random(search.options["seed"]))[:most]
-        judged = self._all(search, self._judged, aimed)
+        results = zip(aimed, self._all(search, self._judged, aimed), strict=False)
+        judged = [(case and case.at(one), has_failed) for one, (case, has_failed) in results]
         search.ran += [case for case, _ in judged if case]
         search.left_out += [one for one, (case, _) in zip(aimed, judged, strict=False) if not case]
         return [case for case, has_failed in judged if case and has_failed]
@@ -135,7 +137,7 @@ class OverlapTester(CaseRunner):
         chosen = [*sampler.of_processes(), *plain, *sampler.longer(share), *again][:most]
         fair = self._all(search, self._fair, chosen)
         search.left_out += [one for one, case in zip(chosen, fair, strict=False) if not case]
-        self.cases = [*filter(None, fair)]
+        self.cases = [case.at(one) for one, case in zip(chosen, fair, strict=False) if case]
         for case in self.cases:  # once, and not in each process of the search
             self._with_sight(case)
         found = self._with_delays(search, most)

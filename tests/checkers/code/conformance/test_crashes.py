@@ -243,3 +243,33 @@ def test_half_a_step_and_a_node_that_is_starting(quorate, name, stage, status, w
     if status:
         assert quorate("replay", "quorate-traces", "--against", f"slot.py:{name}").status == 1
         assert quorate("replay", "quorate-traces", "--against", "slot.py:DataFirst").status == 0
+
+
+REBOOTS = """
+class Rebooting(Spec):
+    data: int = 0
+
+    @request
+    def store(self) -> None:
+        self.data = eval("1")
+
+    @crash
+    def recover(self) -> None:
+        pass
+
+class Reboots(DataFirst):
+    async def apply(self, label, before, after):
+        if not self.up:
+            raise StepRefused("it is starting")
+        await super().apply(label, before, after)
+
+    def project(self):
+        return {"data": self.disk.rows["data"]}
+"""
+
+
+def test_a_spec_that_is_not_compiled_lets_a_rebooting_node_refuse(quorate):
+    Path("slot.py").write_text(SLOT + REBOOTS)
+    options = "--against", "slot.py:Reboots", "--stages", "overlaps", "--schedules", 40
+    ran = quorate("conform", "slot.py:Rebooting", *options)
+    assert (ran.status, "not compiled" in ran.out) == (0, True), ran.out
