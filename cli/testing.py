@@ -32,7 +32,7 @@ from .catalog.settings import assignments
 from .judging.specs import SpecCheckJob, judge
 from .running import conform, replay
 from .running.check import run
-from .running.divergences import cause_in, decisive, differs
+from .running.divergences import cause_in, decisive, differs, further_details
 from .running.engines import CheckLimits
 from .running.instances import CORRECT
 from .running.results import CheckReport
@@ -124,6 +124,7 @@ def _parted(report: conform.ConformanceReport) -> Iterator[str]:
     if group is not None:
         yield from differs(report)
         yield from cause_in(report, group)
+        yield from further_details(report)
         yield diagram_text(group.trace)
     yield from (f"not all was tried: {reason}" for reason in result.reasons)
     yield f"check again: {report.command}"

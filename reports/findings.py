@@ -84,7 +84,8 @@ def findings(judged: Iterable[JobResult]) -> Iterator[ReportedFinding]:
                 place = one.place if one.implementation else _place(one, one.violates)
                 yield ReportedFinding(one, about, reason, place, open=True)
             case CiVerdict.SURPRISING if one.implementation:
-                lines = *one.surprises, *_cause(one), *[SPEC_FIRST] * (one.model in broken)
+                lines = [*one.surprises, *_cause(one), *one.details]
+                lines += [SPEC_FIRST] * (one.model in broken)
                 yield _shown_by(about, ReportedFinding(one, about, "\n".join(lines), one.place))
             case CiVerdict.SURPRISING:
                 yield from _surprising(one)

@@ -59,7 +59,8 @@ class JobResult:
     `readings` interpret the replays, first without the flaw. `expected` is `right`, or `wrong` for
     a known bug. `breaks` has the claims that are false of the code's state where it diverges, each
     with the hidden variables that were taken from the spec. `lines` are those of the code to look
-    at, best first; the first is also the `place`.
+    at, best first; the first is also the `place`. `details` continue the `surprises` after those
+    lines, as with the timeline of a race.
     """
 
     model: str
@@ -88,6 +89,7 @@ class JobResult:
     roles: Mapping[str, str] = field(default_factory=dict)
     breaks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     lines: tuple[CodeLine, ...] = ()
+    details: tuple[str, ...] = ()
 
     @property
     def counterexamples(self) -> Mapping[str, Path | ItfDocument]:

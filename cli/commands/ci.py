@@ -271,7 +271,7 @@ def _document(judged: Sequence[JobResult], status: Status) -> dict[str, Any]:
                 "engine": one.engine,
                 "standing": one.ci_verdict.value,
                 "expected": one.expected,
-                "surprises": list(one.surprises),
+                "surprises": [*one.surprises, *one.details],
                 "places": [asdict(line) for line in one.lines],
                 "readings": [reading.text for reading in one.readings],
                 "problem": one.problem or None,

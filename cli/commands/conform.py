@@ -10,7 +10,7 @@ from ...checkers.code.stages import stages_named
 from ...support.results import CommandResult
 from ..catalog.registry import find
 from ..running.conform import EDGES, ConformanceReport, ConformRequest, resolved, run
-from ..running.divergences import conformance_details, conformance_result
+from ..running.divergences import conformance_details, conformance_document, conformance_result
 from ..running.saving import say_unsaved
 from ..terminal.options import (
     AGAINST_HELP,
@@ -78,7 +78,8 @@ def command(
     require_trace_dir(trace_dir)
     report, problem = run(found, settings, asked, trace_dir, quiet=output.on_stdout)
     result = conformance_result(report)
-    publish(result, output, conformance_details, ConformanceReport.document)
+    document = conformance_document if json else ConformanceReport.document
+    publish(result, output, conformance_details, document)
     say_unsaved(problem, trace_dir, "traces")
     return result
 
@@ -92,6 +93,7 @@ def interrupted(model: str, asked: ConformRequest, json: str | None) -> None:
     about |= {"effects_not_looked_at": [], "crashes_within_steps": 0, "refused_halfway": {}}
     about |= {"not_checked": [], "steps_overlapped": False, "pending": [], "about_the_spec": []}
     about |= {"stages": [], "stage": None, "instances": [], "tried": "", "never_ran": []}
+    about |= {"places": []}
     counts = ("states", "edges", "edges_driven", "wanted", "covered", "steps", "sessions")
     about |= dict.fromkeys((*counts, "attempts", "bounded", "divergences", "cancellations"), 0)
     about |= dict.fromkeys(("graph_seconds", "seconds", "steps_per_second"), 0.0)

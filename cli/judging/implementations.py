@@ -35,7 +35,7 @@ from ..catalog.registry import Model, from_manifest
 from ..catalog.settings import resolve_settings
 from ..running import conform, replay
 from ..running.causes import cause_of
-from ..running.divergences import differs, summary
+from ..running.divergences import decisive, differs, further_details, summary
 from ..running.engines import EXPLORE, CheckLimits
 from ..running.instances import CORRECT
 from ..running.lifts import lift_of
@@ -225,6 +225,8 @@ def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: 
     reason = "; ".join(result.reasons or sentences(doubts))
     found = _judged(case, evidence=report.summary(), verdict=verdict, reason=reason)
     if verdict.status is Status.INCONCLUSIVE:
+        if CampaignStage.TRANSITIONS not in result.stages and not result.groups:
+            return found
         wanted = counted(result.wanted, "step was tried", "steps were tried")
         reasons = [*result.reasons, *(group.first.reason for group in result.groups)]
         if not result.groups:  # else it is the code that keeps steps from being judged
@@ -234,10 +236,13 @@ def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: 
         told = f"{case.code.name} conforms, but its manifest says that it diverges"
         stale = (f"{told} ({case.code.because})",) * (case.code.expected == "diverges")
         return replace(found, surprises=stale)
-    group, saved, instance = result.groups[0], report.saved[0], report.instance
+    group, instance = decisive(result), report.instance
+    assert group is not None
+    saved, is_known = report.saved[result.groups.index(group)], case.code.expected == "diverges"
     found = replace(
         found,
-        surprises=() if case.code.expected == "diverges" else tuple(differs(report)),
+        surprises=() if is_known else tuple(differs(report)),
+        details=() if is_known else tuple(further_details(report)),
         traces={} if saved is None else {case.code.name: saved},
         unsaved=unsaved,
         roles=roles_of(model.spec),

@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -23,7 +23,7 @@ from ...support.omissions import Omission, OmissionKind, as_limits
 from ...support.results import Status
 from ...support.suggestions import unknown
 from ...traces.formatting import step_text
-from ...traces.trace import Setting
+from ...traces.trace import Outcome, Setting
 from ..catalog.layers import layer_implementation, select_layer
 from ..catalog.locations import located
 from ..catalog.named_code import replay_command
@@ -32,6 +32,7 @@ from ..catalog.remote import RemoteAdapter
 from ..catalog.settings import CheckSettings, instance_options, integer_ranges, stored
 from ..terminal.outputs import DEFAULT_TRACE_DIR, stdout_is_ours
 from ..terminal.progress import ProgressDisplay
+from .causes import DivergenceCause, cause_of
 from .instances import CORRECT, build, implementation, runnable, under_python
 from .results import inputs_of, sign
 from .saving import file_name, save
@@ -110,6 +111,7 @@ class ConformanceReport:
     chosen: Sequence[ChosenInstance]
     about: ChosenInstance
     seconds: float
+    _causes: dict[int, DivergenceCause] = field(default_factory=dict, init=False, compare=False)
 
     @property
     def raised(self) -> dict[str, Setting]:
@@ -128,6 +130,18 @@ class ConformanceReport:
             own = tuple(replace(o, is_doubt=o.is_doubt and o.kind not in _UNREACHED) for o in own)
         doubts = (each for one in self.chosen for each in one.opinion.doubts())
         return located(self.model, dict.fromkeys((*doubts, *own)))
+
+    def cause(self, group: DivergenceGroup) -> DivergenceCause:
+        """The lines and the broken claims of a divergence. The first call runs the code again."""
+        number = self.result.groups.index(group)
+        # The code has no line to blame for the adapter's error, nor for a step that did not end.
+        is_of_code = group.first.outcome not in (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR)
+        if is_of_code and number not in self._causes:
+            self._causes[number] = DivergenceCause()
+            about = self.model, self.asked.against, self.instance
+            with suppress(KeyboardInterrupt):  # The verdict is known.
+                self._causes[number] = cause_of(*about, group.trace, self.settings.flaws)
+        return self._causes.get(number, DivergenceCause())
 
     def summary(self) -> ConformanceSummary:
         """The test without its traces."""

@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from contextlib import suppress
-from dataclasses import replace
+from dataclasses import asdict, replace
 from functools import partial
 from typing import TYPE_CHECKING
 
 from rich.text import Text
 
 from ...checkers.code.stages import CampaignStage
-from ...support.omissions import limits_among
+from ...reports.json_objects import Json
+from ...support.omissions import OmissionKind, limits_among
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status
 from ...traces.display.changes import contrast
@@ -23,7 +23,7 @@ from ...traces.trace import Outcome
 from ..catalog.settings import assignments
 from ..terminal.detail import is_verbose
 from ..terminal.screen import ScreenSection, heading, more, to_copy, window
-from .causes import DivergenceCause, cause_of
+from .causes import DivergenceCause
 from .conform import ConformanceReport
 from .present import title
 from .second_opinion import remarks_on
@@ -38,9 +38,16 @@ _COVERED = {"edges": "transitions", "actions": "actions", "paths": "pairs of tra
 
 def conformance_result(report: ConformanceReport) -> CommandResult[ConformanceReport]:
     """The result of `quorate conform`."""
-    verdict, covered = report.result.agreement, _coverage(report.result)
+    verdict, covered = report.result.agreement, _coverage(report)
     reason = summary(report)
     return CommandResult(verdict.status, verdict.value, reason, report, covered, report.omissions)
+
+
+def conformance_document(report: ConformanceReport) -> Json:
+    """The JSON object of `quorate conform`, with the lines of the decisive divergence."""
+    group = decisive(report.result)
+    lines = () if group is None else report.cause(group).lines
+    return {**report.document(), "places": [asdict(line) for line in lines]}
 
 
 def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
@@ -58,10 +65,15 @@ def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
     elif first is not None:
         yield from _one_divergence(report, first)
     else:
-        yield _coverage(result)
-        yield from _sampled(result)
+        yield _coverage(report)
+        larger = result.larger
+        if larger and larger.node_sets and len(larger.reached) > len(larger.node_sets):
+            yield from _random_runs(result)  # The verdict names the nodes, but not the bounds.
         yield from result.remarks
-        limits = (one for one in limits_among(report.omissions) if one.kind not in REMARKED)
+        said = {*REMARKED}
+        if any(one.kind is OmissionKind.UNSCHEDULED for one in report.omissions):
+            said.add(OmissionKind.NO_OVERLAP)
+        limits = (one for one in limits_among(report.omissions) if one.kind not in said)
         yield f"not checked: {'; '.join(map(str, limits))}"
         yield from more("the figures of each action and variable")
 
@@ -121,18 +133,14 @@ def _does(group: DivergenceGroup, result: Conformance) -> str:
 
 
 def explanation(report: ConformanceReport, group: DivergenceGroup) -> Iterator[str]:
-    """The values that differ, the claims that they break, and the line of code to look at."""
+    """The values that differ, the claims that they break, and the lines of code to look at."""
     yield from _values(group, summary(report), brief=not is_verbose())
-    with suppress(KeyboardInterrupt):  # The code runs again, but the verdict is known.
-        yield from cause_in(report, group)
+    yield from cause_in(report, group)
 
 
 def cause_in(report: ConformanceReport, group: DivergenceGroup) -> Iterator[str]:
-    """Run the code up to a divergence again, and name the broken claims and the line."""
-    # A step that did not end would be waited for once more, and has no line to blame.
-    if group.first.outcome is not Outcome.INCONCLUSIVE:
-        about = report.model, report.asked.against, report.instance
-        yield from cause_lines(cause_of(*about, group.trace, report.settings.flaws))
+    """Run the code up to a divergence again, and name the broken claims and the lines."""
+    return cause_lines(report.cause(group))
 
 
 def _values(group: DivergenceGroup, said: str, *, brief: bool = False) -> Iterator[str]:
@@ -160,13 +168,17 @@ def cause_lines(cause: DivergenceCause) -> Iterator[str]:
 
 
 def differs(report: ConformanceReport) -> Iterator[str]:
-    """Describe the divergences from the spec: one with its values, the others by a line each."""
+    """Describe the decisive divergence from the spec, with its values."""
+    if (first := decisive(report.result)) is not None:
+        yield summary(report)
+        yield from _values(first, summary(report))
+
+
+def further_details(report: ConformanceReport) -> Iterator[str]:
+    """The rest, after the lines of code: a timeline, and a line for each other divergence."""
     first = decisive(report.result)
-    if first is None:
-        return
-    yield summary(report)
-    yield from _values(first, summary(report))
-    yield from filter(None, () if first.race is None else first.race.course())
+    if first is not None and first.race is not None:
+        yield from filter(None, first.race.timeline(said=first.first.reason))
     others = (one for one in report.result.groups if one is not first)
     yield from dict.fromkeys(f"it also {_does(one, report.result)}" for one in others)
 
@@ -177,7 +189,7 @@ def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterat
     if group.race is not None:  # its table has the steps that overlap
         before = trace.labels[: trace.meta.overlap.start if trace.meta.overlap else 0]
         yield from [f"after {', '.join(map(step_text, before))}"] * bool(before)
-        yield from group.race.course(window().width)
+        yield from group.race.timeline(window().width, said=group.first.reason)
     elif trace.labels or trace.meta.forbidden:
         yield Text("\nthe steps, with their changes in the spec", style="dim")
         yield partial(sketch, trace, fails=True)
@@ -190,8 +202,9 @@ def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterat
 
 def _everything(report: ConformanceReport) -> Iterator[Line]:
     result = report.result
-    yield _coverage(result)
-    yield from _sampled(result)
+    yield _coverage(report)
+    yield from _random_runs(result)
+    yield from _schedules(result)
     yield from _figures(result)
     yield from (f"not checked: {one}" for one in limits_among(report.omissions))
     yield from _actions(result)
@@ -201,26 +214,29 @@ def _everything(report: ConformanceReport) -> Iterator[Line]:
     yield to_copy("again:", report.command)
 
 
-def _coverage(result: Conformance) -> str:
+def _coverage(report: ConformanceReport) -> str:
+    result = report.result
     what, states = _COVERED[result.cover.value], counted(result.states, "state")
     if CampaignStage.TRANSITIONS not in result.stages:
-        return f"the spec has {counted(result.edges, 'transition')} between {states}"
+        edges = counted(result.edges, "transition")
+        return f"the spec has {edges} between {states}; {report.seconds:.1f} s"
     told = f"the code agreed on {result.covered:,} of the spec's {result.wanted:,} {what}"
-    return f"{told}, between {states}; {result.graph_seconds + result.seconds:.1f} s"
+    return f"{told}, between {states}; {report.seconds:.1f} s"
 
 
-def _sampled(result: Conformance) -> Iterator[str]:
-    """Say how far the random runs went, and how far races were looked for."""
+def _random_runs(result: Conformance) -> Iterator[str]:
     if (larger := result.larger) is not None and larger.runs:
         sizes = " ".join(assignments(larger.reached))
-        yield f"the random runs took {counted(larger.steps, 'step')}" + f", up to {sizes}" * bool(
-            sizes
-        )
+        steps = counted(larger.steps, "step")
+        yield f"the random runs took {steps}" + f", up to {sizes}" * bool(sizes)
+
+
+def _schedules(result: Conformance) -> Iterator[str]:
     overlaps = result.overlaps
     if overlaps is not None and overlaps.cases:
         search, cases = overlaps.search, counted(overlaps.cases, "combination")
         runs = f"{counted(search.schedules, 'run')} ({search.different:,} different)"
-        yield f"steps overlapped in {runs} of {cases}; that is a sample of the schedules"
+        yield f"steps overlapped in {runs} of {cases}"
 
 
 def _figures(result: Conformance) -> Iterator[str]:
@@ -266,7 +282,7 @@ def _group(report: ConformanceReport, number: int) -> Iterator[Line]:
     yield Text.assemble((told, "bold red"), f"; {_times(group.count)} in this way")
     yield from (f"  {line}" for line in _values(group, told))
     if group.race is not None:
-        yield from ("", *group.race.course(window().width))
+        yield from group.race.timeline(window().width, said=group.first.reason)
     if number == 0:
         yield ""
         yield from trace_lines(replace(trace, meta=replace(trace.meta, note="")), window().width)

@@ -185,7 +185,7 @@ def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -
         fault = loaded.trace.meta.overlap and loaded.trace.meta.overlap.fault
         what = "the fault strikes the step" if fault else "the steps overlap"
         return replace(ended, reason=f"{what}, and the spec explains what the code does")
-    first, notes = group.first, tuple(filter(None, found.course()))
+    first, notes = group.first, tuple(filter(None, found.timeline(said=group.first.reason)))
     ended = replace(ended, outcome=first.outcome, differences=first.differences)
     return replace(ended, reason=first.reason, notes=notes)
 

@@ -151,7 +151,7 @@ def _one(replayed: FinishedReplay) -> Iterator[Line]:
 def _cause(replayed: FinishedReplay) -> Iterator[str]:
     """The line at which the code leaves the trace, where that is a fault."""
     loaded, result, reading = replayed.loaded, replayed.result, replayed.reading
-    parted = result.outcome in (*PARTED, Outcome.ADAPTER_ERROR) and result.lifted is None
+    parted = result.outcome in PARTED and result.lifted is None
     if parted and replayed.against and reading is not None and reading.mark is CodeGrade.BAD:
         about = loaded.model, replayed.against, loaded.instance
         yield from cause_lines(cause_of(*about, loaded.trace, loaded.trace.meta.flaws))

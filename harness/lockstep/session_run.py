@@ -295,7 +295,8 @@ class SessionRun:
             self._snapshots, found = self._results.step(self._snapshots, label, after, result)
             if found:
                 reason = f"it returns {show(result)}, which the spec's action does not"
-                raise ReplayStopped(Outcome.STATE_MISMATCH, reason, found)
+                parts = ReasonParts(reason, only_states=True)
+                raise ReplayStopped(Outcome.STATE_MISMATCH, parts, found)
         self.compared.note_step(before, after, shown)
         return shown
 

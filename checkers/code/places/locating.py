@@ -183,7 +183,9 @@ def _walks(instance: Instance, known: Trace, action: str) -> Iterator[Trace]:
     if (parameters := stored(instance.parameters)) != known.meta.parameters:
         starts = [x for x in evaluator(methodcaller("initial_states")) if not isinstance(x, Trap)]
         meta = replace(known.meta, parameters=parameters)
-        known = Trace(known.variables, (starts[0],), (), meta)
+        # An attribute is a variable in one instance, and a parameter in one that gives it a value.
+        variables = tuple(one.name for one in instance.ir.variables)
+        known = Trace(variables, (starts[0],), (), meta)
     for _ in range(_WALKS):
         kept = chance.randint(0, len(known.labels))
         states, labels = [*known.states[: kept + 1]], [*known.labels[:kept]]

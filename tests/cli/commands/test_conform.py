@@ -51,7 +51,7 @@ class Watching(Adapter):
     ran = quorate("conform", lock, "--against", against, "--json", "out.json")
     verdict, pending, *_ = ran.out.splitlines()
     assert verdict.startswith("conforms")
-    assert "races: steps never overlapped" in " ".join(ran.out.split())
+    assert "overlaps need an adapter with" in " ".join(ran.out.split())
     assert pending.startswith("doubt: still pending at the end of a step: task watch (watching.py:")
     document = json.loads(Path("out.json").read_text())
     assert document["steps_overlapped"] is False
@@ -64,7 +64,7 @@ def test_an_interrupt_while_the_line_is_sought_keeps_the_verdict(
     def cause_of(*_: object) -> None:
         raise KeyboardInterrupt
 
-    monkeypatch.setattr(divergences, "cause_of", cause_of)
+    monkeypatch.setattr(conform, "cause_of", cause_of)
     ran = quorate("conform", lock, "--flaw", "steal", "--against", f"{adapter}/correct")
     assert (ran.status, ran.out.partition(":")[0]) == (1, "diverged")
 

@@ -93,6 +93,21 @@ def test_a_write_is_found_under_any_name_and_in_the_handler(quorate, tmp_path):
     assert _conform(quorate, tmp_path, code, adapter)[0] == "self.put(n=2)"
 
 
+def test_agreeing_steps_may_come_from_an_instance_with_other_variables(quorate):
+    manifest = '[model]\nname = "seats"\nspec = "seats:Seats"\ntitle = "Seats"\n'
+    write(Path(), "manifest.toml", manifest + '[[instances]]\nname = "a"\nparameters = {}\n')
+    write(Path(), "seats.py", SPEC)
+    write(Path(), "adapter.py", ADAPTER)
+    write(Path(), "office.py", edited(CODE, ("self.sold += 1", "self.sold += 2")))
+    ran = quorate("conform", "seats", "--set", "most=2", "--against", "adapter.py:Adapter")
+    assert (ran.status, "self.sold += 2" in ran.out) == (1, True)
+
+
+def test_an_error_of_the_adapter_blames_no_line_of_the_code(quorate, tmp_path):
+    adapter = edited(ADAPTER, ("self.office.sold", "1 // (1 - self.office.sold) - 1"))
+    assert _conform(quorate, tmp_path, CODE, adapter) == []
+
+
 def test_a_projection_that_needs_the_codes_lock_is_not_watched(quorate, tmp_path, monkeypatch):
     monkeypatch.setattr(line_tracing, "_STEP_LIMIT", 1.0)
     monkeypatch.setattr(threading, "office_lock", lock := threading.Lock(), raising=False)
