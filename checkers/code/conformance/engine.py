@@ -12,8 +12,10 @@ import numpy as np
 from ....harness.adapter import Adapter, Control, TrustingAdapter
 from ....harness.lockstep.coverage import ComparedVariableCounts
 from ....harness.lockstep.session_run import LONG_WAIT, call_limit
+from ....language.bound_parameters import bound_names
 from ....language.instance import Instance
 from ....language.ir.bounds import bounds
+from ....language.ir.walk import state_written
 from ....support.limits import NO_DEADLINE, Deadline
 from ....support.omissions import OmissionKind
 from ....support.plurals import counted
@@ -254,7 +256,7 @@ class TransitionTester:
         there = np.bincount(graph.action, minlength=len(names)).tolist()
         covered, wanted = self._progress()
         about = self.explored.name, self.parameters, graph.states, graph.edges
-        own = graph.instance.process_variables - done.compared.times.keys()
+        own = _not_of_code(graph.instance) - done.compared.times.keys()
         shown = [name for name in self.spec.names if name not in own]
         findings = DivergenceCollector(self.spec, self.parameters, self._again, done.steps)
         constraint = [str(OmissionKind.CONSTRAINT.of())] if ir.constraint else []
@@ -332,3 +334,14 @@ class TransitionTester:
                 yield "interrupted"
             case StopReason.STUCK:
                 yield f"{_STUCK} calls of the adapter did not return"
+
+
+def _not_of_code(instance: Instance) -> frozenset[str]:
+    """The variables that no adapter has to show: those of processes, and plain bounds."""
+    ir, found = instance.ir, set[str]()
+    if instance.compiled and instance.spec is not None:
+        written = state_written(one for action in ir.actions for one in action.body)
+        constant = [one.name for one in ir.variables if one.name not in written]
+        plain = [name for name in constant if type(getattr(instance.spec, name, None)) is int]
+        found.update(filter(bound_names(instance.spec).cuts_steps, plain) if plain else ())
+    return frozenset({*instance.process_variables, *found})

@@ -95,11 +95,13 @@ def test_a_write_is_found_under_any_name_and_in_the_handler(quorate, tmp_path):
 
 def test_agreeing_steps_may_come_from_an_instance_with_other_variables(quorate):
     manifest = '[model]\nname = "seats"\nspec = "seats:Seats"\ntitle = "Seats"\n'
-    write(Path(), "manifest.toml", manifest + '[[instances]]\nname = "a"\nparameters = {}\n')
+    for name, parameters in ("given", "most = 2"), ("plain", ""):
+        manifest += f'[[instances]]\nname = "{name}"\nparameters = {{ {parameters} }}\n'
+    write(Path(), "manifest.toml", manifest)
     write(Path(), "seats.py", SPEC)
     write(Path(), "adapter.py", ADAPTER)
     write(Path(), "office.py", edited(CODE, ("self.sold += 1", "self.sold += 2")))
-    ran = quorate("conform", "seats", "--set", "most=2", "--against", "adapter.py:Adapter")
+    ran = quorate("conform", "seats", "--instance", "plain", "--against", "adapter.py:Adapter")
     assert (ran.status, "self.sold += 2" in ran.out) == (1, True)
 
 
