@@ -268,7 +268,8 @@ def test_wrong_code_diverges_and_its_trace_shows_it_again(conform, quorate, name
     group = ran.json["groups"][0]
     assert (ran.status, reason in group["reason"]) == (1, True), group["reason"]
     again = quorate("replay", group["trace"], "--against", f"seats.py:{name}")
-    assert (again.status, reason in " ".join(again.out.split())) == (1, True), again.out
+    shown = reason.replace("it returns", "result is")  # The values say all that the reason does.
+    assert (again.status, shown in " ".join(again.out.split())) == (1, True), again.out
     assert quorate("replay", group["trace"], "--against", "seats.py:Right").status == 0
 
 
