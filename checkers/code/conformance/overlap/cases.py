@@ -8,12 +8,13 @@ from functools import lru_cache
 from operator import methodcaller
 from typing import NamedTuple
 
+from .....harness.event_loop.schedule import CRASH
 from .....language.instance import Instance
 from .....language.ir.nodes import Kind
 from .....language.retries import AutoCapacityEvaluator
 from .....language.values.core import State
 from .....language.values.labels import Label, Trap
-from .....traces.display.events import infer_event
+from .....traces.display.events import SYSTEM, infer_event
 from .....traces.partial_states import Named
 from .....traces.trace import Trace
 
@@ -81,6 +82,11 @@ class OverlapCase:
     def is_of_restart(self) -> bool:
         """True if the first step starts a node again, by itself or as a part of a crash."""
         return self.lanes[0][0].kind in (Kind.RESTART, Kind.CRASH)
+
+    @property
+    def is_of_crashing_node(self) -> bool:
+        """True if the first step belongs to the node that a crash names."""
+        return self.fault == CRASH and client(self.lanes[0][0]) == client(self.then[0]) != SYSTEM
 
     @property
     def actions(self) -> str:

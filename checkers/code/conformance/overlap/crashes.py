@@ -352,6 +352,14 @@ def _omissions(
 ) -> Iterator[Omission]:
     unjudged = {case.steps[0].action: run.text for case, run in runs if run.ending in _UNJUDGED}
     yield from (OmissionKind.UNJUDGED_FAULT.of(*one) for one in unjudged.items())
+    hit = {case.steps[0].action for case, _ in runs if case.fault == CRASH}
+    own = (
+        one.steps[0].action for one in cases if one.is_of_crashing_node and not one.is_of_restart
+    )
+    for action in dict.fromkeys(one for one in own if hit and one not in hit):
+        yield OmissionKind.UNJUDGED_FAULT.of(
+            action, "none of its code was recognised as the node's"
+        )
     struck = {case.then[0].action for case, _ in runs if case.fault == CRASH}
     tried = dict.fromkeys(one.then[0].action for one in cases if one.fault == CRASH)
     yield from OmissionKind.UNPLACED_CRASH.each(one for one in tried if one not in struck)

@@ -135,6 +135,8 @@ class StepProber:
                     await driver.step(*step)
             gone, is_named = _let_go(before, _held_by(driver.session)), _is_named(case)
             mine &= gone or (recovery.called or mine if is_named else set())
+            if not mine and case.is_of_crashing_node:  # a handler that is made for each request
+                mine = own.called - before.keys()
             alive = before.keys() - gone if gone else alive
             if not mine:
                 return StepProbe() if is_named and not own.ran.keys() & before.keys() else None

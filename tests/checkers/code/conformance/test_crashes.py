@@ -57,7 +57,18 @@ def test_a_crash_leaves_listeners_closable_and_other_services_running(tested, se
 
 @pytest.mark.parametrize(("server", "is_right"), [("Right", True), ("SendsFirst", False)])
 def test_an_adapter_whose_project_waits_may_keep_count(tested, server, is_right):
-    assert (tested(server, waits=True)[1] is None) == is_right
+    assert (tested(server, session="WaitsToProject")[1] is None) == is_right
+
+
+@pytest.mark.parametrize(("server", "is_right"), [("Right", True), ("TwoWrites", False)])
+def test_a_handler_that_is_made_for_each_request_is_the_nodes(tested, server, is_right):
+    assert (tested(server, session="HandlerForEachRequest")[1] is None) == is_right
+
+
+def test_an_action_that_no_crash_struck_is_named(tested):
+    coverage, group = tested("Right", session="PaysByItself")
+    assert (group, len(coverage.omissions)) == (None, 1)
+    assert "none of its code was recognised" in repr(coverage.omissions)
 
 
 @pytest.mark.parametrize("server", ["Right", *when_deep("Worker")])

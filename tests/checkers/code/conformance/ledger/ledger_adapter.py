@@ -1,6 +1,7 @@
 """An adapter that shows a server's memory while it is up, and counts requests and answers."""
 
 import asyncio
+from copy import copy
 from functools import partial
 
 from ledger import Note
@@ -28,6 +29,9 @@ class Session:
         await server.start()
         self.servers[node] = server
 
+    async def pay(self, server):
+        await server.pay()
+
     def receipt(self, node, number):
         self.receipts.add((node, number))
 
@@ -41,7 +45,7 @@ class Session:
             case "pay", {"server": node}:
                 server = self.at(node)
                 self.asked += 1
-                await server.pay()
+                await self.pay(server)
                 self.answered += 1
             case "note", {"message": message}:
                 server = self.at(message.to)
@@ -71,11 +75,27 @@ class WaitsToProject(Session):
         return super().project()
 
 
+class HandlerForEachRequest(Session):
+    async def pay(self, server):
+        await copy(server).pay()
+
+
+class PaysByItself(Session):
+    async def pay(self, server):
+        number = server.book["credit"] + 1
+        await server.disk.write(debit=number, credit=number)
+        server.book.update(debit=number, credit=number)
+        self.network.add(
+            Note(node := next(n for n, one in self.servers.items() if one is server), number)
+        )
+        self.receipts.add((node, number))
+
+
 class Adapter:
     control, concurrent = Control.SCHEDULED, True
 
-    def __init__(self, server, disk, *, cancellable=False, waits=False):
-        self.session = WaitsToProject if waits else Session
+    def __init__(self, server, disk, *, cancellable=False, session="Session"):
+        self.session = globals()[session]
         self.server, self.disk, self.cancellable = server, disk, cancellable
 
     def start(self, parameters, flaws):
