@@ -83,6 +83,8 @@ class JobResult:
     code: Mapping[str, Sequence[Sequence[SourceLine]]] = field(default_factory=dict)
     described: SourceLine | None = None
     implementation: str = ""
+    listed_as: str = ""
+    """The instance that a campaign is listed under, in whichever of its instances it ends."""
     readings: tuple[ReplayVerdict, ...] = ()
     unsaved: str = ""
     in_memory: Mapping[str, ItfDocument] = field(default_factory=dict)

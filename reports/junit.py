@@ -55,7 +55,8 @@ def _cases(judged: JobResult) -> list[ElementTree.Element]:
 def _case(
     judged: JobResult, name: str, finding: ReportedFinding | None = None
 ) -> ElementTree.Element:
-    group, title = f"{judged.model}.{judged.instance}", f"{name} ({judged.engine})"
+    group = f"{judged.model}.{judged.listed_as or judged.instance}"
+    title = f"{name} ({judged.engine})"
     case = ElementTree.Element("testcase", classname=group, name=title, time="0.000")
     if finding is not None:
         kind = "skipped" if finding.open else _FAILED

@@ -167,7 +167,9 @@ def _recalled(
     if entry is None:
         return None
     known = {name: getattr(entry, name) for name in ("evidence", "verdict", "reason", "readings")}
-    return replace(_judged(case, **known, cached=True), instance=entry.instance)
+    return replace(
+        _judged(case, **known, cached=True), instance=entry.instance, listed_as=entry.listed_as
+    )
 
 
 def _keep(key: str, judged: JobResult) -> None:
@@ -217,6 +219,7 @@ def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: 
         cores=case.cores,
     )
     report, unsaved = conform.run(model, resolve_settings(model), asked, trace_dir, quiet=True)
+    listed_as = case.entry.name
     case = replace(case, entry=report.about.settings.entry or case.entry)
     result = report.result
     verdict, doubts = result.agreement, (one for one in report.omissions if one.is_doubt)
@@ -224,6 +227,7 @@ def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: 
         return case.failed(summary(report))
     reason = "; ".join(result.reasons or sentences(doubts))
     found = _judged(case, evidence=report.summary(), verdict=verdict, reason=reason)
+    found = replace(found, listed_as=listed_as)
     if verdict.status is Status.INCONCLUSIVE:
         if CampaignStage.TRANSITIONS not in result.stages and not result.groups:
             return found

@@ -396,3 +396,12 @@ def test_the_number_of_workers_changes_nothing(quorate, monkeypatch):
     one, two = (conform(quorate, "--workers", number) for number in (1, 2))
     assert (one["verdict"], one["tried"]) == ("conforms", two["tried"])
     assert re.fullmatch(r"12 transitions, \d+ crashes inside steps, 20 schedules", one["tried"])
+
+
+@pytest.mark.parametrize(
+    ("store", "status"), [(STORE, 0), (WRONG_CLEAR, 1)], ids=["right", "wrong"]
+)
+def test_a_campaign_keeps_its_name_in_junit_wherever_it_ends(quorate, store, status):
+    put("many", "clearing", store=store)
+    assert quorate("ci", "--workers", 1, "--junit", "out.xml").status == status
+    assert 'classname="shelf.many" name="code (conform)"' in Path("out.xml").read_text()

@@ -50,7 +50,6 @@ T = TypeVar("T")
 SCHEDULES = 1000
 _DELAY = 0.05
 """The seconds of all delays in a run. More would let the code's leases run out unasked."""
-_STILL_STARTING = "; if a node does not listen until it has recovered, let the adapter refuse steps"
 _RESTS = 40  # times that the state of free processes is read
 _EARLY = 100  # positions in a history before its first call
 
@@ -206,7 +205,7 @@ class OverlapTester(CaseRunner):
         text = ending.text
         if ending.data is None and not self._is_of_processes(case):
             text += f", while {' and '.join(map(step_text, case.steps))} overlap"
-        return text + _STILL_STARTING * case.is_of_restart
+        return text
 
     def _is_of_processes(self, case: OverlapCase) -> bool:
         return move_of(self.instance.processes, case.lanes[0][0]) is not None

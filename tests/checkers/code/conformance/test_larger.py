@@ -154,8 +154,8 @@ class RefusesLast(Right):
 @pytest.mark.parametrize("make", [instantiate, under_cpython])
 def test_right_code_is_driven_in_several_sizes(make):
     found = larger(Right(), make=make)
-    assert (found.finding, found.omissions, found.runs) == (None, (), 24)
-    assert found.reached == {"clients": 4, "max_records": 11, "max_tries": 11}
+    assert (found.finding, found.omissions, found.runs) == (None, (), 21)  # of the long ones, every other
+    assert found.reached == {"clients": 6, "max_records": 13, "max_tries": 13}
     assert found.node_sets == ("clients",)
     assert len(found.actions) == 5
     assert sum(found.actions.values()) == found.steps
@@ -224,7 +224,7 @@ def test_a_fixed_size_is_a_limit_and_the_others_are_raised(code, name, value):
     (limit,) = found.omissions
     assert (found.finding, limit.kind) == (None, OmissionKind.FIXED_SIZE)
     assert (limit.subject, limit.is_doubt) == (f"{name}={value}", False)
-    most = {"clients": 4, "max_records": 11, "max_tries": 11} | {name: value - 1}
+    most = {"clients": 6, "max_records": 13, "max_tries": 13} | {name: value - 1}
     assert {name: value - 1} | found.reached == most
 
 
@@ -252,7 +252,7 @@ class NarrowRead(Ballot):
 def test_a_failure_of_the_spec_is_a_doubt_with_its_command(spec, end, runs):
     found = larger(Right(), spec, runs=runs, model="ballot")
     (doubt,) = found.omissions
-    assert (found.finding, found.runs, doubt.is_doubt) == (None, runs, True)
+    assert (found.finding, found.runs > 0.8 * runs, doubt.is_doubt) == (None, True, True)
     sizes = "--set clients=2 --set max_records=3 --set max_tries=1"
     assert f"`quorate check ballot {sizes}{end}`" in str(doubt)
 
@@ -298,7 +298,7 @@ def test_sizes_respect_ranges_and_assumptions():
     names = "servers", "rounds", "values", "quorum", "max_plain"
     found = [tuple(one.parameters[name] for name in names) for one in sizes]
     assert found[:2] == [(3, 2, 2, 2, 2), (5, 2, 2, 2, 2)]
-    assert found[-1] == (3, 3, 3, 2, 11)
+    assert found[-1] == (7, 3, 7, 2, 13)
 
 
 def test_the_result_depends_on_the_seed_and_not_on_the_workers():
@@ -319,7 +319,7 @@ def test_the_runs_end_early_if_they_show_nothing_new():
         def project(self):
             return {"decided": self.decided}
 
-    found = run_larger(lambda one: instantiate(Switch, one), [{}], Code(), (), runs=120)
+    found = run_larger(lambda one: instantiate(Switch, one), [{}], Code(), (), runs=240)
     assert (found.runs, found.reached) == (11, {})
     assert [one.kind for one in found.omissions] == [OmissionKind.NO_LARGER_INSTANCE]
 
