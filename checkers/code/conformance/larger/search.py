@@ -172,12 +172,21 @@ class _Search:
             if not any(one.raised for one in sizes) and not self.sizes.ceilings:
                 self._omissions.append(OmissionKind.NO_LARGER_INSTANCE.of())
             for size, result in self._results(sizes, first, workers, tell):
+                if workers > 1 and result.failure and not self._repeats(size, result.failure):
+                    workers = 1  # Their sessions share something, such as a file.
+                    break
                 self._note(size, result)
                 ceilings = dict(self.sizes.ceilings)
                 if result.failure and (finding := self._finding(size, result.failure)):
                     return finding
                 first += ceilings == self.sizes.ceilings
         return None
+
+    def _repeats(self, size: Size, failure: RunFailure) -> bool:
+        instance = self.sizes.fresh(size.parameters)
+        if failure.hangs or instance is None:
+            return True
+        return self.code.failure(instance, size.parameters, [failure.run]) is not None
 
     def _results(
         self, sizes: Sequence[Size], first: int, workers: int, tell: Callable[[int], None]

@@ -154,7 +154,7 @@ class RefusesLast(Right):
 @pytest.mark.parametrize("make", [instantiate, under_cpython])
 def test_right_code_is_driven_in_several_sizes(make):
     found = larger(Right(), make=make)
-    assert (found.finding, found.omissions, found.runs) == (None, (), 21)  # of the long ones, every other
+    assert (found.finding, found.omissions, found.runs) == (None, (), 21)
     assert found.reached == {"clients": 6, "max_records": 13, "max_tries": 13}
     assert found.node_sets == ("clients",)
     assert len(found.actions) == 5
