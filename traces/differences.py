@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from ..language.cpython.views import ObjectView, as_viewed
+from ..language.runtime.frozen import freeze
 from ..language.values.core import FrozenBag, FrozenMap, Value
 from ..language.values.frozen_dicts import BoxedDict, FrozenDict, OrderedItems, SparseDict
 from ..language.values.mutable_records import original_class
@@ -90,6 +91,20 @@ def is_same(left: Value, right: Value) -> bool:
     if type(right) is dict and type(left) in _PLAIN_MAPS and len(left) == len(right):
         return all(is_same(value, right.get(key, IGNORE)) for key, value in left.items())
     return False
+
+
+def filled(ours: Value, theirs: Value) -> Value:
+    """The code's value in the spec's form, with the spec's parts where its own are hidden."""
+    if not any(differences(ours, theirs, "")):
+        return ours
+    if isinstance(ours, Mapping) and isinstance(theirs, Mapping):
+        items = {freeze(k): filled(ours.get(k, IGNORE), v) for k, v in theirs.items()}
+        if isinstance(ours, FrozenDict):
+            return ours.of(items)
+        return FrozenBag(items) if isinstance(ours, FrozenBag) else FrozenMap({**ours, **items})
+    if hides_anything(theirs):
+        raise TypeError("a part of the value is not known")
+    return freeze(theirs)
 
 
 def first_text(value: object) -> str | None:

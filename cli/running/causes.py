@@ -16,7 +16,6 @@ from ...language.instance import Instance
 from ...language.ir import types
 from ...language.ir.types import Type
 from ...language.retries import with_capacity
-from ...language.runtime.frozen import freeze
 from ...language.values.core import FrozenBag, FrozenMap, Value
 from ...language.values.domains import is_value
 from ...language.values.frozen_dicts import FrozenDict
@@ -26,7 +25,7 @@ from ...language.values.universe import Universe
 from ...support.errors import UsageError
 from ...support.omissions import CodeLine as CodeLine
 from ...traces.claims.verification import variables_read
-from ...traces.differences import differences, hides_anything
+from ...traces.differences import filled, hides_anything
 from ...traces.display.glossary import summary
 from ...traces.partial_states import IGNORE
 from ...traces.trace import Trace, stored
@@ -130,7 +129,7 @@ def _broken(model: Model, instance: Instance, seen: LineTrace) -> Iterator[Claim
             ours = tuple(seen.expected.values())
             read = variables_read(item.name, instance.ir)
             shown = {name: seen.shown.get(name, IGNORE) for name in seen.expected if name in read}
-            theirs = tuple(_filled(v, shown.get(n, IGNORE)) for n, v in seen.expected.items())
+            theirs = tuple(filled(v, shown.get(n, IGNORE)) for n, v in seen.expected.items())
             changed = zip(instance.ir.variables, ours, theirs, strict=True)
             if not all(a is b or _has_form(b, v.type, instance.universe) for v, a, b in changed):
                 continue
@@ -173,17 +172,3 @@ def _has_form(value: Value, kind: Type, universe: Universe) -> bool:
 def _is_partial(ours: Value, theirs: Value) -> bool:
     is_total = isinstance(ours, FrozenMap) and not isinstance(ours, FrozenDict | FrozenBag)
     return hides_anything(theirs) or (is_total and any(key not in theirs for key in ours))
-
-
-def _filled(ours: Value, theirs: Value) -> Value:
-    """The code's value in the spec's form, with the spec's parts where its own are hidden."""
-    if not any(differences(ours, theirs, "")):
-        return ours
-    if isinstance(ours, Mapping) and isinstance(theirs, Mapping):
-        items = {freeze(k): _filled(ours.get(k, IGNORE), v) for k, v in theirs.items()}
-        if isinstance(ours, FrozenDict):
-            return ours.of(items)
-        return FrozenBag(items) if isinstance(ours, FrozenBag) else FrozenMap({**ours, **items})
-    if hides_anything(theirs):
-        raise TypeError("a part of the value is not known")
-    return freeze(theirs)

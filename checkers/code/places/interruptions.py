@@ -20,7 +20,10 @@ def around_fault(run: Sequence[Execution]) -> Iterator[Execution]:
     for wait in [one for one in run if one.statement.awaits][-1:] or run[-1:]:
         effects = [one for one in reversed(run) if one.has_effect or one.statement.awaits]
         for effect in sorted(effects, key=lambda one: not one.changes):
-            yield from _in_one_call(effect, wait) if effect not in wait.stack else ()
+            if effect not in wait.stack:
+                first, second = _in_one_call(effect, wait)
+                # Their caller may have chosen a write that can tear.
+                yield from filter(None, (first, second, first.caller))
         yield _handlers_await(wait, run)
         yield from (one for one in reversed(run) if one.statement.is_branch)
 
@@ -53,6 +56,7 @@ def _overtaken(
                 first, awaiting = _in_one_call(own, wait)
                 decides = (first if is_stale else other).statement.is_branch
                 yield from ((first, 1 + 0.2 * decides), (awaiting, 0.7))
+                yield first.stack[-1], 0.9  # a lock belongs around this line
                 yield other.stack[-1], 0.72 + 0.1 * decides
                 weight = 0.75
     wait = _handlers_await(wait, (*before, *after))

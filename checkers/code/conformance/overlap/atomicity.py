@@ -19,8 +19,9 @@ from .....language.ir.nodes import Assign, For, If, Mutate, PropertyKind, SpecIR
 from .....language.ir.walk import state_read, statements_of
 from .....language.retries import AutoCapacityEvaluator
 from .....language.values.core import FrozenBag, State, Value
+from .....language.values.domains import is_value
 from .....language.values.labels import Label, Trap, Trapped
-from .....traces.differences import FieldDiff, differences, state_differences
+from .....traces.differences import FieldDiff, differences, filled, state_differences
 from .....traces.display.events import message_of
 from .....traces.partial_states import IGNORE, Named
 from ....specs.stateful.code import CompiledCodeTrapped
@@ -95,12 +96,17 @@ class AtomicityJudge:
                 return old
         return set()
 
-    def half(self, done: Named, undone: Named, shown: Named) -> Named | None:
-        """The state with only a part of the step, if that is the code's and properties read it."""
-        part = {one: done[one] for one in done if self.differences({one: undone[one]}, shown)}
-        is_judged = part.keys() <= _claimed(self._instance.ir) - {*self._messages}
-        mixed = {**undone, **part}
-        return mixed if is_judged and not self.differences(mixed, shown) else None
+    def half(self, undone: Named, shown: Named) -> Named | None:
+        """The code's state in the spec's values, if properties read all that it has written."""
+        ir, universe = self._instance.ir, self._instance.universe
+        written = {name for name in undone if self.differences({name: undone[name]}, shown)}
+        if not written <= _claimed(ir) - {*self._messages}:
+            return None
+        with suppress(TypeError):  # The adapter hides a part of it.
+            part = {name: filled(undone[name], shown[name]) for name in written}
+            if all(is_value(one, ir.variable(name).type, universe) for name, one in part.items()):
+                return {**undone, **part}
+        return None
 
     def _lacks(self, ours: Value, theirs: Value) -> bool:
         """True if the code's network has no message beyond the spec's and that of the step."""

@@ -204,10 +204,10 @@ class CrashTester(CaseRunner):
         if case.fault != CRASH or case.is_of_restart or not self.instance.compiled:
             return None
         ends, start = self._paths.ends, case.states[-1]
-        done, undone = ends(start, (*case.steps, *case.then))[0], ends(start, case.then)[0]
+        undone = ends(start, case.then)[0]
         judge = AtomicityJudge(self.instance, case.steps[0], case.messages)
         seen = {name: one for name, one in shown.items() if name not in self._probe.given}
-        if (half := judge.half(done, undone, seen)) is None:
+        if (half := judge.half(undone, seen)) is None:
             return None
         retried = ends(state := tuple(half.values()), case.steps)
         return state if retried and retried == ends(tuple(undone.values()), case.steps) else None
