@@ -321,3 +321,9 @@ def test_a_message_comes_from_the_step_that_sent_it(text) -> None:
 def test_a_shiviz_record_has_two_lines_whatever_its_text() -> None:
     label = Label("write", Kind.INTERNAL, (("text", "a\nb\rc\u2028d"),))
     assert len(shiviz(replace(appending(1), labels=(label,))).splitlines()) == 2
+
+
+def test_a_message_goes_to_its_field_to_though_it_names_a_target() -> None:
+    first, second = (Node(NodeSort("servers", 2), at) for at in range(2))
+    message = GenericRecord("Handoff", (("target", second), ("to", first)))
+    assert infer_event(Label("hand", Kind.DELIVER, (("message", message),))).target == str(first)
