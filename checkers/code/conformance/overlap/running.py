@@ -205,6 +205,8 @@ class OverlapTester(CaseRunner):
         text = ending.text
         if ending.data is None and not self._is_of_processes(case):
             text += f", while {' and '.join(map(step_text, case.steps))} overlap"
+        if case.is_of_restart:
+            text += "; the adapter passed that step to a node that was still starting"
         return text
 
     def _is_of_processes(self, case: OverlapCase) -> bool:
