@@ -7,7 +7,7 @@ import linecache
 import sys
 import threading
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass, replace
 from functools import cache, partial
 from operator import methodcaller
@@ -83,12 +83,18 @@ class DivergenceLocator:
         """The lines to look at, best first. Agreeing steps are taken from the instances in turn."""
         if trace.meta.overlap is not None:
             filters = self.code.owns, self.code.is_in_session  # The session may be all the code.
-            found = (_apart(partial(self._interrupted, trace, one)) for one in filters)
-            return next(filter(None, found), ())
+            lines = (_apart(partial(self._interrupted, trace, one)) for one in filters)
+            return next(filter(None, lines), ())
         if self.adapter.control not in (Control.IN_PROCESS, Control.SCHEDULED):
             return ()
-        tries = (partial(self._compared, trace, instances, watching=x) for x in (True, False))
-        return next((one for one in map(_apart, tries) if one is not None), ())
+
+        def compared(watching: bool) -> tuple[CodeLine, ...] | None:
+            # Once for all runs, since it looks at every object of the process.
+            with intercepting() if self.adapter.control is Control.SCHEDULED else nullcontext():
+                return self._compared(trace, instances, watching=watching)
+
+        found = (_apart(partial(compared, one)) for one in (True, False))
+        return next((one for one in found if one is not None), ())
 
     def _compared(
         self, trace: Trace, instances: Iterable[Instance], *, watching: bool

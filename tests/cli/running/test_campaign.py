@@ -13,8 +13,11 @@ import pytest
 from quorate.checkers.code.conformance import engine, larger
 from quorate.checkers.code.conformance.timeouts import StopReason
 from quorate.cli.testing import UnexpectedResult, conformed
+from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import when_deep
+
+__all__ = ["intercepted_once"]
 
 SHELF = """
 from quorate.language import *

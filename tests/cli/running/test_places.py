@@ -11,9 +11,12 @@ import pytest
 
 from quorate.benchmarks.mistakes.planting import PROJECTS, changed_lines, planted
 from quorate.harness.lockstep import line_tracing
+from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.running.test_causes import ADAPTER, CODE, SPEC
 from quorate.tests.cli.specs import edited, write
 from quorate.tests.depth import when_deep
+
+__all__ = ["intercepted_once"]
 
 _NAMES = {
     "stock": ("orders", "warehouse"),

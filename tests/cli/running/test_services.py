@@ -9,6 +9,9 @@ from pathlib import Path
 import pytest
 
 from quorate.cli.testing import UnexpectedResult, conformed
+from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
+
+__all__ = ["intercepted_once"]
 
 SERVICES = Path(__file__).with_name("services")
 MANIFEST = """

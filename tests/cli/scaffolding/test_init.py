@@ -17,8 +17,11 @@ from ruamel.yaml import YAML
 from quorate.cli.commands.table import load_command
 from quorate.cli.scaffolding import project, requirement
 from quorate.support.installation import ROOT
+from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import by_depth, when_deep
+
+__all__ = ["intercepted_once"]
 
 
 def contents(folder=Path()):

@@ -31,8 +31,11 @@ from quorate.language.cpython_fallback import under_cpython
 from quorate.language.instance import instantiate
 from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind
+from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.depth import by_depth, when_deep
 from quorate.traces.trace import Outcome
+
+__all__ = ["intercepted_once"]
 
 
 class Ballot(Spec):
