@@ -33,7 +33,7 @@ bytecode: install
 	@$(BIN)/python -m compileall -q moved.py benchmarks $(dir $(wildcard */py.typed))
 
 pytest: bytecode
-	$(BIN)/python -m pytest -n 2 --dist worksteal
+	$(BIN)/python -m quorate.tests.parts
 
 # The same tests with all their seeds and sizes, and those that need TLC.
 test-deep: bytecode browser $(if $(QUORATE_TLC),,$(TLC))

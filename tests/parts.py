@@ -1,0 +1,82 @@
+"""Runs all tests in parts, each in a pytest of its own: `python -m quorate.tests.parts [OPTIONS]`.
+
+A process that has collected every test, and run thousands, holds millions of objects. Each fork
+copies their page tables and each interception scans them, so a campaign of two seconds takes
+ten times as long there.
+"""
+
+# ruff: noqa: T201 - it is a program
+
+import re
+import subprocess
+import sys
+import time
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor, as_completed
+from pathlib import Path
+
+from quorate.support.memory import usable_cores
+
+ROOT = Path(__file__).parents[1]
+
+# Folders below `tests`. The long parts come first, so that the cores finish together. The folders
+# of one part share their translations of built-in instances.
+PARTS = (
+    "checkers/specs/explorer",
+    "implementations integrations invariants models corpus",
+    "cli/running",
+    "checkers/specs/symbolic",
+    "cli/commands",
+    "cli",
+    "language",
+    "runtime support",
+    "checkers/code",
+    "checkers/code/conformance",
+    "checkers/specs",
+    "docs",
+    "checkers/code/interleaving",
+    "cli/terminal",
+    ".",
+    "cli/scaffolding",
+    "harness",
+    "meta",
+)
+
+
+def selection(part, parts):
+    """The arguments of pytest for a part: its folders, without those below that have a part."""
+    own = [Path("tests", name) for name in part.split()]
+    every = [Path("tests", name) for one in parts for name in one.split()]
+    below = [one for one in every if any(folder in one.parents for folder in own)]
+    return [*map(str, own), *(f"--ignore={one}" for one in below)]
+
+
+def run_parts(root, parts, options):
+    """Print the output of each part when it ends, and then the totals. Return the exit status."""
+
+    def run(part):
+        command = [sys.executable, "-m", "pytest", "-q", *options, *selection(part, parts)]
+        streams = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+        return part, subprocess.run(command, cwd=root, errors="replace", **streams)
+
+    started, totals, failed = time.monotonic(), Counter(), []
+    pool = ThreadPoolExecutor(usable_cores() + 1)  # many tests wait for a server or a timer
+    try:
+        for done in as_completed([pool.submit(run, part) for part in parts]):
+            part, ran = done.result()
+            told = f"pytest {' '.join(selection(part, parts))}"
+            print(told, ran.stdout, sep="\n", flush=True)
+            for summary in re.findall(r"^(\d+ .*) in [\d.]+s", ran.stdout, re.MULTILINE)[-1:]:
+                totals.update({word: int(n) for n, word in re.findall(r"(\d+) (\w+)", summary)})
+            if ran.returncode:
+                failed.append(f"exit status {ran.returncode}: {told}")
+                failed += re.findall(r"^(?:FAILED|ERROR) tests.*", ran.stdout, re.MULTILINE)
+    finally:
+        pool.shutdown(cancel_futures=True)
+    counts = ", ".join(f"{count} {word}" for word, count in sorted(totals.items()))
+    print(*failed, f"===== {counts} in {time.monotonic() - started:.2f}s =====", sep="\n")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(run_parts(ROOT, PARTS, sys.argv[1:]))
