@@ -7,6 +7,7 @@ the repository and, to see that it can fail, on a small tree made up on purpose.
 from __future__ import annotations
 
 import ast
+import os
 import re
 import sys
 import tomllib
@@ -112,14 +113,16 @@ class Import(NamedTuple):
 
 def python_files(root: Path) -> list[Path]:
     """Every Python file of the tree, hidden folders and build products left out."""
-    return sorted(path for path in root.rglob("*.py") if _counts(root, path))
+    left_out = {os.path.join(root, one) for one in ("build", "out", *PROJECTS)}
+    found = []
+    for folder, inner, files in os.walk(root):
+        inner[:] = [one for one in _visible(inner) if os.path.join(folder, one) not in left_out]
+        found += [Path(folder, one) for one in _visible(files) if one.endswith(".py")]
+    return sorted(found, key=lambda path: path.parts)
 
 
-def _counts(root: Path, path: Path) -> bool:
-    parts = path.relative_to(root).parts
-    hidden = any(p.startswith(".") or p == "__pycache__" for p in parts)
-    of_users = any(path.is_relative_to(root / one) for one in PROJECTS)
-    return parts[0] not in ("build", "out") and not hidden and not of_users
+def _visible(names: list[str]) -> list[str]:
+    return [name for name in names if not name.startswith(".") and name != "__pycache__"]
 
 
 def module_name(root: Path, path: Path) -> str:
@@ -134,12 +137,25 @@ def imports_of(root: Path, path: Path) -> Iterator[Import]:
     Names of this project come out as `quorate.<module>`; for `from a import b`, b may be a
     module or a name in one, so both `a` and `a.b` are listed.
     """
-    return iter(_imports(path.relative_to(root).parent.parts, path.read_text(encoding="utf-8")))
+    return iter(_outline(root, path, path.read_text(encoding="utf-8")).imports)
+
+
+class _Outline(NamedTuple):
+    """The imports of a file, and the line, name and length of each function."""
+
+    imports: list[Import]
+    functions: list[tuple[int, str, int]]
 
 
 @cache
-def _imports(package: tuple[str, ...], text: str) -> tuple[Import, ...]:
-    return tuple(_imported(package, ast.parse(text)))
+def _outline(root: Path, path: Path, text: str) -> _Outline:
+    tree = ast.parse(text)
+    functions = [
+        (node.lineno, node.name, _lines(node) - sum(map(_lines, _held(node))))
+        for node in _statements(tree)
+        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)
+    ]
+    return _Outline([*_imported(path.relative_to(root).parent.parts, tree)], functions)
 
 
 def _imported(package: tuple[str, ...], tree: ast.Module) -> Iterator[Import]:
@@ -243,14 +259,11 @@ def sizes(root: Path) -> list[str]:
         lines = text.splitlines()
         if len(lines) > MAX_FILE_LINES:
             found.append(f"{where}: {len(lines)} lines, at most {MAX_FILE_LINES}")
-        for node in _statements(ast.parse(text)):
-            if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
-                length = _lines(node) - sum(_lines(inner) for inner in _held(node))
-                if length > MAX_FUNCTION_LINES:
-                    found.append(
-                        f"{where}:{node.lineno}: {node.name} has {length} lines, "
-                        f"at most {MAX_FUNCTION_LINES}"
-                    )
+        found += [
+            f"{where}:{line}: {name} has {length} lines, at most {MAX_FUNCTION_LINES}"
+            for line, name, length in _outline(root, path, text).functions
+            if length > MAX_FUNCTION_LINES
+        ]
     return found
 
 
@@ -481,19 +494,15 @@ def machine_paths(root: Path) -> list[str]:
     """Paths of one particular machine in files that others will read."""
     kinds = {".py", ".md", ".toml", ".txt", ".json", ".test", ".yml", ".ir", ".sh"}
     found = []
-    for path in sorted(root.rglob("*")):
+    inner = (path for folder in {*LAYERS, ".ci"} for path in (root / folder).rglob("*"))
+    for path in sorted((*root.iterdir(), *inner)):
         named = path.suffix in kinds or path.name in {"Makefile", "run", "make-venv"}
-        if not named or not path.is_file() or not _tracked(root, path):
+        if not named or not path.is_file():
             continue
         for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
             if MACHINE_PATH.search(line):
                 found.append(f"{path.relative_to(root)}:{number}: {line.strip()[:80]}")
     return found
-
-
-def _tracked(root: Path, path: Path) -> bool:
-    parts = path.relative_to(root).parts
-    return parts[0] in {*LAYERS, ".ci"} or len(parts) == 1
 
 
 def one_of_each(root: Path) -> list[str]:
@@ -514,7 +523,8 @@ def deadlines(root: Path) -> list[str]:
         f"{path.relative_to(root)}:{node.lineno}: use a Deadline of support/limits.py"
         for path in python_files(root)
         if not module_name(root, path).startswith((*OWN_CLOCKS, *NOT_SHIPPED))
-        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
+        if CLOCK.search(text := path.read_text(encoding="utf-8"))
+        for node in ast.walk(ast.parse(text))
         if _limits_time(node)
     ]
 
