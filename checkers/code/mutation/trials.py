@@ -52,6 +52,7 @@ class MutationTarget:
 
 _OURS = "quorate."
 _CODE = ("quorate.implementations.", "quorate.integrations.", "quorate.runtime.event_log")
+_INSTALLED = tuple(f"{sysconfig.get_path(kind)}/" for kind in ("stdlib", "purelib", "platlib"))
 
 
 def implementation_modules(adapter: ModuleType) -> tuple[str, ...]:
@@ -137,10 +138,9 @@ def _is_code(name: str) -> bool:
     file = getattr(sys.modules.get(name), "__file__", None)
     if not file or not file.endswith(".py"):
         return False
-    installed = (sysconfig.get_path(kind) for kind in ("stdlib", "purelib", "platlib"))
     if name.startswith(_OURS):
         return name.startswith(_CODE)
-    return not any(Path(file).is_relative_to(folder) for folder in installed)
+    return not file.startswith(_INSTALLED)
 
 
 def judge_code_mutants(
