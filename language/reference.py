@@ -298,6 +298,18 @@ class ReferenceSemantics:
 
         return self._value(name, states, own, theirs)
 
+    def value_of(self, function: Callable[[Any], object], state: State) -> object:
+        """CPython's result of a function of the spec, in objects that have the state's values.
+
+        Raises `Trapped`.
+        """
+        start = next((one.target for one in self._starts or ()), None)
+        snapshot = None if isinstance(start, Trap | None) else self._restored(start, state)
+        if self.machine is None or snapshot is None:
+            raise Trapped(Trap(TrapKind.NARROW, "the state", "CPython cannot rebuild the state"))
+        with self.machine.entered():
+            return self.machine.value_of(function, snapshot)
+
     def allowed(self, state: State) -> bool:
         """See `Semantics`."""
         theirs = partial(self._evaluator.allowed, state)

@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from decimal import Decimal
+from typing import NamedTuple
 
 from ..checkers.specs.measure.dependencies import TopServiceAvailability
 from ..checkers.specs.measure.figures import CONFIDENCE, InexactReason, MarkovResult, MetricValue
@@ -79,6 +80,7 @@ def title_of(found: MarkovResult, name: str) -> tuple[str, _Format]:
         "reach_probability": f"probability of {asked.reach} within {by}",
         "reach_eventually": f"probability of {asked.reach} at some time",
         "reach_mean": f"mean time until {asked.reach}",
+        "mean": f"mean of {asked.mean}",
         "bound_probability": "probability of reaching a bound",
         "bound_probability_by": f"probability of a bound within {by}",
         "bound_mean": "mean time until a bound",
@@ -158,6 +160,14 @@ def _round_steps(most: float) -> list[float]:
     return [step * number for number in range(math.ceil(most / step) + 1)]
 
 
+class RateReading(NamedTuple):
+    """A rate as the file has it, and its meaning in other words."""
+
+    key: str
+    text: str
+    reading: str
+
+
 @dataclass(frozen=True)
 class SweepPoint:
     """A measurement, with the value of what is swept; "" without a sweep."""
@@ -176,7 +186,7 @@ class MarkovReport:
     swept: str = ""
     wholes: tuple[TopServiceAvailability, ...] = ()
     start_order: tuple[tuple[str, ...], ...] = ()
-    rates: tuple[tuple[str, str], ...] = ()
+    rates: tuple[RateReading, ...] = ()
     problem: str = ""
 
     def table(self) -> list[tuple[str, list[str]]]:
@@ -264,5 +274,7 @@ class MarkovReport:
             bar = ("─" * round(low * _WIDTH) + "●").ljust(round(high * _WIDTH) + 1, "●")
             drawn.append((f"  {at}", f"{bar:<{_WIDTH + 1}}  {text}"))
         yield from aligned(drawn)
-        for block in (aligned(dependency_rows(self.wholes, self.start_order)), self.remarks()):
+        read = aligned([(f'  {one.key} = "{one.text}"', one.reading) for one in self.rates])
+        parts = aligned(dependency_rows(self.wholes, self.start_order))
+        for block in (parts, read and ["rates as read", *read], self.remarks()):
             yield from ["", *block] if block else ()

@@ -198,6 +198,14 @@ class OmissionKind(Enum):
     NO_FIGURE = _LIMIT, "{}", "change the rates, the bounds or the question"
     FELT_BOUND = _DOUBT, "runs that first reach {} may count or not", "raise the bound"
     GUESSED_BUDGET = _DOUBT, "{}", "if it is a bound of the model, write it with `within`"
+    GUESSED_DAMAGE = (
+        _DOUBT,
+        "faults that can strike only so often, which is taken to be true of the system: {}",
+        "write a budget with `within`, or list the fault under [bounds] permanent",
+    )
+    UNCOUNTED_COPIES = _DOUBT, "{}", "take a message out of a Bag, or give a method as the rate"
+    NO_DURATION = _LIMIT, "{}", "give the instant step a duration"
+    IDLE_FAULT = _DOUBT, "{}", 'switch it on, or give it the rate "never"'
     UNUSED_RATE = _DOUBT, "{}", "correct the entry, or delete it"
 
     # Of mutants, versions and exported modules

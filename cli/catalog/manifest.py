@@ -309,6 +309,8 @@ class MeasureEntry:
     """`NAME=A,B,C` or `NAME=A..B`: a parameter or rate, and its values."""
     fast: bool = True
     """If false, the report has it only with `--slow`."""
+    mean: str = ""
+    """A method or variable whose long-run mean is wanted."""
 
 
 FAMILIES: dict[str, type] = {

@@ -77,7 +77,12 @@ _RATES = {
     "dependencies": _told("Parts that need each other, by name.", _table_of(_closed(_PART))),
     "bounds": _told(
         "Exceptions to what `quorate measure` takes for a bound.",
-        _closed({"start_up": _told("Actions that rightly happen only at the start.", _TEXTS)}),
+        _closed(
+            {
+                "start_up": _told("Actions that rightly happen only at the start.", _TEXTS),
+                "permanent": _told("Faults whose damage is never repaired.", _TEXTS),
+            }
+        ),
     ),
 }
 """The tables that `quorate measure` reads."""

@@ -53,6 +53,7 @@ EPILOG = (
 )
 _MODEL = f"{MODEL_HELP} Not needed for [dependencies] alone."
 _PER = "Give each counter per NAME: a counter, an action, a METHOD turning true, or a duration."
+_MEAN = "Long-run mean of a method or variable that is a number."
 _SWEEP = "Draw a curve over a parameter or a rate: servers=3,5,7 or 'restart=1 min..1 h'."
 _SYMMETRY = "Count states up to renaming of nodes, where that is exact."
 
@@ -67,6 +68,7 @@ def command(
     recovery: Annotated[str, text_option("METHOD", "Time until it is true again.")] = "",
     reach: Annotated[str, text_option("METHOD", "Time until it is first true.")] = "",
     by: Annotated[str, text_option("DURATION", "Probability of --reach by this time.")] = "",
+    mean: Annotated[str, text_option("NAME", _MEAN)] = "",
     per: Annotated[str, text_option("NAME", _PER)] = "",
     sensitivity: Annotated[
         bool, typer.Option("--sensitivity", help="Rank the rates by their effect.")
@@ -87,7 +89,7 @@ def command(
     """Compute availability, recovery times and costs of a model, as a Markov chain with rates."""
     output = JsonOutput(json)
     asked = MeasureEntry(
-        "", "", instance or "", {}, share, recovery, reach, by, per, sensitivity, sweep
+        "", "", instance or "", {}, share, recovery, reach, by, per, sensitivity, sweep, mean=mean
     )
     if export and sweep:
         raise UsageError("--export writes one chain, so it cannot go with --sweep")
@@ -131,7 +133,7 @@ def _details(found: Sequence[MarkovReport]) -> Iterator[Line]:
 
 
 def _is_question(asked: MeasureEntry) -> bool:
-    return bool(asked.share or asked.recovery or asked.reach or asked.by or asked.per)
+    return any((asked.share, asked.recovery, asked.reach, asked.by, asked.per, asked.mean))
 
 
 def _without_model(rates: Path | None, asked: MeasureEntry) -> MarkovReport:

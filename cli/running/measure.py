@@ -27,9 +27,10 @@ from ...checkers.specs.string_coverage import untried_in
 from ...language import witness
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.kinds import Kind
+from ...language.cpython.program import attributes_of
 from ...language.declare.declarations import mark_of
 from ...language.spec import Spec
-from ...reports.measures import MarkovReport, SweepPoint
+from ...reports.measures import MarkovReport, RateReading, SweepPoint
 from ...support.errors import FileError, UsageError
 from ...support.limits import LimitReached
 from ...support.omissions import OmissionKind
@@ -114,6 +115,22 @@ def _as_properties(model: Model, question: MarkovQuery) -> Model:
     return replace(model, outside=outside)
 
 
+def _require_number(model: Model, name: str, entry: TomlEntry) -> None:
+    """Raise UsageError unless the spec has a variable, or a method of the state, with this name."""
+    spec: Any = model.spec
+    known = {one for cls in spec.__mro__ for one in vars(cls)}
+    known |= {one.name for one in attributes_of(spec)}
+    known -= set(dir(Spec))
+    member = inspect.getattr_static(model.spec, name, None)
+    if name not in known:
+        hint = "a number is a variable, or a method that takes only `self`"
+        raise entry.error(unknown(f"method of {model.name}", name, sorted(known), hint))
+    if isinstance(member, FunctionType):
+        needed = member.__code__.co_argcount - len(member.__defaults__ or ())
+        if needed != 1 or ((mark := mark_of(member)) and mark.role != "property"):
+            raise entry.error(f"{name} must be a method that takes only `self`, and no step")
+
+
 def _question(
     model: Model, entry: MeasureEntry, rates: RateTables
 ) -> tuple[MarkovQuery, RateTables]:
@@ -122,7 +139,7 @@ def _question(
         raise UsageError("--by needs --reach METHOD")
     with _option("--by").blamed():
         by = units.duration(entry.by) if entry.by else None
-    question = MarkovQuery(entry.share, entry.recovery, entry.reach, by, entry.per)
+    question = MarkovQuery(entry.share, entry.recovery, entry.reach, by, entry.per, mean=entry.mean)
     question, per = replace(question, sensitivity=entry.sensitivity), entry.per
     if per and not rates.counters.keys() - {per}:
         raise UsageError(f"--per needs a counter: in {rates.file}, [counters.messages] deliver = 1")
@@ -203,6 +220,10 @@ def _measured(
     options = MarkovAnalysisOptions(
         limits.symmetry, limits.max_states, limits.time_limit, limits.seed, on_chain
     )
+    named = [(one.method, one.entry) for one in rates.rates] + [(question.mean, _option("--mean"))]
+    for name, entry in named:
+        if name:
+            _require_number(model, name, entry)
     with stdout_is_ours():
         instance, opinion = confirmed_instance(_as_properties(model, question), settings)
         with doing("building and solving the chain"):
@@ -220,7 +241,7 @@ def run(
     question, rates = _question(model, entry, rates)
     if not (question.is_long_run or question.reach or limits.export):
         if needs is None:
-            asks = "--share, --recovery or --reach METHOD, or --per NAME"
+            asks = "--share, --recovery or --reach METHOD, or --mean or --per NAME"
             raise UsageError(f"nothing is asked: give {asks}, or list [[measures]] in the manifest")
         require_no_variation(entry)
         return of_dependencies(needs, rates.file)
@@ -232,7 +253,9 @@ def run(
     points = [SweepPoint(at, _measured(model, s, r, question, limits)) for at, s, r in cases]
     fixed = {name: value for name, value in settings.parameters.items() if name != swept}
     words = [model.name, *assignments(fixed), *(f"+{one}" for one in settings.flaws)]
-    shown = [(one.entry.key, str(one.entry.value)) for one in rates.rates if one.entry.key != swept]
+    rules = [one for one in rates.rates if one.entry.key != swept]
+    rules += [own.rates[-1] for _, _, own in cases if own is not rates]
+    shown = [RateReading(one.entry.key, str(one.entry.value), one.reading) for one in rules]
     found = MarkovReport(entry.name, " ".join(words), tuple(points), swept, rates=tuple(shown))
     if needs is None:
         return found
@@ -243,7 +266,8 @@ def run(
             point.found.omit(OmissionKind.NO_FIGURE, text)
         return found
     judged = of_dependencies(needs, "", points[0].found.figures.get("unavailability"))
-    return replace(found, wholes=judged.wholes, start_order=judged.start_order)
+    read = found.rates + judged.rates
+    return replace(found, wholes=judged.wholes, start_order=judged.start_order, rates=read)
 
 
 def require_no_variation(entry: MeasureEntry) -> None:
@@ -258,7 +282,9 @@ def of_dependencies(
 ) -> MarkovReport:
     """The answers about a graph of dependencies. Raises FileError."""
     order = tuple(map(tuple, needs.start_order()))
-    return MarkovReport("", file, wholes=tuple(needs.wholes(measured)), start_order=order)
+    read = tuple(RateReading(*one) for part in needs.parts.values() for one in part.readings())
+    wholes = tuple(needs.wholes(measured))
+    return MarkovReport("", file, wholes=wholes, start_order=order, rates=read)
 
 
 def for_report(model: Model, entry: MeasureEntry) -> MarkovReport:
@@ -292,6 +318,7 @@ def _answers(found: MarkovResult) -> dict[str, Any]:
 def document(found: MarkovReport) -> dict[str, Any]:
     """The JSON object of a measurement. Times are in seconds."""
     about: dict[str, Any] = {"name": found.name, "setting": found.setting}
+    about["rates"] = [one._asdict() for one in found.rates]
     if found.swept:
         points = [{"value": one.value, **_answers(one.found)} for one in found.points]
         about["sweep"] = {"name": found.swept, "points": points}

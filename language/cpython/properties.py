@@ -33,6 +33,10 @@ class PropertyEvaluator(SpecCodeRunner):
             return True
         return self._value(function, states, tuple(arguments), self._truth)
 
+    def value_of(self, function: Function, state: Snapshot) -> object:
+        """The result of a function of the spec in a state. Raises `Trapped`."""
+        return self._value(function, [state], (), lambda _, value: value)
+
     def _truth(self, function: Function, value: object) -> bool:
         if isinstance(value, Iterator | Awaitable) or callable(value):
             if isinstance(value, Coroutine):

@@ -153,6 +153,11 @@ class CPythonSemantics:
         constraints = self.machine.rules.constraints.values()
         return all(self._is_true(one, [state], ()) for one in constraints)
 
+    def value_of(self, function: Callable[[Any], object], state: State) -> object:
+        """The result of a function of the spec in a state. Raises `Trapped`."""
+        with self._entered():
+            return self.machine.value_of(function, self._snapshot(state))
+
     def _is_true(self, function: Any, states: Sequence[State], arguments: Sequence[Value]) -> bool:
         with self._entered():
             return self.machine.is_true(function, list(map(self._snapshot, states)), arguments)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import cached_property
 
 import numpy as np
 
@@ -12,9 +13,10 @@ from ....support.omissions import OmissionKind
 from . import boundaries
 from .chain import MarkovChain
 from .figures import PERCENTILES, InexactReason, MarkovQuery, MarkovResult, MetricValue
+from .instants import NO_TIME, Outages, fleeting, is_event, without_duration
 from .rates import INSTANT
 from .rewards import RewardInputs, complete_share, holds
-from .solving.elimination import Flags, UnsolvableChain, sum_at
+from .solving.elimination import Flags, Floats, UnsolvableChain, sum_at
 from .solving.passage import FirstPassageTime
 from .solving.process import MarkovProcess, RewardStructure, UndefinedRatio, ValueBounds, is_point
 from .units import duration_text
@@ -86,33 +88,66 @@ class _MarkovMetricCalculator:
                 raise
             why = str(problem) or "under some schedule it has no end, or a run is shut in"
             what = f"no range can be given ({why}) for"
+            process = process if process.size == self.process.size else self.process
             raise self.chain.undecided(process.reachable & process.decides, what) from None
         ranging = process.is_open and not is_point(interval)
         cause = InexactReason.SCHEDULES if ranging else InexactReason.ROUNDING
         return MetricValue(*interval, cause)
+
+    @cached_property
+    def outages(self) -> Outages:
+        asked, chain = self.question, self.chain
+        well = holds(asked, asked.recovery, chain.truth) if asked.recovery else chain.timed | True
+        return Outages.of(chain, self.process, well)
+
+    def _amounts(self) -> Floats:
+        """The number whose mean is asked for, in the states in which the long run spends time."""
+        chain, found = self.chain, np.zeros(self.process.size)
+        if self.question.mean:
+            states = np.flatnonzero(self.process.lasting & chain.timed)
+            found[states] = chain.mover.amounts(self.question.mean, chain.rows[states])
+        return found
+
+    def _scene(self) -> RewardInputs:
+        chain, (_, nodes, edges, _) = self.chain, self.outages
+        return RewardInputs(
+            self.question,
+            list(chain.mover.rates.counters),
+            chain.timed[nodes],
+            chain.truth[nodes],
+            chain.truth[chain.source[edges]],
+            chain.truth[chain.target[edges]],
+            lambda counter: chain.costs(counter)[edges],
+            self.outages.begin,
+            self._amounts()[nodes],
+        )
 
     def long_run(self) -> None:
         chain, found = self.chain, self.found
         if end := boundaries.end_of(chain, self.process, self.ir, found.omissions):
             self._refuse(end)
             return
-        truths = chain.truth, chain.truth[chain.source], chain.truth[chain.target]
-        counters = list(chain.mover.rates.counters)
-        scene = RewardInputs(self.question, counters, chain.timed, *truths, chain.costs)
-        for name, gain, per in scene.ratios():
-            if self.process.earned(per)[self.process.lasting].any():
+        process = self.outages.process
+        for name, gain, per in self._scene().ratios():
+            if process.earned(per)[process.lasting].any():
                 try:
-                    found.figures[name] = self.ratio(self.process, gain, per)
+                    found.figures[name] = self.ratio(process, gain, per)
                 except FileError as problem:
                     if not found.figures:
                         raise
                     found.refusals.append(f"no {name}: {problem}")
             elif name == "recovery_mean":
-                why = f"{self.question.recovery} never turns false in the long run"
+                why = f"{self.question.recovery} is false for no time in the long run"
                 found.omit(OmissionKind.NO_FIGURE, why)
             else:
                 raise UsageError(f"--per {self.question.per}: that never happens in the long run")
         complete_share(found.figures)
+        if self.question.per_condition:
+            unit = str(self.question.per)
+            true = holds(self.question, unit, chain.truth)
+            briefly = ~true[chain.source] & fleeting(chain, self.process, true)[chain.target]
+            if briefly.any() and not is_event(chain, unit, true):
+                found.omit(OmissionKind.NO_DURATION, f"--per {unit} also counts {NO_TIME}")
 
     def _refuse(self, end: boundaries.MarkovCutoff) -> None:
         figures, runs = self.found.figures, _RenewalCycles(self, end.nodes)
@@ -135,13 +170,13 @@ class _MarkovMetricCalculator:
             choice = chain.open_choice(process.reachable)
             found.omit(OmissionKind.NO_FIGURE, f"no percentiles, because of {choice}")
             return
-        well = holds(self.question, self.question.recovery, chain.truth)
-        strikes, steady = well[process.source] & ~well[process.target], process.steady
+        process, nodes, _, well = self.outages
+        strikes, steady = self.outages.begin, process.steady
         start, doubt = (
             sum_at(process.target, one[process.source] * process.rate * strikes, process.size)
             for one in (steady.times, steady.errors)
         )
-        passage = FirstPassageTime(process, chain.timed, start, [well])
+        passage = FirstPassageTime(process, chain.timed[nodes], start, [well])
         mean = found.figures["recovery_mean"]
         try:
             for percent in PERCENTILES:
@@ -150,20 +185,30 @@ class _MarkovMetricCalculator:
         except UnsolvableChain as problem:
             found.omit(OmissionKind.NO_FIGURE, f"no percentiles: {problem}")
 
-    def reach(self) -> None:
-        chain, found, by = self.chain, self.found, self.question.by
-        goal = holds(self.question, self.question.reach, chain.truth).copy()
+    def _goal(self) -> Flags:
+        chain, condition = self.chain, self.question.reach
+        goal = holds(self.question, condition, chain.truth).copy()
         goal[chain.start :] = False
+        if (passed := fleeting(chain, self.process, goal)).any():
+            event = is_event(chain, condition, goal)
+            self.found.omissions.append(without_duration(condition, counted=event))
+            return goal if event else goal & ~passed
+        return goal
+
+    def reach(self) -> None:
+        chain, found, by, goal = self.chain, self.found, self.question.by, self._goal()
         beyond = chain.bound & ~goal
         runs = _RenewalCycles(self, goal | beyond)
         end = boundaries.declared(chain, self.ir, runs.process.reachable & ~goal)
         going = ~goal & ~beyond
         before = self.process.only(going[chain.source]).reachable & going
-        if budget := boundaries.fault_budget(chain, self.process, self.ir, before):
+        notes = found.omissions
+        if budget := boundaries.fault_budget(chain, self.process, self.ir, before, goal, notes):
             found.refusals.append(f"no time until {self.question.reach}: {budget}")
             return
         for action, nodes in boundaries.dying(chain, self.process, self.ir):
-            if boundaries.has_budget(action) and (nodes & before).any():
+            guessed = not action.kind.is_fault and boundaries.has_budget(action)
+            if guessed and (nodes & before).any():
                 text = "can happen only so often, which is taken to be true of the system"
                 found.omit(OmissionKind.GUESSED_BUDGET, f"{action.name} {text}")
         if by is not None:
@@ -240,6 +285,7 @@ def computed(chain: MarkovChain, ir: SpecIR, question: MarkovQuery) -> MarkovRes
     answers = _figures(chain, process, ir, question)
     answers.percentiles()
     found = answers.found
+    found.omissions += [] if found.refusals else boundaries.never_striking(chain, ir)
     found.states, found.symmetric = chain.start, chain.mover.stepper.symmetric
     found.transitions = int((chain.source != chain.start).sum())
     name = found.headline
@@ -256,6 +302,6 @@ def computed(chain: MarkovChain, ir: SpecIR, question: MarkovQuery) -> MarkovRes
             note = "the sensitivity is that of the upper end of the range"
             found.omit(OmissionKind.NO_FIGURE, note)
     elif question.sensitivity:
-        note = "no sensitivity: it needs an unavailability, time or cost above 0"
+        note = "no sensitivity: it needs an unavailability, time, mean or cost above 0"
         found.omit(OmissionKind.NO_FIGURE, note)
     return found

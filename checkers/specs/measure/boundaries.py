@@ -10,16 +10,18 @@ import numpy as np
 from ....language.ir.bounds import bounds_of
 from ....language.ir.nodes import Action, Apply, Op, Require, SpecIR
 from ....language.ir.walk import find, state_read, state_written
-from ....support.errors import FileError, abridged
+from ....support.errors import FileError
 from ....support.omissions import Omission, OmissionKind
-from ....traces.formatting import show
+from .budgets import behaviours, spent_faults, steps_of
 from .chain import MarkovChain
+from .quantities import state_text
 from .rates import START
 from .solving import clock
 from .solving.elimination import Flags
 from .solving.process import MarkovProcess
 
 START_UP = "if the system is like that, list it under [bounds] start_up"
+PERMANENT = "if the damage is never repaired, list the fault under [bounds] permanent"
 _BATCH = 256
 
 
@@ -101,27 +103,57 @@ def end_of(
     return _used_up(chain, process, ir, ir.actions) or _without_budget(chain, process, ir)
 
 
-def fault_budget(chain: MarkovChain, process: MarkovProcess, ir: SpecIR, among: Flags) -> str:
+def fault_budget(
+    chain: MarkovChain,
+    process: MarkovProcess,
+    ir: SpecIR,
+    among: Flags,
+    goal: Flags,
+    omissions: list[Omission],
+) -> str:
     """Words for a budget of faults that is no `within`, and can be used up among some nodes."""
-    stepper, advice = chain.mover.stepper, "write the budget with `within`"
-    first = stepper.state(chain.rows[0])
-    for action, _ in dying(chain, process, ir):
-        sources = np.bincount(chain.source[_steps_of(chain, {action.name})], None, process.size) > 0
-        over = ~np.isfinite(process.distances(sources | chain.bound, back=True))
-        if action.kind.is_fault and (over & among).any():
-            numbers = {at for at in _own(chain, ir, action) if _counts(first[at])}
-            counts = any(name == action.name for name, _ in _changes(chain, sources, numbers))
-            if counts or has_budget(action):
-                return f"a run can first reach {_after(f'{action.name} never happens', advice)}"
+    spent = list(spent_faults(chain, process, ir, among, goal))
+    for one in spent:
+        if one.is_budget:
+            advice = f"write the budget with `within`; {PERMANENT}"
+            return f"a run can first reach {_after(f'{one.name} never happens', advice)}"
+    omissions += OmissionKind.GUESSED_DAMAGE.each(one.name for one in spent if not one.is_damage)
+    if names := ", ".join(one.name for one in spent if one.is_damage):
+        text = f"the damage of {names} is taken to be permanent"
+        omissions.append(OmissionKind.OUT_OF_SCOPE.of(text))
+    faults = [one for one in ir.actions if one.kind.is_fault]
     if (process.lasting & among).any():
-        faults = [one for one in ir.actions if one.kind.is_fault]
         end = _used_up(chain, process, ir, faults) or _without_budget(chain, process, ir)
         return f"a run can first reach {end.text}" if end else ""
+    # Runs end at the goal. Before it, a fault that goes on may still lose some of its steps.
+    inner = process.only(among[chain.source] & among[chain.target])
+    going_on = _living(chain, inner) - {one.name for one in spent}
+    faults = [one for one in faults if one.name in going_on]
+    if (
+        faults
+        and inner.lasting[: chain.start].any()
+        and (end := _used_up(chain, inner, ir, faults))
+    ):
+        omissions.append(OmissionKind.GUESSED_BUDGET.of(f"a run can first reach {end.text}"))
     return ""
 
 
-def _after(stop: str, advice: str = "let the spec forget its budget") -> str:
-    return f"a bound after which {stop} again ({advice}; {START_UP})"
+def never_striking(chain: MarkovChain, ir: SpecIR) -> list[Omission]:
+    """A doubt for each fault that has a rate, and happens in no state."""
+    notes = (f"{one.name} has a rate, but can never happen" for one in _idle_faults(chain, ir))
+    return OmissionKind.IDLE_FAULT.each(notes)
+
+
+def _idle_faults(chain: MarkovChain, ir: SpecIR) -> Iterator[Action]:
+    rates, happen = chain.mover.rates, {one.action for one in chain.effects(chain.effect >= 0)}
+    for action in ir.actions:
+        has_rate = not rates.is_start_up(action) and any(r.value for r in rates.of_action(action))
+        if action.kind.is_fault and action.name not in happen and has_rate:
+            yield action
+
+
+def _after(stop: str, advice: str = f"let the spec forget its budget; {START_UP}") -> str:
+    return f"a bound after which {stop} again ({advice})"
 
 
 def _own(chain: MarkovChain, ir: SpecIR, action: Action) -> list[int]:
@@ -129,12 +161,6 @@ def _own(chain: MarkovChain, ir: SpecIR, action: Action) -> list[int]:
     own = state_written(action.body) & state_read(action.body)
     unread = not chain.mover.stepper.instance.compiled
     return [at for at, one in enumerate(ir.variables) if unread or one.name in own]
-
-
-def _steps_of(chain: MarkovChain, actions: set[str]) -> Flags:
-    own = np.array([one.action in actions for one in chain.mover.effects.items])
-    steps: Flags = own[chain.effect] & (chain.source != chain.target)
-    return steps
 
 
 def _living(chain: MarkovChain, process: MarkovProcess) -> set[str]:
@@ -146,9 +172,9 @@ def _comes_late(
 ) -> bool:
     """True if an action that dies out can come after one that goes on."""
     names = {action.name for action, _ in dead}
-    steps = _steps_of(chain, _living(chain, process) - names) & process.reachable[chain.source]
+    steps = steps_of(chain, _living(chain, process) - names) & process.reachable[chain.source]
     running = process.distances(np.bincount(chain.target[steps], minlength=process.size) > 0)
-    return bool(np.isfinite(running[chain.source[_steps_of(chain, names)]]).any())
+    return bool(np.isfinite(running[chain.source[steps_of(chain, names)]]).any())
 
 
 def _changes(chain: MarkovChain, nodes: Flags, among: set[int]) -> Iterator[tuple[str, int]]:
@@ -180,20 +206,27 @@ def _used_up(
 ) -> MarkovCutoff | None:
     """The end of a budget that stops only some steps of an action, such as those that lose.
 
-    It shows as a number, or a variable in a guard, that the action changes only for a while.
+    It shows as a variable that the action changes only for a while: a number, a variable in a
+    guard, or any other if the fault strikes in states that behave like none of the long run.
     """
     stepper, living = chain.mover.stepper, _living(chain, process)
     first = stepper.state(chain.rows[0])
     late = stepper.state(chain.rows[np.flatnonzero(process.lasting & ~chain.bound)[0]])
-    suspects, unread = set(), not stepper.instance.compiled
+    suspects, others, unread = set(), set(), not stepper.instance.compiled
     for action in actions:
         if action.name in living and not chain.mover.rates.is_start_up(action):
             guarded = state_read(tuple(find(action.body, Require)))
             for at in _own(chain, ir, action):
                 if unread or _counts(late[at]) or ir.variables[at].name in guarded:
                     suspects.add((action.name, at))
-    among = {at for _, at in suspects if first[at] != late[at]}
+                elif action.kind.is_fault and first[at] != late[at]:
+                    others.add((action.name, at))
     early = process.reachable & ~process.lasting
+    if others and early[: chain.start].any():
+        like = behaviours(chain, chain.effect >= 0, chain.truth)
+        unlike = (early & ~np.isin(like, like[process.lasting]))[chain.source]
+        suspects |= {one for one in others if (unlike & steps_of(chain, {one[0]})).any()}
+    among = {at for _, at in suspects if first[at] != late[at]}
     for _, at in _changes(chain, process.lasting & early[: chain.start].any(), among):
         among.discard(at)
     for name, at in _changes(chain, early, among):
@@ -205,11 +238,8 @@ def _used_up(
 
 def _without_budget(chain: MarkovChain, process: MarkovProcess, ir: SpecIR) -> MarkovCutoff | None:
     """The end of a fault that has a rate, and a budget of 0."""
-    rates, happen = chain.mover.rates, {one.action for one in chain.effects(chain.effect >= 0)}
-    for action in ir.actions:
-        lasts = not rates.is_start_up(action)
-        has_rate = lasts and any(one.value for one in rates.of_action(action))
-        if action.kind.is_fault and action.name not in happen and has_rate and has_budget(action):
+    for action in _idle_faults(chain, ir):
+        if has_budget(action):
             states = process.reachable & (np.arange(process.size) < chain.start)
             advice = 'if that is meant, its rate is "never"'
             return MarkovCutoff(states, f"a bound at which {action.name} never happens ({advice})")
@@ -218,9 +248,7 @@ def _without_budget(chain: MarkovChain, process: MarkovProcess, ir: SpecIR) -> M
 
 def _state(chain: MarkovChain, nodes: Flags) -> str:
     stepper = chain.mover.stepper
-    state = stepper.state(chain.rows[np.flatnonzero(nodes)[0]])
-    both = zip(stepper.instance.ir.variables, state, strict=True)
-    return abridged(", ".join(f"{one.name}={show(value)}" for one, value in both), 200)
+    return state_text(stepper.instance, stepper.state(chain.rows[np.flatnonzero(nodes)[0]]))
 
 
 def _several_parts(chain: MarkovChain, process: MarkovProcess) -> FileError:

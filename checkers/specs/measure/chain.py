@@ -129,7 +129,8 @@ class _MarkovChainBuilder:
                 target[cut] = self.ends[one.action]
         source += first
         self._choices_apart(moves, source)
-        self.edges.append((source, target, moves.effect, moves.weight))
+        weight = moves.weight * np.where(source < 0, 1, moves.speed)
+        self.edges.append((source, target, moves.effect, weight))
 
     def _choices_apart(self, moves: RatedTransitions, source: Ints) -> None:
         """Let choices begin at a node of their own, unless they are rates of the state."""
@@ -142,7 +143,7 @@ class _MarkovChainBuilder:
             effects = self.mover.effects
             free = [effects(one._replace(costs=())) for one in list(effects.items)]
             entering = np.array(free, np.int32)[moves.effect[first]]
-            self.edges.append((source[first], nodes, entering, np.ones(len(first))))
+            self.edges.append((source[first], nodes, entering, moves.speed[first]))
             self.origin += source[first].tolist()
             self.deciding += moves.open[first].tolist()
             source[at] = nodes[node]
@@ -201,4 +202,5 @@ def _follows_every_step(mover: RateAssigner) -> bool:
     """True if the chain has all states that the explorer's search finds."""
     rates, actions = mover.rates, mover.stepper.instance.ir.actions
     timed = all(0 < rule.value < INSTANT for one in actions for rule in rates.of_action(one))
+    timed = timed and not rates.methods
     return timed and not any(rule.tables != ({},) * len(rule.tables) for rule in rates.choices)

@@ -41,6 +41,12 @@ class AvailabilityComponent:
     at_least: int
     down: float | None
 
+    def readings(self) -> Iterator[tuple[str, str, str]]:
+        """The key, the text and the meaning of each of its rates."""
+        for key in ("fails", "repair"):
+            if text := self.entry.value.get(key):
+                yield f"{self.entry.key}.{key}", text, units.rate_text(units.rate(text))
+
 
 @dataclass(frozen=True)
 class TopServiceAvailability:

@@ -13,6 +13,7 @@ from ....support.omissions import OmissionKind
 from .answers import computed
 from .chain import MarkovChain, chain_of
 from .figures import MarkovQuery, MarkovResult, property_of
+from .quantities import number_of
 from .rates import RateTables
 from .simulation import simulated
 from .solving import clock
@@ -68,14 +69,17 @@ def _measured(
     symmetry: bool,
 ) -> MarkovResult:
     methods = [property_of(one) for one in question.methods]
-    mover = RateAssigner(stepper_of(instance, rates, methods, symmetry=symmetry), rates)
+    numbers = {one: number_of(instance, one) for one in (*rates.methods, question.mean) if one}
+    # The compiler does not see these methods, so nothing shows that they treat all nodes alike.
+    stepper = stepper_of(instance, rates, methods, symmetry=symmetry and not numbers)
+    mover = RateAssigner(stepper, rates, numbers)
     most = options.max_states or (MOST_STATES if instance.compiled else MOST_STATES_OF_CPYTHON)
     try:
         chain = chain_of(mover, most)
         if options.on_chain:
             options.on_chain(chain)
         found = computed(chain, instance.ir, question)
-        found.omissions += mover.unchosen()
+        found.omissions += mover.unchosen() + mover.uncounted()
         return found
     except Limit.STATES.reached():
         why = f"the graph is too large to store (--max-states {most})"
@@ -83,4 +87,5 @@ def _measured(
         why = str(problem)
     found = simulated(mover, instance.ir, question, options.seed)
     found.omissions.insert(0, OmissionKind.SIMULATED.of(why))
+    found.omissions += mover.uncounted()
     return found

@@ -11,6 +11,7 @@ from ....support.errors import UsageError
 from .answers import require_time_passes
 from .chain import MarkovChain
 from .figures import MarkovQuery
+from .instants import is_event
 from .rewards import holds
 from .solving.elimination import eliminate_states
 from .solving.process import MarkovProcess, RewardStructure
@@ -38,6 +39,11 @@ class _ExportedMarkovChain:
         self.initial = set(np.flatnonzero(begin).tolist())
         self.rates = rates[kept][:, kept].sorted_indices()
         self.rewards = dict(zip(map(_name, counters), rewards[kept].T.tolist(), strict=True))
+        if question.mean:
+            states = nodes[kept]
+            amounts, known = np.zeros(len(states)), ~chain.bound[states]
+            amounts[known] = chain.mover.amounts(question.mean, chain.rows[states[known]])
+            self.rewards[_name(f"mean_{question.mean}")] = amounts.tolist()
         first = chain.target[chain.source == chain.start]
         listed = chain.decides[chain.start] and chain.timed[first].all()
         if len(self.initial) > 1 and not listed:
@@ -71,7 +77,7 @@ def _require_goal_seen(chain: MarkovChain, process: MarkovProcess, question: Mar
     goal = holds(question, question.reach, chain.truth)
     passed = (goal & ~chain.timed & process.reachable)[chain.source] & ~goal[chain.target]
     passed &= (chain.source != chain.start) & (chain.target < chain.start)
-    if passed.any():
+    if passed.any() and is_event(chain, question.reach, goal):
         action = chain.effects(passed)[0].action
         raise UsageError(
             f"--export: the instant step {action} leaves a state of --reach {question.reach}, "

@@ -27,6 +27,7 @@ class MarkovQuery:
 
     `share`, `recovery` and `reach` are conditions; `by` is in seconds. Costs are given for each
     unit of `per`: a counter, a number of seconds or, with `per_condition`, a condition coming true.
+    `mean` names a number of the state.
     """
 
     share: str = ""
@@ -36,6 +37,7 @@ class MarkovQuery:
     per: str | float = ""
     per_condition: bool = False
     sensitivity: bool = False
+    mean: str = ""
 
     @property
     def methods(self) -> tuple[str, ...]:
@@ -46,7 +48,7 @@ class MarkovQuery:
     @property
     def is_long_run(self) -> bool:
         """True if some figure is an average over all time."""
-        return bool(self.share or self.recovery or self.per)
+        return bool(self.share or self.recovery or self.per or self.mean)
 
 
 class InexactReason(Enum):
@@ -109,6 +111,6 @@ class MarkovResult:
     @property
     def headline(self) -> str | None:
         """The figure that a curve shows."""
-        first = ("unavailability", "recovery_mean", "reach_probability", "reach_mean")
+        first = ("unavailability", "recovery_mean", "reach_probability", "reach_mean", "mean")
         costs = [name for name in self.figures if name.startswith("cost.")]
         return next((name for name in (*first, *costs) if name in self.figures), None)

@@ -12,6 +12,7 @@ from ....language.base.kinds import Kind
 from ....language.ir.nodes import Action
 from ....language.values.core import Value
 from ....language.values.labels import Label
+from ....support.errors import UsageError, abridged
 from ....support.omissions import Omission, OmissionKind
 from ....support.suggestions import unknown
 from ....support.toml import TomlEntry
@@ -24,6 +25,8 @@ START, RACE = "start", "instant"
 
 _KINDS = {kind.value: kind for kind in Kind} | {"action": Kind.INTERNAL}
 _SELECTOR = re.compile(r"\s*([\w.]+)\s*(?:\((.*)\)\s*)?")
+_OF_STATE = re.compile(rf"(?:self\.)?([^\W\d]\w*)(?:\(\))? ?({units.PER})? ?(.*)")
+_BOUNDS = ["start_up", "permanent"]
 
 
 @dataclass(frozen=True)
@@ -32,6 +35,7 @@ class RateRule:
 
     A condition is a word that an argument or one of its fields must be, and that field's name or
     "". `tables` has the probabilities for each `choose` of a step; the last is for all further.
+    A rate with a `method` is `value` times that method's number, to the `power` of 1 or -1.
     """
 
     entry: TomlEntry
@@ -39,6 +43,8 @@ class RateRule:
     conditions: frozenset[tuple[str, str]]
     value: float = 0.0
     tables: tuple[Mapping[str, float], ...] = ()
+    method: str = ""
+    power: int = 1
 
     @classmethod
     def of(cls, entry: TomlEntry, value: float = 0.0) -> RateRule:
@@ -53,6 +59,18 @@ class RateRule:
     def covers(self, name: str, kind: Kind) -> bool:
         """True if the rule is about an action, by its name or its kind."""
         return self.subject == name or _KINDS.get(self.subject) is kind
+
+    @property
+    def reading(self) -> str:
+        """The meaning of a rate, in other words than those of the file."""
+        if self.value == INSTANT:
+            return "at once, before all steps that take time"
+        if not self.method:
+            return units.rate_text(self.value)
+        time = units.duration_text(1 / self.value, 4)
+        if self.power < 0:
+            return f"after {self.method} times {time} on average"
+        return f"{self.method} times in {time} on average"
 
 
 def words(value: Value) -> set[str]:
@@ -83,17 +101,17 @@ def matching(rules: Sequence[RateRule], label: Label) -> list[RateRule]:
     known = {fact for parameter in label.parameters for fact in facts(*parameter)}
     found = [one for one in rules if one.covers(label.action, label.kind)]
     found = sorted((one for one in found if one.conditions <= known), key=precedence, reverse=True)
-    for other in found[1:]:
-        differ = (other.value, other.tables) != (found[0].value, found[0].tables)
-        if differ and precedence(other) == precedence(found[0]):
-            both = f"applies to {label}, and so does {found[0].entry.key!r}"
+    for first, other in ((found[0], one) for one in found[1:]):
+        same = replace(other, entry=first.entry, subject=first.subject, conditions=first.conditions)
+        if same != first and precedence(other) == precedence(first):
+            both = f"applies to {label}, and so does {first.entry.key!r}"
             raise other.entry.error(f"{both}: add an entry with the conditions of both")
     return found
 
 
 @dataclass(frozen=True)
 class RateTables:
-    """The tables of a file. `start_up` has actions that rightly happen only at the beginning."""
+    """The tables of a file. `start_up` has the actions under `[bounds]`, which rightly die out."""
 
     file: str
     rates: tuple[RateRule, ...] = ()
@@ -113,7 +131,7 @@ class RateTables:
             tuple(map(rate_rule, entries("rates"))),
             tuple(map(_choice, entries("choices"))),
             {one.key: tuple(map(_cost, one.table().values())) for one in entries("counters")},
-            tuple(rule for one in entries("bounds", ["start_up"]) for rule in _named(one)),
+            tuple(rule for one in entries("bounds", _BOUNDS) for rule in _named(one)),
         )
 
     @property
@@ -123,12 +141,17 @@ class RateTables:
         chosen = (one for one in self.choices if one.subject not in (START, RACE))
         return [*self.rates, *chosen, *costs, *self.start_up]
 
+    @property
+    def methods(self) -> list[str]:
+        """The methods of the spec that rates depend on."""
+        return list(dict.fromkeys(one.method for one in self.rates if one.method))
+
     def is_uniform(self, key: str) -> bool:
         """True if `START` or `RACE` is left to chance."""
         return any(one.subject == key for one in self.choices)
 
     def is_start_up(self, action: Action) -> bool:
-        """True if the file says that an action rightly happens only at the beginning."""
+        """True if the file says that an action rightly happens only for a while."""
         return any(one.covers(action.name, action.kind) for one in self.start_up)
 
     def with_rate(self, rule: RateRule) -> RateTables:
@@ -173,11 +196,23 @@ def rate_rule(entry: TomlEntry) -> RateRule:
     """An entry of `[rates]`. Raises FileError."""
     if isinstance(entry.value, dict):
         raise entry.error(f'write one entry for each case, such as "{entry.key}(server1)" = "2 h"')
-    text = str(entry.value)
+    rule, text = RateRule.of(entry), " ".join(str(entry.value).split())
+    if text in (special := {"instant": INSTANT, "never": NEVER}):
+        return replace(rule, value=special[text])
+    found = _OF_STATE.fullmatch(text)
     with entry.blamed():
-        special = {"instant": INSTANT, "never": NEVER}
-        value = special[text] if text in special else units.rate(text)
-    return RateRule.of(entry, value)
+        if not found or units.is_time_word(re.split(r"\W", text)[0]):
+            return replace(rule, value=units.rate(text))
+        method, per, time = found.groups()
+        advice = (
+            'write a mean duration such as "2 min", a rate such as "1 / 30 days", "instant" or '
+            f'"never"; if {method} is a method, "{method} / s" for a rate or "{method} ms" for a '
+            "duration"
+        )
+        if not time:
+            raise UsageError(f"{abridged(text, 60)!r} has no unit: {advice}")
+        value = 1 / units.duration(time, advice)
+    return replace(rule, value=value, method=method, power=1 if per else -1)
 
 
 def _cost(entry: TomlEntry) -> RateRule:

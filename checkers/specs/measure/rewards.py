@@ -19,7 +19,10 @@ def holds(question: MarkovQuery, condition: str, truth: Flags) -> Flags:
 
 @dataclass(frozen=True)
 class RewardInputs:
-    """Nodes, and edges with the values of the methods `before` and `after` them."""
+    """Nodes, and edges with the values of the methods `before` and `after` them.
+
+    `failures` are the edges on which an outage begins; `amounts` has the number of `mean` in nodes.
+    """
 
     question: MarkovQuery
     counters: Sequence[str]
@@ -28,6 +31,8 @@ class RewardInputs:
     before: Flags
     after: Flags
     costs: Callable[[int], Floats]
+    failures: Flags
+    amounts: Floats
 
     def time(self, condition: str, value: bool) -> RewardStructure:
         """The time in which a condition has a value."""
@@ -45,9 +50,11 @@ class RewardInputs:
             yield "share", self.time(question.share, True), time
             yield "unavailability", self.time(question.share, False), time
         if question.recovery:
-            failures = RewardStructure(edges=self.turns(question.recovery, False))
+            failures = RewardStructure(edges=self.failures)
             yield "recovery_mean", self.time(question.recovery, False), failures
             yield "failures_per_year", failures, RewardStructure(self.timed / YEAR)
+        if question.mean:
+            yield "mean", RewardStructure(self.timed * self.amounts), time
         if not question.per:
             return
         if isinstance(question.per, float):

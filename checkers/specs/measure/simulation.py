@@ -19,7 +19,7 @@ from ....language.ir.nodes import SpecIR
 from ....support.errors import FileError
 from ....support.limits import Limit, LimitReached
 from ....support.omissions import OmissionKind
-from .boundaries import START_UP, bound_text, has_budget
+from .boundaries import PERMANENT, START_UP, bound_text, has_budget
 from .chain import unweighed
 from .figures import (
     CONFIDENCE,
@@ -29,7 +29,8 @@ from .figures import (
     MarkovResult,
     MetricValue,
 )
-from .rates import RACE, START
+from .instants import without_duration
+from .rates import INSTANT, RACE, START
 from .rewards import RewardInputs, complete_share, holds
 from .solving import clock
 from .solving.elimination import Flags, Floats, Ints
@@ -39,6 +40,7 @@ _TAIL = (1 - CONFIDENCE) / 2
 _PRECISION = 0.01  # the half width of an interval, for its value, at which a simulation ends
 _MOST_STEPS, _MOST_RUNS = 5_000_000, 100_000
 _EVENTS = 100  # of a kind, below which the spread of the runs says too little
+_EVENT_PASSES = 25_000  # through a goal that never lasts, after which it is taken for an event
 _KINDS = 8  # of moves with one effect
 
 
@@ -52,6 +54,7 @@ class _MonteCarloSteps(NamedTuple):
     beyond: Flags
     possible: Ints  # the kinds of all moves: an effect, and the zeros in a choice's probability
     kind: Ints
+    source: Ints  # the run of each possible move
 
 
 class _MonteCarloRuns:
@@ -89,7 +92,7 @@ class _MonteCarloRuns:
         effects, rules = mover.effects.items, mover.rates.rates
         rates = np.array([rules[one.rule].value if one.rule >= 0 else 0 for one in effects])
         weight = moves.weight / np.where(moves.open, np.bincount(moves.group)[moves.group], 1)
-        rate = weight * np.where(moves.instant, 1, rates[moves.effect])
+        rate = weight * moves.speed * np.where(moves.instant, 1, rates[moves.effect])
         total = np.bincount(moves.source, rate, count)
         going = np.flatnonzero(total)
         # Each run that can move has a unit of this scale.
@@ -103,7 +106,16 @@ class _MonteCarloRuns:
         before, (inside, self.truth) = self.truth, mover.stepper.judged(self.rows)
         cut = np.array([one.cut for one in effects] + [False])[np.where(total > 0, effect, -1)]
         kind = moves.effect * _KINDS + np.clip(-np.log10(weight), 0, _KINDS - 1).astype(int)
-        return _MonteCarloSteps(time, effect, before, total == 0, cut | ~inside, kind, kind[chosen])
+        ends = total == 0, cut | ~inside
+        return _MonteCarloSteps(time, effect, before, *ends, kind, kind[chosen], moves.source)
+
+    def passing(self, among: Flags) -> Flags:
+        """The runs, among some, that are in a state with an instant step."""
+        found, at = np.zeros(len(among), bool), np.flatnonzero(among)
+        if len(at) and any(one.value == INSTANT for one in self.mover.rates.rates):
+            moves = self.mover(self.rows[at])
+            found[at[moves.source[moves.instant]]] = True
+        return found
 
     def keep(self, which: Flags) -> None:
         """End all other runs."""
@@ -152,6 +164,36 @@ def _is_precise(figure: MetricValue) -> bool:
     return figure.high - figure.low <= 2 * _PRECISION * figure.low
 
 
+class _Strikes:
+    """Counts the faults of each run, to find those that no run can take beyond some number."""
+
+    def __init__(self, mover: RateAssigner, ir: SpecIR) -> None:
+        faults = (one for one in ir.actions if one.kind.is_fault)
+        self._mover = mover
+        self._possible = {one.name: 0 for one in faults if not mover.rates.is_start_up(one)}
+        self._counts: list[dict[str, Ints]] = []
+
+    def begin(self, runs: int) -> None:
+        """Count for a new batch of runs."""
+        self._counts.append({name: np.zeros(runs, int) for name in self._possible})
+
+    def add(self, going: Ints, taken: _MonteCarloSteps, counted: Flags) -> None:
+        """Note a step of some runs. Only the strikes of `counted` ones matter."""
+        for name, counts in self._counts[-1].items():
+            own = np.array([one.action == name for one in self._mover.effects.items] + [False])
+            able = going[taken.source[own[taken.possible // _KINDS]]]
+            self._possible[name] = int(counts[able].max(initial=self._possible[name]))
+            counts[going] += own[taken.effect] & counted & ~taken.stuck
+
+    def spent(self) -> list[str]:
+        """The faults that many runs have taken once more than any run that could take them."""
+        return [
+            name
+            for name, most in self._possible.items()
+            if sum((batch[name] > most).sum() for batch in self._counts) >= _EVENTS
+        ]
+
+
 class _CannotEstimate(Exception):
     """The runs cannot give a figure."""
 
@@ -164,6 +206,9 @@ class _MonteCarloEstimator:
         self.count, self.budget = (256, _MOST_STEPS) if compiled else (48, _MOST_STEPS // 20)
         self.steps = 0
         self.seen: set[str] = set()  # the actions that have been possible
+        self.strikes = _Strikes(mover, ir)
+        self.well = np.ones(self.count, bool)  # of each run, in its last state with time
+        self.passed = self.arrived = 0  # times that the goal was true: for no time, and for some
 
     def _step(self, runs: _MonteCarloRuns) -> _MonteCarloSteps:
         clock.check_deadline()
@@ -174,6 +219,7 @@ class _MonteCarloEstimator:
         period, question, effects = _MonteCarloTotals(), self.question, self.mover.effects.items
         counters = list(self.mover.rates.counters)
         for _ in range(steps):
+            rows = runs.rows.copy()
             taken = self._step(runs)
             if taken.stuck.any():
                 raise _CannotEstimate("a run has reached a state without steps, where it stops")
@@ -182,20 +228,26 @@ class _MonteCarloEstimator:
                 end = bound_text(self.ir, effect.action) if effect.cut else "the constraint"
                 raise _CannotEstimate(f"a run has reached {end}")
             costs = np.array([one.costs or [0] * len(counters) for one in effects])[taken.effect]
-            truths = taken.before, taken.before, runs.truth
-            scene = RewardInputs(question, counters, taken.time > 0, *truths, costs.T.__getitem__)
+            timed, was, amounts = taken.time > 0, self.well, np.zeros(len(rows))
+            if question.recovery:
+                self.well = np.where(timed, holds(question, question.recovery, taken.before), was)
+            if question.mean:
+                amounts[timed] = self.mover.amounts(question.mean, rows[timed])
+            truths, more = (taken.before, taken.before, runs.truth), (was & ~self.well, amounts)
+            scene = RewardInputs(question, counters, timed, *truths, costs.T.__getitem__, *more)
             for name, *both in scene.ratios():
                 earned = np.array([taken.time * one.nodes + one.edges for one in both])
                 period.sums[name] = period.sums.get(name, 0) + earned
                 events = [np.count_nonzero(one.edges) for one in both if np.ndim(one.edges)]
+                if name == "mean":  # Only the states that differ from most tell something.
+                    events = [np.count_nonzero(amounts[timed] != np.median(amounts))]
                 period.events[name] += min(events or [scene.turns(question.share, False).sum()])
             for counter, some in ((period.taken, taken.kind), (period.possible, taken.possible)):
                 counter.update(dict(enumerate(np.bincount(some).tolist())))
             if question.recovery:
-                down += taken.time * ~holds(question, question.recovery, taken.before)
-                period.owners.append(np.flatnonzero(scene.turns(question.recovery, True)))
+                period.owners.append(np.flatnonzero(~was & self.well))
                 period.outages.append(down[period.owners[-1]])
-                down[holds(question, question.recovery, runs.truth)] = 0
+                down[:] = (down + taken.time) * ~self.well
         return period
 
     def _doubt(self, before: _MonteCarloTotals, last: _MonteCarloTotals, steps: int) -> str:
@@ -253,19 +305,37 @@ class _MonteCarloEstimator:
                 figure = MetricValue(low, high, InexactReason.SAMPLING, value)
                 self.found.figures[f"recovery_p{percent}"] = figure
 
-    def _arrivals(self, count: int, most: int) -> tuple[Floats, int]:
+    def _there(self, runs: _MonteCarloRuns, beyond: Flags, *, event: bool) -> Flags:
+        """The runs that have arrived. Only an `event` does so in a state without time."""
+        there = holds(self.question, self.question.reach, runs.truth)
+        if event:
+            return there
+        passing = runs.passing(there & ~beyond)
+        self.passed += int(passing.sum())
+        self.arrived += int((there & ~passing).sum())
+        return there & ~passing
+
+    def _seems_event(self, times: int) -> bool:
+        """True if the goal is a method that has been true so often, and never for any time."""
+        negated = self.question.reach.startswith("not ")
+        return self.passed >= times and not self.arrived and not negated
+
+    def _arrivals(self, count: int, most: int, *, event: bool) -> tuple[Floats, int]:
         """The time at which each run arrives, and the number of runs that end at a bound."""
-        question, by = self.question, self.question.by or math.inf
+        by = self.question.by or math.inf
         runs, times, lost = _MonteCarloRuns(self.mover, count, self.random), np.zeros(count), 0
-        going = np.flatnonzero(~holds(question, question.reach, runs.truth))
-        runs.keep(~holds(question, question.reach, runs.truth))
-        while len(going):
+        there = self._there(runs, np.zeros(count, bool), event=event)
+        going = np.flatnonzero(~there)
+        runs.keep(~there)
+        self.strikes.begin(count)
+        while len(going) and (event or not self._seems_event(_EVENT_PASSES)):
             if self.steps > most:
                 raise LimitReached("the runs take too many steps", Limit.STEPS)
             self.steps += max(self.count - len(going), 0)  # few runs take as long as many
             taken = self._step(runs)
             times[going] += taken.time
-            there, late = holds(question, question.reach, runs.truth), times[going] > by
+            there, late = self._there(runs, taken.beyond, event=event), times[going] > by
+            self.strikes.add(going, taken, ~there & ~late & ~taken.beyond)
             lost += int((taken.beyond & ~there & ~late).sum())
             failed = late | taken.stuck | (taken.beyond & ~there)
             times[going[failed]] = math.inf
@@ -273,16 +343,29 @@ class _MonteCarloEstimator:
             going = going[~failed & ~there]
         return times, lost
 
-    def reach(self) -> None:
+    def _batches(self, *, event: bool) -> tuple[Floats, int]:
         """Only whole batches count, since the runs that end first are not typical."""
         times, lost, most = np.zeros(0), 0, self.steps + self.budget
         with Limit.TIME.suppressed(), Limit.STEPS.suppressed():
-            while len(times) < _MOST_RUNS:
-                more, cut = self._arrivals(min(max(len(times), self.count), 16 * self.count), most)
+            while len(times) < _MOST_RUNS and (event or not self._seems_event(_EVENT_PASSES)):
+                count = min(max(len(times), self.count), 16 * self.count)
+                more, cut = self._arrivals(count, most, event=event)
                 times, lost = np.append(times, more), lost + cut
+        return times, lost
+
+    def reach(self) -> None:
+        times, lost = self._batches(event=False)
+        if event := self._seems_event(1):
+            times, lost = self._batches(event=True)
+        if self.passed:
+            self.found.omissions.append(without_duration(self.question.reach, counted=event))
         if not len(times):
             raise _CannotEstimate("the runs take too many steps")
         hits, figures = int(np.isfinite(times).sum()), self.found.figures
+        if (spent := self.strikes.spent()) and not hits:
+            advice = f"write a budget with `within`; {PERMANENT}"
+            raise _CannotEstimate(f"no run arrives, and {spent[0]} stops happening ({advice})")
+        self.found.omissions += OmissionKind.GUESSED_DAMAGE.each(spent)
         chance = _proportion(hits, len(times))
         if lost:
             at_most = _proportion(hits + lost, len(times)).high

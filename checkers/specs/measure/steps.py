@@ -28,6 +28,7 @@ from ..explorer.compiled import CompiledCheck
 from ..explorer.queries.graph import no_next_state
 from ..explorer.queries.labelled import LabelledStepper
 from ..explorer.queries.visited import plain_search
+from .quantities import MessageCopies
 from .rates import RateTables
 from .solving.elimination import Flags, Ints
 
@@ -101,9 +102,11 @@ class BatchStepper:
         self.instance, self.methods = instance, tuple(methods)
         self.steps = FirstSeenNumbering[StepDescription]()
         self._semantics = semantics_of(instance.ir, instance.universe)
-        self._states = FirstSeenNumbering[State]()
+        self._states, self._starts = FirstSeenNumbering[State](), self._semantics.initial_states()
+        first = next((one for one in self._starts if not isinstance(one, Trap)), ())
+        self.copies = MessageCopies(instance, first)
         conditional = [one for one in rates.rules if one.conditions]
-        self._detailed = {
+        self._detailed = self.copies.actions | {
             action.name
             for action in instance.ir.actions
             if has_choice(action.body)
@@ -124,7 +127,7 @@ class BatchStepper:
     def initial(self) -> Rows:
         """The initial states, each once. Raises SpecProblem."""
         states: list[State] = []
-        for one in self._semantics.initial_states():
+        for one in self._starts:
             if isinstance(one, Trap):
                 raise no_next_state(self.instance, one)
             states.append(one)

@@ -4,20 +4,22 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
 import numpy as np
 
-from ....language.values.core import Value
+from ....language.values.core import State, Value
 from ....language.values.labels import Label
 from ....support.errors import FileError
 from ....support.omissions import Omission, OmissionKind
 from ....support.suggestions import unknown
 from ..explorer.bfs.expansion import Rows
 from ..explorer.queries.graph import no_next_state
+from .quantities import state_text
 from .rates import INSTANT, RACE, START, RateRule, RateTables, facts, matching, words
+from .solving import clock
 from .solving.elimination import Flags, Floats, Ints
 from .steps import BatchStepper, FirstSeenNumbering, StepDescription
 
@@ -36,6 +38,7 @@ class RatedTransitions(NamedTuple):
 
     A state has instant moves or timed ones, never both. `weight` is the factor on the rate. Moves
     of one `group` are the choices of one step; if they are `open`, those have no probabilities.
+    `speed` is a further factor, the same in a group: of equal messages, and of a rate's method.
     """
 
     source: Ints
@@ -45,18 +48,26 @@ class RatedTransitions(NamedTuple):
     group: Ints
     open: Flags
     instant: Flags
+    speed: Floats
 
 
+_REMEMBERED = 100_000  # numbers of states, which a simulation asks for again and again
 _KNOWN = np.dtype(
     [("effect", np.int32), ("rate", float), ("binding", np.int32), ("choice", np.int32)]
 )
 
 
 class RateAssigner:
-    """Turns states into moves. `effects` numbers those seen."""
+    """Turns states into moves. `effects` numbers those seen; `numbers` evaluates methods."""
 
-    def __init__(self, stepper: BatchStepper, rates: RateTables) -> None:
-        self.stepper, self.rates = stepper, rates
+    def __init__(
+        self,
+        stepper: BatchStepper,
+        rates: RateTables,
+        numbers: Mapping[str, Callable[[State], float]] | None = None,
+    ) -> None:
+        self.stepper, self.rates, self._numbers = stepper, rates, numbers or {}
+        self._amounts: dict[tuple[str, bytes], float] = {}
         self.effects = FirstSeenNumbering[RateAndCosts]()
         self._bindings = FirstSeenNumbering[Label]()
         self._known = np.zeros(0, _KNOWN)  # for each step; -1 for what it does not have
@@ -76,6 +87,8 @@ class RateAssigner:
         hurried[source[rate == INSTANT]] = True
         kept = np.flatnonzero((rate != 0) & (hurried[source] == (rate == INSTANT)))
         kept = kept[np.argsort(source[kept], kind="stable")]
+        speed = self._of_methods(rows, source[kept], step[kept])
+        kept, speed = kept[speed > 0], speed[speed > 0]
         source, step, weight = source[kept], step[kept], copies[kept].astype(float)
         for number in np.flatnonzero(np.bincount(step)).tolist():
             self._require_possible(number)
@@ -91,8 +104,49 @@ class RateAssigner:
             weight[begin:end] = self._chances_of(step[begin:end])
         effect, is_open = self._known["effect"][step], (binding >= 0) & (choice < 0)
         group, instant = np.cumsum(begins) - 1, hurried[source]
-        moves = RatedTransitions(source, effect, weight, targets[kept], group, is_open, instant)
+        targets = targets[kept]
+        if self.stepper.copies.actions and len(step):
+            equal = self._of_copies(rows, source, step, targets)
+            speed *= np.maximum.reduceat(equal, first[:-1])[group]
+        moves = RatedTransitions(source, effect, weight, targets, group, is_open, instant, speed)
         return moves if weight.all() else RatedTransitions._make(one[weight > 0] for one in moves)
+
+    def amounts(self, method: str, rows: Rows) -> Floats:
+        """The number that a method has in each state. Raises SpecProblem, LimitReached."""
+        if len(self._amounts) > _REMEMBERED:
+            self._amounts.clear()
+        keys = [(method, row.tobytes()) for row in rows]
+        for key, row in zip(keys, rows, strict=True):
+            if key not in self._amounts:
+                clock.check_deadline()
+                self._amounts[key] = self._numbers[method](self.stepper.state(row))
+        return np.array([self._amounts[key] for key in keys], float)
+
+    def _of_methods(self, rows: Rows, source: Ints, step: Ints) -> Floats:
+        """For each step, the factor on its rate that comes from the rate's method."""
+        speed = np.ones(len(step))
+        for number, rule in enumerate(self.rates.rates):
+            if rule.method and len(step):
+                own = np.array([one.rule == number for one in self.effects.items])
+                at = np.flatnonzero(own[self._known["effect"][step]])
+                amounts = self.amounts(rule.method, rows[source[at]])
+                if rule.power < 0 and not amounts.all():
+                    state = self.stepper.state(rows[source[at[amounts.argmin()]]])
+                    where = state_text(self.stepper.instance, state)
+                    raise rule.entry.error(f"{rule.method} gives a duration of 0 ({where})")
+                speed[at] = amounts**rule.power
+        return speed
+
+    def _of_copies(self, rows: Rows, source: Ints, step: Ints, targets: Rows) -> Floats:
+        """For each step, the number of equal messages that it stands for."""
+        stepper, copies, found = self.stepper, self.stepper.copies, np.ones(len(step))
+        before = [stepper.state(row) for row in rows]
+        several = np.array([copies.has_copies(one) for one in before])
+        for at in np.flatnonzero(several[source]).tolist():
+            label = stepper.steps.items[step[at]].label
+            if label.action in copies.actions:
+                found[at] = copies.count(label, before[source[at]], stepper.state(targets[at]))
+        return found
 
     def _rule(self, rules: Sequence[RateRule], label: Label) -> int:
         found = matching(rules, label)
@@ -176,6 +230,14 @@ class RateAssigner:
         entries = (one.entry for one in idle if id(one) not in self._offered)
         notes = (f"{one.place}: no step has made the choice of {one.key}" for one in entries)
         return OmissionKind.UNUSED_RATE.each(notes)
+
+    def uncounted(self) -> list[Omission]:
+        """A doubt for each action that takes one of several equal messages at a single rate."""
+        rules = [*self.rates.rates, None]
+        fixed = {e.action for e in self.effects.items if (r := rules[e.rule]) and not r.method}
+        pairs = sorted(one for one in self.stepper.copies.unclear if one[0] in fixed)
+        notes = (f"equal messages in {where} share one rate of {name}" for name, where in pairs)
+        return OmissionKind.UNCOUNTED_COPIES.each(notes)
 
     def require_all_used(self) -> None:
         """Raise FileError for a condition or a value that no step of the whole graph has had."""

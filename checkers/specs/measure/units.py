@@ -27,9 +27,13 @@ _SECONDS = {
 _SHOWN = ("years", "days", "h", "min", "s", "ms", "µs", "ns")
 _NUMBER = r"(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:[eE][+-]?[0-9]+)?"
 _DURATION = re.compile(rf"({_NUMBER})? *([^\W\d]*)")
-_PARTS = re.compile(rf"(?<=[^\W\d]) (?={_NUMBER})")
-_RATE = re.compile(rf"({_NUMBER}) *(%?) *(?:(?:/|per ) *(.*)|Hz)")
-_ONCE = re.compile(r"^(?:(?:once )?every|once (?:in|per|an?)) ")
+_PARTS = re.compile(rf"(?<=[^\W\d])(?<![0-9.][eE]) ?(?={_NUMBER})")
+PER = r"(?:/|(?:per|an?|in|every) )"
+"""A pattern for the word between a number of events and their time."""
+_RATE = re.compile(rf"({_NUMBER}) *(%|times|) *(?:{PER} *(.*)|(Hz|FITs?))")
+_COUNTS = {"once": "1", "twice": "2", "every": "1 every"}
+_FREQUENCIES = {"Hz": 1.0, "FIT": 1e9 * 3600}  # the seconds in which the events are counted
+_FRACTION = re.compile(r"([1-9])( ?/ ?)([2-9]|10) ?([^\W\d]+)")
 _EXAMPLES = 'write a mean duration such as "2 min", or a rate such as "1 / 30 days"'
 _EXTREME = 1e30
 
@@ -54,13 +58,42 @@ def duration(text: str, advice: str = 'write a duration such as "2 min"') -> flo
 
 def rate(text: str) -> float:
     """The events a second of `1 / 30 days`, `2% / year`, `50 Hz` or the mean duration `2 min`."""
-    text = _ONCE.sub("1 / ", " ".join(text.split()))
+    text = re.sub(r"^\w+", lambda word: _COUNTS.get(word[0], word[0]), " ".join(text.split()))
     found = _RATE.fullmatch(text) if len(text) < 100 else None
     if found is None:
         return 1 / duration(text, _EXAMPLES)
-    events = float(found[1]) / (100 if found[2] else 1)
-    seconds = 1.0 if found[3] is None else duration(found[3], _EXAMPLES)
+    events = float(found[1]) / (100 if found[2] == "%" else 1)
+    seconds = _FREQUENCIES[found[4][:3]] if found[4] else duration(found[3], _EXAMPLES)
+    _require_no_fraction(text)
     return _sized(events / seconds, repr(text)) if events else 0.0
+
+
+def _require_no_fraction(text: str) -> None:
+    """Raise UsageError for a rate that also reads as an everyday fraction of a unit."""
+    if found := _FRACTION.fullmatch(text):
+        above, slash, below, unit = found.groups()
+        is_word = len(unit.removesuffix("s")) > 2 and unit not in ("min", "sec")
+        is_plural = is_word and unit.endswith("s")
+        if (slash == "/" and (int(below) <= 4 or not is_plural)) or (is_word and not is_plural):
+            part = duration_text(int(above) / int(below) * duration(unit), 6)
+            whole = duration_text(int(below) * duration(unit), 6)
+            either = f'"{part}" for the duration, or "{above} per {whole}" for the rate'
+            raise UsageError(f"{text!r} is ambiguous: write {either}")
+
+
+def rate_text(events: float) -> str:
+    """Events a second, as their mean duration and as a number in a unit of time."""
+    if not events:
+        return "never"
+    units = ("second", "minute", "hour", "day")
+    unit = next((one for one in units if events * _SECONDS[one] >= 0.9999999), "year")
+    often = f"{float(f'{events * _SECONDS[unit]:.4g}'):g} per {unit}"
+    return f"after {duration_text(1 / events, 4)} on average ({often})"
+
+
+def is_time_word(word: str) -> bool:
+    """True if a rate or a duration can begin with this word."""
+    return word in _COUNTS or word.lower() in _SECONDS
 
 
 def _sized(number: float, shown: str) -> float:
