@@ -7,18 +7,36 @@ from __future__ import annotations
 
 import dataclasses
 import math
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from enum import Enum
+from typing import NamedTuple
 
-_Step = tuple[str, str]
-"""From a value to its parts: a template of the part or of the parts, and the owner of a field."""
+from ...language.values.core import FrozenBag
+from ...language.values.tuples import Row
 
-_Place = tuple[str, tuple[_Step, ...], str]
-"""A variable, the way into it, and a template of the measure there."""
 
+class ValueStep(NamedTuple):
+    """A template of a value's part or size, or with `each` of a collection of its parts.
+
+    `owner` is the class of the value, and `field` the name or position of the part in it.
+    """
+
+    template: str
+    owner: str
+    field: str = ""
+    each: bool = False
+
+
+Way = tuple[ValueStep, ...]
+_Sample = Iterable[Mapping[str, object]]
+_Place = tuple[str, Way]
+"""A variable and a way into it."""
+
+NONE, VALUES = "NoneType", "{}.values()"
 _DEEPEST = 8  # parts within parts; plain objects may contain themselves
-_ELEMENTS, _VALUES = ("{}", ""), ("{}.values()", "")
+_ADMITTED = 3  # different sizes that a proposed limit admits
 
 
 def is_deep_enough(depth: int, states: int) -> bool:
@@ -28,81 +46,132 @@ def is_deep_enough(depth: int, states: int) -> bool:
 
 def growth_note(names: Iterable[str], limits: Mapping[str, str] | None = None) -> str:
     """Format a note on variables that may grow for ever. `limits` are from `growing_variables`."""
-    condition = " and ".join(dict.fromkeys((limits or {}).values())) or "..."
+    own = (limit for name, limit in (limits or {}).items() if "." not in name)
     return (
-        f"still growing: {', '.join(sorted(names))}; if nothing stops that, the search cannot end: "
-        f"add a limit such as `within({condition})` to the steps, or as a @constraint"
+        f"still growing: {', '.join(sorted(names))}; unless the spec limits that, end the steps"
+        f" that change them with `within({' and '.join(own) or '...'})`, or return that condition"
+        " from a @constraint"
     )
 
 
-def growing_variables(thirds: Sequence[Iterable[Mapping[str, object]]]) -> dict[str, str]:
+def growing_variables(
+    thirds: Sequence[_Sample],
+    start: _Sample = (),
+    declared: Callable[[str, Way], Iterable[str]] = lambda *_: (),
+) -> dict[str, str]:
     """The variables that reached new sizes in both later thirds of a search, each with a limit.
 
     `thirds` has a sample of the states up to a third, two thirds and all of the depth, as values
-    by variable. A limit is a condition such as `len(self.log) < 3`. A field of a record that grows
-    is listed too, as `Record.field`.
+    by variable. A limit is a condition such as `len(self.log) < 3`, which admits the states at the
+    `start` and some growth. `declared` names classes that a part may have in other states. A field
+    of a record that grows is listed too, as `Record.field`.
     """
-    first, second, last = map(_sizes, thirds)
-    found: dict[str, str] = {}
-    for place, size in sorted(last.items(), key=lambda item: (len(item[0][1]), item[0])):
-        if first.get(place, 0) < second.get(place, 0) < size:
-            variable, steps, _ = place
-            fields = [owner + part.format("") for part, owner in steps if owner.isidentifier()]
+    survey = _ValueSurvey(declared)
+    samples = [survey.sizes(states) for states in (start, *thirds)]
+    found: dict[str, list[str]] = defaultdict(list)
+    for place in sorted(samples[-1], key=lambda place: (len(place[1]), place)):
+        initial, first, second, last = (max(seen[place], default=0) for seen in samples)
+        if first < second < last:
+            sizes = {size for seen in samples for size in seen[place] if size >= initial}
+            limit = survey.limit(place, math.floor(sorted(sizes)[:_ADMITTED][-1]) + 1)
+            variable, way = place
+            fields = [
+                f"{one.owner}.{one.field}" for one in way if "." in one.template and one.field
+            ]
             for name in (variable, *fields[-1:]):
-                found.setdefault(name, _limit(place))
-    return found
+                found[name].append(limit)
+    return {name: " and ".join(limits) for name, limits in found.items()}
 
 
-def _sizes(states: Iterable[Mapping[str, object]]) -> dict[_Place, float]:
-    """The greatest length or magnitude at each place."""
-    sizes: dict[_Place, float] = {}
-    for state in states:
-        for variable, value in state.items():
-            for steps, measure, size in _measures(value, ()):
-                place = variable, steps, measure
-                sizes[place] = max(size, sizes.get(place, 0))
-    return sizes
+class _ValueSurvey:
+    """Measures states, and remembers the classes and lengths of their parts."""
+
+    def __init__(self, declared: Callable[[str, Way], Iterable[str]]) -> None:
+        self._declared = declared
+        self._classes: dict[_Place, set[str]] = defaultdict(set)
+        self._lengths: dict[_Place, set[float]] = defaultdict(set)
+
+    def sizes(self, states: _Sample) -> dict[_Place, set[float]]:
+        """Each state's greatest length or magnitude, at ways that end with that measure."""
+        sizes: dict[_Place, set[float]] = defaultdict(set)
+        for state in states:
+            greatest: dict[_Place, float] = {}
+            for variable, value in state.items():
+                for place, size in self._measures(variable, value, ()):
+                    greatest[place] = max(size, greatest.get(place, 0))
+            for place, size in greatest.items():
+                sizes[place].add(size)
+        return sizes
+
+    def _measures(self, variable: str, value: object, way: Way) -> Iterator[tuple[_Place, float]]:
+        owner = _class_of(value)
+        self._classes[variable, way].add(owner)
+        if isinstance(value, bool | Enum) or len(way) > _DEEPEST:
+            return
+        if type(value) is int or (type(value) is float and math.isfinite(value)):
+            yield (variable, (*way, ValueStep("abs({})" if value < 0 else "{}", owner))), abs(value)
+        elif isinstance(value, Mapping | Sequence | AbstractSet):
+            size = sum(value.values()) if isinstance(value, FrozenBag) else len(value)
+            self._lengths[variable, way].add(size)
+            yield (variable, (*way, ValueStep("len({})", owner))), size
+        for step, part in _parts(value, owner):
+            yield from self._measures(variable, part, (*way, step))
+
+    def limit(self, place: _Place, below: int) -> str:
+        """The condition that all sizes at a place are small. It raises in no state."""
+        variable, way = place
+        value, names = f"self.{variable}", iter("xyzuvwabc")
+        excuses, clauses = "", ""
+        for at, step in enumerate(way):
+            for test, opposite in self._tests((variable, way[:at]), step, value):
+                if clauses:
+                    clauses += f" if {test}"
+                else:
+                    excuses += f"{opposite} or "
+            value = step.template.replace("{}", value, 1)
+            if step.each:
+                name = next(names)
+                value, clauses = name, f"{clauses} for {name} in {value}"
+        condition = f"all({value} < {below}{clauses})" if clauses else f"{value} < {below}"
+        return f"({excuses}{condition})" if excuses else condition
+
+    def _tests(self, place: _Place, step: ValueStep, value: str) -> Iterator[tuple[str, str]]:
+        """The tests that the value at a place allows a step, each with its negation."""
+        others = {*self._classes[place], *self._declared(*place)} - {step.owner}
+        if others == {NONE}:
+            yield f"{value} is not None", f"{value} is None"
+        elif others:
+            yield f"isinstance({value}, {step.owner})", f"not isinstance({value}, {step.owner})"
+        if step.field.isdigit() and len(self._lengths[place]) > 1:
+            yield f"len({value}) > {step.field}", f"len({value}) <= {step.field}"
 
 
-def _measures(
-    value: object, steps: tuple[_Step, ...]
-) -> Iterator[tuple[tuple[_Step, ...], str, float]]:
-    if isinstance(value, bool | Enum) or len(steps) > _DEEPEST:
-        return
-    if type(value) is int or (type(value) is float and math.isfinite(value)):
-        yield steps, "abs({})" if value < 0 else "{}", abs(value)
-    elif isinstance(value, Mapping | Sequence | AbstractSet) and not hasattr(value, "_fields"):
-        yield steps, "len({})", len(value)
-    for step, part in _parts(value):
-        yield from _measures(part, (*steps, step))
+def _class_of(value: object) -> str:
+    """The class of a value in the words of `isinstance`. States have frozen containers."""
+    if isinstance(value, Mapping):
+        return "Bag" if isinstance(value, FrozenBag) else "dict"
+    if isinstance(value, AbstractSet):
+        return "set | frozenset"
+    if isinstance(value, Sequence) and (isinstance(value, Row) or not hasattr(value, "_fields")):
+        return "str" if isinstance(value, str) else "list | tuple"
+    return type(value).__name__
 
 
-def _parts(value: object) -> Iterator[tuple[_Step, object]]:
+def _parts(value: object, owner: str) -> Iterator[tuple[ValueStep, object]]:
     fields = getattr(value, "_fields", None)
     if dataclasses.is_dataclass(value):
         fields = [field.name for field in dataclasses.fields(value)]
-    if fields is not None:
-        yield from (((f"{{}}.{n}", type(value).__name__), getattr(value, n, None)) for n in fields)
-    elif isinstance(value, Mapping):
-        yield from ((_ELEMENTS, key) for key in value)
-        yield from ((_VALUES, item) for item in value.values())
-    elif type(value) is tuple and len({type(item) for item in value}) > 1:
-        yield from (((f"{{}}[{at}]", "[]"), item) for at, item in enumerate(value))
-    elif isinstance(value, Sequence | AbstractSet):
-        yield from ((_ELEMENTS, item) for item in value if not isinstance(value, str | bytes))
+    if isinstance(value, Row):
+        yield from ((ValueStep(f"{{}}[{at}]", owner, str(at)), one) for at, one in enumerate(value))
+    elif fields is not None:
+        template = "{{}}[{!r}]" if isinstance(value, Mapping) else "{{}}.{}"  # a TypedDict
+        yield from (
+            (ValueStep(template.format(n), owner, n), getattr(value, n, None)) for n in fields
+        )
+    elif isinstance(value, Mapping | Sequence | AbstractSet) and not isinstance(value, str | bytes):
+        yield from ((ValueStep("{}", owner, each=True), one) for one in value)
+        if isinstance(value, Mapping) and not isinstance(value, FrozenBag):
+            yield from ((ValueStep(VALUES, owner, each=True), one) for one in value.values())
     elif not callable(value):
-        owner = type(value).__name__
-        yield from (((f"{{}}.{n}", owner), v) for n, v in getattr(value, "__dict__", {}).items())
-
-
-def _limit(place: _Place) -> str:
-    variable, steps, measure = place
-    value, loops = f"self.{variable}", ""
-    names = iter("xyzuvwabc")
-    for part, owner in steps:
-        value = part.format(value)
-        if not owner:
-            name = next(names)
-            value, loops = name, f"{loops} for {name} in {value}"
-    condition = f"{measure.format(value)} < 3"
-    return f"all({condition}{loops})" if loops else condition
+        attributes = getattr(value, "__dict__", {}).items()
+        yield from ((ValueStep(f"{{}}.{n}", owner, n), one) for n, one in attributes)

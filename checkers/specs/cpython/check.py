@@ -226,11 +226,15 @@ class _CPythonModelCheck:
         if not growth.is_deep_enough(len(ends), len(search.states)):
             return {}
         names, values = self._machine.program.names, self._machine.objects.state
-        thirds = []
-        for end in (ends[len(ends) * part // 3 - 1] for part in (1, 2, 3)):
-            sample = search.states[end - 1 :: -max(1, end // _SAMPLE)]
-            thirds.append([dict(zip(names, values(one), strict=True)) for one in sample])
-        return growth.growing_variables(thirds)
+
+        def sample(end: int) -> list[dict[str, object]]:
+            """States up to an end: the first ones, which show the smallest sizes, and a spread."""
+            states = search.states
+            some = (*states[: min(end, _SAMPLE)], *states[end - 1 :: -max(1, end // _SAMPLE)])
+            return [dict(zip(names, values(one), strict=True)) for one in some]
+
+        thirds = [sample(ends[len(ends) * part // 3 - 1]) for part in (1, 2, 3)]
+        return growth.growing_variables(thirds, sample(ends[0]))
 
 
 def _asserts(machine: SpecMachine) -> bool:

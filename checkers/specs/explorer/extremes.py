@@ -5,16 +5,29 @@ All states are scanned in their packed form; only these few are unpacked.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from functools import partial
 from itertools import accumulate
 
 import numpy as np
 from numpy.typing import NDArray
 
 from ....language.ir.capacity import has_built_strings, is_open
-from ....language.ir.types import RecordType, SetType, UnionType
+from ....language.ir.nodes import SpecIR
+from ....language.ir.types import (
+    BagType,
+    DictType,
+    MapType,
+    OptionType,
+    RecordType,
+    SeqType,
+    SetType,
+    Type,
+    UnionType,
+)
 from ....language.schema.bound_proposals import ObservedValueRanges
 from ....language.values.core import State
-from ..growth import growing_variables, is_deep_enough
+from ..growth import NONE, VALUES, Way, growing_variables, is_deep_enough
 from .bfs.expansion import Rows, StateExpander, rows_of
 from .bfs.search import BreadthFirstSearch
 from .compiled import CompiledCheck
@@ -22,6 +35,7 @@ from .states import layout
 from .threads.workers import Words
 
 _PART = 1 << 13  # states of a sample
+_EARLY = 8  # levels from which the smallest sizes are taken
 _LATEST = 16  # states of a level that are unpacked
 
 Places = NDArray[np.intp]
@@ -38,7 +52,7 @@ def proposed(compiled: CompiledCheck, search: BreadthFirstSearch) -> dict[str, s
 
 
 def still_growing(compiled: CompiledCheck, search: BreadthFirstSearch) -> dict[str, str]:
-    """The variables without bounds that keep growing: see `growth.growing`.
+    """The variables without bounds that keep growing: see `growth.growing_variables`.
 
     It looks at a sample of the states, so that it can be asked during a search.
     """
@@ -52,6 +66,18 @@ def still_growing(compiled: CompiledCheck, search: BreadthFirstSearch) -> dict[s
         for at, one in enumerate(compiled.instance.ir.variables)
         if is_open(one.type) or has_built_strings(one.type)
     }
+
+    def named(states: Iterable[State]) -> list[dict[str, object]]:
+        return [{name: state[at] for name, at in free.items()} for state in states]
+
+    def spread(stop: int) -> list[State]:
+        sample = space.states(range(0, stop, 1 + stop // _LATEST))
+        return [compiled.unpack(row) for row in rows_of(sample, words).tolist()]
+
+    # The first levels show the smallest sizes that a limit has to admit.
+    scan.add(rows_of(space.states(range(0, starts[1], 1 + starts[1] // _PART)), words))
+    initial = (*scan.states(), *spread(starts[1]))
+    early = [state for stop in starts[2 : 1 + min(depth // 3, _EARLY)] for state in spread(stop)]
     for third in (1, 2, 3):
         first, last = starts[depth * third // 3 - 1 :][:2]
         for start in (0, first):
@@ -59,9 +85,28 @@ def still_growing(compiled: CompiledCheck, search: BreadthFirstSearch) -> dict[s
             scan.add(rows := rows_of(sample, words))
         # The scan does not know the length of a string.
         latest = [compiled.unpack(row) for row in rows[:: 1 + len(rows) // _LATEST].tolist()]
-        states = (*scan.states(), *latest)
-        thirds.append([{name: state[at] for name, at in free.items()} for state in states])
-    return growing_variables(thirds)
+        thirds.append(named((*early, *scan.states(), *latest)))
+    return growing_variables(thirds, named(initial), partial(_declared, compiled.instance.ir))
+
+
+def _declared(ir: SpecIR, variable: str, way: Way) -> list[str]:
+    """The classes that a part of a variable may have, if its type allows several."""
+    kind: Type | None = ir.variable(variable).type
+    for step in way:
+        kind = kind.inner if isinstance(kind, OptionType) else kind
+        if isinstance(kind, UnionType):
+            tag = kind.tag(step.owner)
+            kind = None if tag is None else kind.variants[tag]
+        match kind:
+            case DictType() | MapType():
+                kind = kind.value if step.template == VALUES else kind.key
+            case RecordType():
+                kind = kind.field(step.field) or kind.field(f"_{step.field}")
+            case SetType() | SeqType() | BagType():
+                kind = kind.element
+    inner = kind.inner if isinstance(kind, OptionType) else kind
+    is_one_class = inner is not None and not isinstance(inner, UnionType)
+    return [NONE] * (inner is not kind) + ["object"] * (not is_one_class)
 
 
 class _ExtremeValueScan:

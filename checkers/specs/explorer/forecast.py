@@ -99,10 +99,16 @@ def _expanded(figures: SearchProgress) -> int:
 
 
 def symmetry_gain(instance: Instance, properties: Sequence[str] | None) -> int:
-    """The most times fewer states that symmetry reduction gives; 1 where it is not sound."""
+    """The most times fewer states that symmetry reduction gives; 1 unless it will surely be used.
+
+    A search gives it up if a watched loop or a fairness turns out to tell nodes apart.
+    """
+    ir = restricted_to(instance.ir, properties)
     try:
-        ir = SymmetryReduction.of(restricted_to(instance.ir, properties)).ir
+        reduction = SymmetryReduction.of(ir, ir.fairness)
     except AsymmetricSpec:
+        return 1
+    if reduction.open or reduction.watched:
         return 1
     stored = {name for variable in ir.variables for name in symmetric_sorts(variable.type)}
     return math.prod(math.factorial(sort.size) for sort in ir.sorts if sort.name in stored)

@@ -67,6 +67,7 @@ def test_a_parameter_is_named_if_a_trial_shows_a_gain(
 ) -> None:
     symmetry = "--symmetry is sound here, and gives up to 24 times fewer states"
     assert advised(1e9, monkeypatch) == ([symmetry, "--set lamps=3 has only 8 states in all"], 2)
+    assert "8 distinct states" in quorate("check", "lamps.py", "--set", "lamps=3").out
     assert advised(5.0, monkeypatch) == ([symmetry], 0)
 
 

@@ -250,7 +250,7 @@ def test_an_infinite_spec_ends_in_a_small_address_space_and_names_its_variable(
 ) -> None:
     status, said = check_within(500, tmp_path, COUNTERS, "Endless")
     assert status == 3, said
-    assert "inconclusive: the search does not seem to end" in said
+    assert "inconclusive: values still grow" in said
     assert "`within(all(x < 3 for x in self.terms))`" in said
 
 

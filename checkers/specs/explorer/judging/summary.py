@@ -43,7 +43,7 @@ _REASONS = {
     SearchEnd.TIME_LIMIT: "the limit of {seconds} was reached",
     SearchEnd.MEMORY: "the memory limit was reached at {memory}",
     SearchEnd.STORE: "{failure}",
-    SearchEnd.ENDLESS: "the search does not seem to end; --max-states lets it go on",
+    SearchEnd.ENDLESS: "values still grow at the default limit of states; --max-states raises it",
     SearchEnd.INTERRUPTED: INTERRUPTED,
 }
 

@@ -147,7 +147,7 @@ class Endless(Spec):
 def test_a_search_that_keeps_growing_does_not_fill_the_disk(monkeypatch):
     monkeypatch.setattr(growth, "_ENDLESS", 1)
     result = explore(instantiate(Endless), max_memory=4 << 20)
-    assert result.reason.startswith("the search does not seem to end")
+    assert result.reason.startswith("values still grow")
     assert result.growing == ("x", "y")
     meant = explore(instantiate(Endless), max_memory=4 << 20, max_states=result.distinct_states + 5)
     assert meant.distinct_states == result.distinct_states + 5
