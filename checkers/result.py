@@ -249,6 +249,7 @@ class CheckResult:
         and `exchanged_bytes` from one actor of a cluster to another.
     17. `stopped_by` is the cause that ended the search, to which `reason` may add figures and
         advice. `open_for` names the properties of which `reason` says why they are undecided.
+    18. `would_help` names changes to the command or the spec that may finish a failed proof.
     """
 
     engine: str
@@ -297,6 +298,7 @@ class CheckResult:
     remarks: tuple[tuple[str, str], ...] = ()
     stopped_by: str = ""
     open_for: tuple[str, ...] = ()
+    would_help: tuple[str, ...] = ()
 
     @property
     def interrupted(self) -> bool:

@@ -24,7 +24,7 @@ from ..terminal.status import say
 from .advice import SpeedupAdvisor
 from .instances import build, implementation
 
-EXPLORE, PROVE = "explore", "prove"
+EXPLORE, PROVE, INFER = "explore", "prove", "infer"
 
 
 @dataclass(frozen=True)

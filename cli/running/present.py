@@ -98,6 +98,9 @@ def _evidence(report: CheckReport, *, sparse: bool) -> Iterator[Line]:
     if result.growing:
         warnings.append(growth_note(result.growing, result.growth_limits))
     yield from (Text(one, style="yellow") for one in warnings)
+    for one in result.would_help:
+        is_command = one.startswith("quorate ")
+        yield to_copy("would help:", one) if is_command else f"would help: {one}"
     if result.resumable:
         yield f"to go on, run this check with --resume {shlex.quote(result.resumable)}"
 

@@ -13,6 +13,7 @@ from pathlib import Path
 from ...checkers.result import PYTHON, CheckResult, SecondOpinion, Verdict, Violation
 from ...language.declare.temporal import left_out_of
 from ...language.instance import Instance
+from ...language.ir.nodes import PropertyKind
 from ...language.progress import progress_assumptions
 from ...reports.json_objects import Json, check_json
 from ...reports.summaries import CheckSummary, RunInputs, ViolationSummary
@@ -24,7 +25,7 @@ from ..catalog.locations import located
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings, assignments, instance_options, stored
 from ..terminal.outputs import DEFAULT_TRACE_DIR
-from .engines import EXPLORE, OF_SEARCH, CheckLimits
+from .engines import EXPLORE, INFER, OF_SEARCH, CheckLimits
 from .instances import build
 from .saving import file_name, save
 
@@ -100,6 +101,7 @@ def finished(
         result,
         violations=tuple(map(signed, result.violations)),
         unproved=tuple(map(signed, result.unproved)),
+        would_help=(*_inference(model, settings, instance, result, engine), *result.would_help),
         fair_runs={**result.fair_runs, **{v.property: True for v in _lassos(result)}},
         progress_assumptions={
             item.name: progress_assumptions(instance.ir, item)
@@ -122,6 +124,19 @@ def finished(
     omissions = omissions_of(model, settings, parameters, result)
     about = model, settings, limits, parameters, instance
     return CheckReport(*about, result, engine, saved, command, omissions, unsaved)
+
+
+def _inference(
+    model: Model, settings: CheckSettings, instance: Instance, result: CheckResult, engine: str
+) -> list[str]:
+    """The command that looks for the missing invariants, if a step shows that some are."""
+    kinds = {item.name: item.kind for item in instance.ir.properties}
+    goals = [name for name in result.properties if kinds.get(name) is PropertyKind.ALWAYS]
+    is_shown = any(one.trace and one.property in goals for one in result.unproved)
+    if not is_shown or result.violations or engine == INFER or settings.given.flaws:
+        return []
+    words = ["quorate", INFER, model.name, *instance_options(settings, settings.parameters)]
+    return [shlex.join([*words, *(word for name in goals for word in ("--property", name))])]
 
 
 def _lassos(result: CheckResult) -> list[Violation]:

@@ -8,6 +8,7 @@ from typing import Any
 
 from .....language.compiler.core.construct import conditional, truth
 from .....language.evaluation.traps import HIDDEN, LIMITS
+from .....language.ir.dicts import HELD
 from .....language.ir.nodes import (
     Apply,
     Binder,
@@ -19,11 +20,14 @@ from .....language.ir.nodes import (
     For,
     If,
     Index,
+    Local,
     Op,
     Stmt,
     TrapKind,
+    Var,
+    Variable,
 )
-from .....language.ir.types import BOOL, OptionType, RecordType
+from .....language.ir.types import BOOL, DictType, MapType, OptionType, RecordType, SetType
 from .....language.ir.walk import children, parts_of
 
 _TRUE, _UNKNOWN = truth(True), truth(False)
@@ -42,6 +46,18 @@ def returns(node: Any, *, sufficient: bool) -> Expr:
 def may_fail(node: Any) -> bool:
     """True if a piece of IR has an assertion, or an operation that may raise."""
     return any(own(part) is not _TRUE for part in parts_of(node) for own in (_asserted, _defined))
+
+
+def has_all_keys(variable: Variable) -> Expr | None:
+    """The condition that a dict has every possible key; None for any other variable."""
+    kind = variable.type
+    if not (isinstance(kind, DictType) and isinstance(held := kind.fields[0][1], MapType)):
+        return None
+    key = Local(held.key, "key")
+    slots = Apply(held, Op.FIELD, (Var(kind, variable.name),), HELD)
+    absent = Apply(BOOL, Op.IS_NONE, (Apply(held.value, Op.GET, (slots, key)),))
+    keys = Binder(key.name, key.type, Apply(SetType(key.type), Op.DOMAIN))
+    return Comprehension(BOOL, Fold.ALL, (keys,), Apply(BOOL, Op.NOT, (absent,)))
 
 
 def _asserted(node: Any) -> Expr:

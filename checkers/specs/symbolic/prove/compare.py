@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 import itertools
+import math
+from dataclasses import replace
 
 import z3
 
+from .....language.ir.nodes import Op
 from .....language.ir.types import NodeType
 from .. import bits
 from ..bits import Bit
+from . import counting
 from .integers import term_of
+from .logic import exists, forall
 from .unknowns import FreshSymbolFactory
 from .values import (
     KnownInt,
@@ -37,6 +42,9 @@ _PlainNumber = OrdinalValue | KnownInt | ParamOffset
 
 class LogicValueComparer(FreshSymbolFactory):
     """Values by type, with equality, order and choice."""
+
+    most_counted = 0
+    """The most different elements of a set that a formula has asked for."""
 
     # --- Comparison ---
 
@@ -191,26 +199,57 @@ class LogicValueComparer(FreshSymbolFactory):
 
     def _as_many(self, first: Meaning, second: Meaning) -> Bit:
         """The formula for `>=` when one operand is a count."""
-        match first, second:
-            case SetCardinality(), KnownInt(value) if value <= 0:
-                return True
-            case SetCardinality(of), KnownInt(1):
-                return bits.negation(self.is_empty(of))
-            case KnownInt(value), SetCardinality(of) if value <= 0:
-                return value == 0 and self.is_empty(of)
-            case SortSize(sort, above), SetCardinality(of) if above >= 0 and _is_of(of, sort):
-                return True
-            case SortSize(sort, -1), SetCardinality(of) if _is_of(of, sort):
-                return bits.negation(self.for_all(of.element, of.contains))
-            case SetCardinality(of), SortSize(sort, above) if above >= 0 and _is_of(of, sort):
-                return above == 0 and self.for_all(of.element, of.contains)
-            case SortSize(sort, above), SortSize(other, more) if sort == other:
-                return above >= more
-            case SortSize(sort, above), KnownInt(value) if value <= above + self.least.get(sort, 1):
-                return True
-            case KnownInt(value), SortSize(sort, above) if value < above + self.least.get(sort, 1):
-                return False
-        raise NotFirstOrder("how many elements a set has, other than none or all")
+        return self._not_negative(counting.computed(Op.SUB, (first, second)))
+
+    def _not_negative(self, count: SetCardinality) -> Bit:
+        """The formula for `count >= 0`. It is exact in every size, so it may also be negated."""
+        of, times, sizes, plus = count.of, count.times, count.sizes, count.plus
+        if (times, sizes) < (0, 0):
+            opposite = replace(count, times=-times, sizes=-sizes, plus=-plus - 1)
+            return bits.negation(self._not_negative(opposite))
+        if not (times or sizes):
+            return plus >= 0
+        common = math.gcd(times, sizes)
+        times, sizes, plus = times // common, sizes // common, plus // common
+        if not times and -plus <= self.least.get(count.sort, 1):
+            return True
+        if of is not None and (times, sizes) == (1, 0) and (count.exact or -plus <= 1):
+            return self._at_least(of, -plus)
+        if of is not None and _is_of(of, count.sort):
+            others = LogicSet(of.element, lambda x: bits.negation(of.contains(x)))
+            match times, sizes, plus:
+                case 1, -1, _:
+                    return bits.negation(self._at_least(others, plus + 1))
+                case 2, -1, -1:
+                    return self.has_quorum(of)
+                case 2, -1, 0:
+                    return bits.negation(self.has_quorum(others))
+        raise NotFirstOrder(counting.OUTSIDE)
+
+    def _at_least(self, of: LogicSet, number: int) -> Bit:
+        """The formula that a set has this many different elements."""
+        if number <= 1:
+            return number <= 0 or bits.negation(self.is_empty(of))
+        if number > counting.MOST + 1:
+            raise NotFirstOrder(counting.OUTSIDE)
+        self.most_counted = max(self.most_counted, number)
+
+        def is_not_first(one: Meaning) -> Bit:
+            rest = LogicSet(
+                of.element, lambda x: bits.both(of.contains(x), bits.negation(self.equal(x, one)))
+            )
+            return bits.negation(bits.both(of.contains(one), self._at_least(rest, number - 1)))
+
+        return bits.negation(self.for_all(of.element, is_not_first))
+
+    def has_quorum(self, nodes: LogicSet) -> Bit:
+        """The formula for a majority: all members of one of the axioms' quorums are in the set."""
+        sort, logic = nodes.element.sort.name, self.logic
+        quorum = logic.variable(logic.quorums(sort), "quorum")
+        node = logic.variable(logic.sort(sort), sort)
+        inside = nodes.contains(SortElement(sort, node))
+        all_inside = forall([node], bits.implies(logic.member(sort, quorum, node), inside))
+        return exists([quorum], all_inside)
 
     def is_empty(self, of: LogicSet) -> Bit:
         """The formula that a set is empty."""

@@ -14,10 +14,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from .....language.base.diagnostics import SpecErrors
 from .....language.evaluation.traps import HIDDEN, has_assertions
 from .....language.instance import Instance
 from .....language.ir.bounds import bounds
@@ -47,7 +49,7 @@ from ... import assertions
 from ...string_coverage import untried_strings
 from ..conjuncts import PropertyConjunct, conjuncts, place_of
 from ..queries import SolverAnswer
-from .asserted import passes, returns
+from .asserted import has_all_keys, passes, returns
 from .crosscheck import CrossCheckCrashed, second_opinion, shown
 from .evidence import VacuityCheck, evidence
 from .examples import SmallCounterexampleFinder
@@ -60,6 +62,8 @@ from .theory import LogicTransitionSystem
 from .values import NotFirstOrder
 
 ENGINE = "prove"
+_LARGER = (1, 2)
+"""Amounts by which all sizes are raised to find an instance that takes every action."""
 _NAMED = 3
 """Questions that are named where many are meant."""
 _FAILS = {"failed": "does not keep", "unknown": "may not keep"}
@@ -174,10 +178,12 @@ class _ProofForAllSizes:
         self.examples = SmallCounterexampleFinder(
             self.build, self.sizes, claims.items, ENGINE, self.deadline, self.asked.queries
         )
+        self.examples.counted = claims.theory.meanings.most_counted
         self.ranked = LivenessProver(instance, claims, self._ask)
         self.others: tuple[OtherSizeCheck, ...] | None = None  # before they were explored
         self.raised: tuple[Violation, ...] = ()  # in other sizes
         self.may_raise: list[str] = []
+        self.partial: list[str] = []  # invariants that may raise
         self.states: dict[str, Violation] = {}  # by property, where no instance shows the failure
 
     def run(self) -> CheckResult:
@@ -192,6 +198,7 @@ class _ProofForAllSizes:
                 self.ranked.prove(self.deadline)
             self._show_states()
             self._doubt()
+            self._enlarge()
         except CrossCheckCrashed as raised:
             self.raised = raised.violations
         except Limit.TIME.reached():
@@ -206,6 +213,7 @@ class _ProofForAllSizes:
 
     def _prepare(self) -> None:
         """Build the conditions, and say whether Z3 can decide them all."""
+        self.partial = list(self._assume_values())
         items = self.claims.items
         for item in items:
             self._say(f"proof obligations of {item.item.name}")
@@ -249,6 +257,9 @@ class _ProofForAllSizes:
         for place in (*sorted(self.left), -1):
             for question in self.conditions[place]:
                 self._ask(question, QUICK)
+        doubtful = [] if self.evidence.violations else self._open()
+        for question in itertools.takewhile(self.asked.holds_with_functions, doubtful):
+            self.answers[question] = SolverAnswer.UNSAT
         # One failure is enough: do not wait for the answers to all other queries.
         self._exemplify()
         for number in PATIENT:
@@ -328,27 +339,41 @@ class _ProofForAllSizes:
             if one.claim.item.item.name not in shown | self.states.keys():
                 self.answers[one] = SolverAnswer.UNKNOWN
 
-    def _raising(self) -> list[str]:
-        """The invariants and actions of which it is not proved that they raise nothing."""
-        claims, names = self.claims, []
-        for item in claims.theory.lifted.ir.properties:
-            # That an invariant has a value may be inductive, and then is known to the steps.
+    def _assume_values(self) -> Iterator[str]:
+        """Let the steps know that dicts have all keys and invariants a value, where that is so.
+
+        Yields the invariants of which it is not proved that they raise nothing.
+        """
+        ir = self.found.ir
+        for variable in ir.variables:
+            if (condition := has_all_keys(variable)) is not None:
+                self._assume(Property(variable.name, PropertyKind.ALWAYS, condition))
+        for item in ir.properties:
             condition = returns(item.predicate, sufficient=True)
-            if item.kind is PropertyKind.ALWAYS and condition != Const(BOOL, True):
-                own = PropertyConjunct(item, condition, None)
-                try:
-                    more = ProofGoals(claims.theory, (*claims.items, own))
-                except NotFirstOrder:
-                    names.append(item.name)
-                    continue
-                if self._holds([more.following(own, claims.items)]) or self._holds(
-                    [more.initial(own), *more.kept(own, more.items)]
-                ):
-                    claims = more
-                else:
-                    names.append(item.name)
-        steps = (one for one in claims.returning() if not self._holds([one]))
-        return [*(one.action or "the start" for one in steps), *names]
+            may_raise = item.kind is PropertyKind.ALWAYS and condition != Const(BOOL, True)
+            if may_raise and not self._assume(replace(item, predicate=condition)):
+                yield item.name
+
+    def _assume(self, item: Property) -> bool:
+        """Make a condition a premise if it is inductive. False if it is not known to hold."""
+        claims, own = self.claims, PropertyConjunct(item, item.predicate, None)
+        try:
+            more = ProofGoals(claims.theory, (*claims.items, own))
+        except NotFirstOrder:
+            return False
+        more.before = claims.before
+        if not self._holds([more.initial(own)]):
+            return False
+        if self._holds([more.following(own, claims.items)]):
+            return True
+        if is_kept := self._holds(more.kept(own, more.items)):
+            claims.assume(item.predicate)
+        return is_kept
+
+    def _raising(self) -> list[str]:
+        """The actions and invariants of which it is not proved that they raise nothing."""
+        steps = (one for one in self.claims.returning() if not self._holds([one]))
+        return [*(one.action or "the start" for one in steps), *self.partial]
 
     def _holds(self, claims: Iterable[ProofGoal]) -> bool:
         """True if Z3 quickly proves some claims on which the verdict does not depend."""
@@ -362,12 +387,7 @@ class _ProofForAllSizes:
         """Have the explorer look at other sizes, if all is proved; raises InternalDisagreement."""
         if self._open():
             return
-        broken = [one for one in self.evidence.violations if one.kind != "bounds"]
-        if broken:
-            raise InternalDisagreement(
-                f"{broken[0].property} of {self.instance.name} is proved for any number, and the"
-                " explorer breaks it in the instance at hand: do not trust the proof"
-            )
+        self._require_unbroken(self.evidence, "the instance at hand")
         if self.ranked.violations or self.evidence.violations:
             return
         if self.sizes:
@@ -376,6 +396,31 @@ class _ProofForAllSizes:
             self.others = second_opinion(self.examples.build, self.sizes, names, self.deadline)
         if self.sizes or not self.evidence.complete:
             self.may_raise = self._raising()
+
+    def _enlarge(self) -> None:
+        """Look for the actions that the instance at hand never takes in larger instances."""
+        proved = self.others is not None
+        for more in _LARGER if proved and self.evidence.complete else ():
+            if not self.evidence.empty:
+                return
+            self._say("exploring a larger instance")
+            with contextlib.suppress(UsageError, SpecErrors):  # The spec does not allow the sizes.
+                larger = self.build({name: size + more for name, size in self.sizes.items()})
+                found = evidence(larger, self.items, self.deadline.check())
+                self._require_unbroken(found, "a larger instance")
+                if not (found.empty or found.violations):
+                    self.evidence = found
+                elif not found.complete:
+                    return
+
+    def _require_unbroken(self, found: VacuityCheck, where: str) -> None:
+        """Raise InternalDisagreement if a search has broken what is proved."""
+        for one in found.violations:
+            if one.kind != "bounds":
+                raise InternalDisagreement(
+                    f"{one.property} of {self.instance.name} is proved for any number, and the"
+                    f" explorer breaks it in {where}: do not trust the proof"
+                )
 
     # --- The answer ---
 
@@ -419,7 +464,29 @@ class _ProofForAllSizes:
             assumptions=tuple(self._assumptions()),
             any_value=self._any_value,
             other_sizes=self.others or (),
+            would_help=tuple(self._would_help(stop)) if verdict is Verdict.INCONCLUSIVE else (),
         )
+
+    def _would_help(self, stop: str) -> Iterator[str]:
+        """Name the changes that may finish the proof. Commands add the search for invariants."""
+        if stop:
+            yield from ["a higher --time-limit"] * (stop != INTERRUPTED)
+            return
+        yield from self.ranked.would_help
+        unshown = [
+            q.claim for q in self._open() if q.claim.item.item.name not in self.examples.found
+        ]
+        actions = {claim.action for claim in unshown}
+        moves = (move for move in self.claims.moves if move.name in actions)
+        left_out = dict.fromkeys((one.what, one.span) for move in moves for one in move.left_out)
+        for what, span in left_out:
+            yield f"a rewrite of {place_of(span)}, where the logic cannot express {what}"
+        if not left_out and any(claim.item.item.name in self.states for claim in unshown):
+            yield "an invariant that rules out the state shown"
+        if unshown:
+            yield "--engine induction, which is exact, for the given sizes only"
+        if self.evidence.empty and self.evidence.complete and self.evidence.depth:
+            yield "values of --set with which every action is taken"
 
     def _omissions(self) -> Iterator[Omission]:
         yield OmissionKind.DEADLOCK.of()

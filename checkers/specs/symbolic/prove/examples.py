@@ -40,7 +40,8 @@ class SmallCounterexampleFinder:
     """Looks for what goes against claims of a proof of `items`, in instances of other `sizes`.
 
     `found` has a run or a step for each property, `shown` the claims that something goes against;
-    `seen` are the sizes of the instances in which nothing more does.
+    `seen` are the sizes of the instances in which nothing more does. Sizes go up to `MOST`, or to
+    the number of elements that the spec has `counted`.
     """
 
     build: Build
@@ -52,6 +53,7 @@ class SmallCounterexampleFinder:
     found: dict[str, Violation] = field(default_factory=dict)
     shown: set[ProofGoal] = field(default_factory=set)
     seen: list[Mapping[str, int]] = field(default_factory=list)
+    counted: int = 0
     _stepped: bool = False  # a conjunct was looked at; assertions are only explored
 
     def find(self, claims: Sequence[ProofGoal]) -> None:
@@ -82,7 +84,8 @@ class SmallCounterexampleFinder:
             )
 
     def _smallest_first(self) -> Iterator[Mapping[str, int]]:
-        choices = [sorted({*range(1, MOST + 1), size}) for size in self.sizes.values()]
+        most = max(MOST, self.counted)
+        choices = [sorted({*range(1, most + 1), size}) for size in self.sizes.values()]
         for sizes in sorted(itertools.product(*choices), key=lambda sizes: (sum(sizes), sizes)):
             yield dict(zip(self.sizes, sizes, strict=True))
 

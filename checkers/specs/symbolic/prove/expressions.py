@@ -30,10 +30,10 @@ from .....language.ir.nodes import (
 from .....support.interrupts import raise_if_interrupted
 from .. import bits
 from ..bits import Bit
-from . import integers
+from . import counting, integers
 from .compare import LogicValueComparer
 from .generalizing import LIMIT, OrderedIntType, SizeDependentType
-from .logic import exists, forall
+from .logic import exists
 from .loops import LoopUpdateKind, effects
 from .unknowns import MOST
 from .values import (
@@ -235,6 +235,10 @@ class LogicExpressionEncoder:
         args = [self.value(arg, frame) for arg in expr.args]
         if expr.op in integers.OPERATORS and any(isinstance(arg, UnboundedInt) for arg in args):
             return integers.computed(expr.op, args)
+        if expr.op in counting.OPERATORS and any(
+            isinstance(arg, SetCardinality | SortSize) for arg in args
+        ):
+            return counting.computed(expr.op, args)
         apply = _OPERATORS.get(expr.op)
         if apply is None:
             raise NotFirstOrder(f"the operator {expr.op.value}")
@@ -309,11 +313,11 @@ class LogicExpressionEncoder:
                 return OrdinalValue(parameter, low, term, offset + value)
             case Op.SUB, OrdinalValue(parameter, low, term, offset), KnownInt(value):
                 return OrdinalValue(parameter, low, term, offset - value)
-            case Op.ADD, ParamOffset() | SortSize() as size, KnownInt(value):
+            case Op.ADD, ParamOffset() as size, KnownInt(value):
                 return replace(size, above=size.above + value)
-            case Op.ADD, KnownInt(value), ParamOffset() | SortSize() as size:
+            case Op.ADD, KnownInt(value), ParamOffset() as size:
                 return replace(size, above=size.above + value)
-            case Op.SUB, ParamOffset() | SortSize() as size, KnownInt(value):
+            case Op.SUB, ParamOffset() as size, KnownInt(value):
                 return replace(size, above=size.above - value)
             case Op.ADD, KnownInt(value), KnownInt(other):
                 return KnownInt(value + other)
@@ -509,16 +513,10 @@ class LogicExpressionEncoder:
         return LogicSet(element, contains)
 
     def _quorum(self, part: LogicSet, whole: LogicSet) -> Bit:
-        """A set is a quorum where all members of one of the axioms' quorums are in it."""
         of_all = whole.whole and part.element == whole.element
         if not of_all or not isinstance(part.element, types.NodeType):
             raise NotFirstOrder("a quorum of something other than all nodes")
-        sort, logic = part.element.sort.name, self.meanings.logic
-        quorum = logic.variable(logic.quorums(sort), "quorum")
-        node = logic.variable(logic.sort(sort), sort)
-        inside = part.contains(SortElement(sort, node))
-        all_inside = forall([node], bits.implies(logic.member(sort, quorum, node), inside))
-        return exists([quorum], all_inside)
+        return self.meanings.has_quorum(part)
 
     # --- Comprehensions ---
 
@@ -541,8 +539,23 @@ class LogicExpressionEncoder:
 
                 return LogicMap(kind.key, kind.value, get)
             case Fold.SUM:
-                return _zero_unless(some(lambda inner: self._is_positive(body, inner)))
+                return self._count(expr, frame)
         raise NotFirstOrder(f"{expr.fold.value}(...) over a set")
+
+    def _count(self, expr: Comprehension, frame: LogicScope) -> SetCardinality:
+        """A sum. If each node of a set adds 0 or 1, it is the size of a subset."""
+        (binder, *more), positive = expr.binders, partial(self._is_positive, expr.body)
+        kind = binder.source.type
+        of_nodes = isinstance(kind, types.SetType) and isinstance(kind.element, types.NodeType)
+        if more or not of_nodes or not _is_zero_or_one(expr.body):
+            return _zero_unless(self._some(expr.binders, frame, positive))
+        source = self._source(binder, frame)
+
+        def counts(x: Meaning) -> Bit:
+            admitted = bits.both(source.contains(x), self._condition(binder, frame, x))
+            return bits.both(admitted, positive(frame.binding(binder.name, x)))
+
+        return SetCardinality(LogicSet(source.element, counts))
 
     def _is_positive(self, expr: Expr, frame: LogicScope) -> Bit:
         """That a term of a count is above 0. No other may cancel it out."""
@@ -618,7 +631,13 @@ def _is_extreme(expr: Expr) -> TypeGuard[Comprehension]:
 
 def _zero_unless(positive: Bit) -> SetCardinality:
     """A number of which the logic knows only if it is above 0."""
-    return SetCardinality(LogicSet(types.BOOL, lambda _: positive))
+    return SetCardinality(LogicSet(types.BOOL, lambda _: positive), exact=False)
+
+
+def _is_zero_or_one(expr: Expr) -> bool:
+    if isinstance(expr, Apply) and expr.op is Op.IF:
+        return all(map(_is_zero_or_one, expr.args[1:]))
+    return isinstance(expr, Const) and expr.value in (0, 1)
 
 
 def checked(value: Meaning) -> tuple[Bit, Meaning]:

@@ -71,7 +71,8 @@ class SizeDependentSpec(UsageError):
     """A spec that depends on its sizes, and why."""
 
     def __init__(self, reason: str) -> None:
-        super().__init__(f"{reason}: it can be explored, but not proved for any size")
+        advice = "--engine induction may prove it for the given sizes"
+        super().__init__(f"{reason}: it can be explored, but not proved for any size; {advice}")
         self.reason = reason
 
 

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import z3
 
 from .....language.evaluation.traps import ASSERTIONS
-from .....language.ir.nodes import Const, Property, PropertyKind, SourceSpan
+from .....language.ir.nodes import Const, Expr, Property, PropertyKind, SourceSpan
 from .....language.ir.types import BOOL
 from .. import bits
 from ..bits import Bit
@@ -67,6 +67,11 @@ class ProofGoals:
     def _before(self, item: PropertyConjunct) -> Bit:
         """A conjunct of the state before a step."""
         return next(bit for one, bit in zip(self.items, self._now, strict=True) if one is item)
+
+    def assume(self, invariant: Expr) -> None:
+        """Add a premise to later obligations. It must be inductive together with the conjuncts."""
+        known = self.theory.holds(invariant, self.before)
+        self.before = replace(self.before, fits=(*self.before.fits, known))
 
     def following(self, item: PropertyConjunct, used: Sequence[PropertyConjunct]) -> ProofGoal:
         """That a conjunct follows from others."""

@@ -17,7 +17,7 @@ from ....result import ProofObligation, PropertyVerdict, Violation
 from .evidence import explored
 from .obligations import ProofGoal, ProofGoals
 from .queries import AskSolver
-from .ranking import RankingProof
+from .ranking import REMEDIES, RankingProof
 
 
 def provable(ir: SpecIR, names: Sequence[str]) -> list[str]:
@@ -60,6 +60,7 @@ class LivenessProver:
         self.violations: tuple[Violation, ...] = ()
         self.fair_runs: Mapping[str, bool] = {}
         self.reasons: list[str] = []
+        self.would_help: list[str] = []
 
     def prove(self, deadline: Deadline) -> None:
         """Check the rankings, once the invariants are proved, and compare with the explorer.
@@ -75,6 +76,7 @@ class LivenessProver:
             self.obligations += own
             if failed := dict.fromkeys(one.conjunct for one in own if one.answer != "proved"):
                 self.reasons += [f"{name}: it is not proved that {one}" for one in failed]
+                self.would_help += [f"for {name}, {REMEDIES[one]}" for one in failed]
             elif result.properties.get(name) is PropertyVerdict.VIOLATED:
                 raise InternalDisagreement(
                     f"{name} of {self._instance.name} is proved for any number, and the explorer"

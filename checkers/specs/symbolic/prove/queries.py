@@ -77,6 +77,16 @@ class ProofQueryRunner:
                     question.weaker.remove(build)
         return SolverAnswer.UNKNOWN
 
+    def holds_with_functions(self, question: ProofQuery) -> bool:
+        """True if Z3 quickly proves a claim as it is, without the encoding by relations.
+
+        That encoding is decidable, but forgets that a map has a value at every key.
+        """
+        claim = question.claim
+        assert claim.bad is not None
+        form = (*claim.axioms, *claim.given, claim.bad)
+        return self._put(question.purpose, form, 0) is SolverAnswer.UNSAT
+
     def _put(self, purpose: str, form: Form, number: int) -> SolverAnswer:
         # What Z3 does depends on the numbers of its terms: in a context of its own, a question has
         # the same each time, whatever came before.

@@ -48,6 +48,13 @@ PERSISTS = "`when` stays true until the goal is met"
 NEVER_GROWS = "no step lets the ranking grow while the claim waits"
 SHRINKS = "a fair step that lowers the ranking is enabled while the claim waits"
 STAYS = "the goal stays true"
+REMEDIES = {
+    PERSISTS: "a wider `when`",
+    NEVER_GROWS: "a first part of the ranking that the step lowers; for a fault, faults_stop=True",
+    SHRINKS: "more fairness, a further part of the ranking, or an invariant",
+    STAYS: "a further invariant, or a stronger goal",
+}
+"""The change that helps where a condition fails."""
 _IDLE = "a state that the invariants allow"
 
 

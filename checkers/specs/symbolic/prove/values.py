@@ -4,8 +4,8 @@ Sets and maps are what they answer: a set whether something is in it, a map what
 state variable answers with relations and functions that nothing is known of.
 
 Integers are `OrdinalValue`s of an ordered parameter, `KnownInt`s that are known, the `ParamOffset`
-of a parameter, or the `SetCardinality` of a set: of that can be asked whether it is 0, or
-`SortSize` nodes there are. Only an `UnboundedInt` has arithmetic.
+of a parameter, the `SortSize` of a node set, or the `SetCardinality` of a set (see `counting`).
+Only an `UnboundedInt` has full arithmetic.
 """
 
 from __future__ import annotations
@@ -92,9 +92,18 @@ class SortSize:
 
 @dataclass(frozen=True, eq=False)
 class SetCardinality:
-    """The cardinality of a set. If its elements are bools, a number that is 0 when it is empty."""
+    """The number `(times * len(of) + sizes * len(sort) + plus) // divisor`.
 
-    of: LogicSet
+    Unless `exact`, `len(of)` stands for a count that is only known to be 0 when the set is empty.
+    """
+
+    of: LogicSet | None
+    times: int = 1
+    sort: str = ""
+    sizes: int = 0
+    plus: int = 0
+    divisor: int = 1
+    exact: bool = True
 
 
 @dataclass(frozen=True, eq=False)

@@ -75,7 +75,7 @@ def test_what_goes_wrong_in_other_sizes_only_is_found() -> None:
 
 
 class Picks(Spec):
-    """Up to two nodes are picked, which takes counting to say."""
+    """Up to two nodes are picked, by a guard that the logic cannot say."""
 
     nodes: Nodes
     picked: Set[Node] = empty()
@@ -83,7 +83,7 @@ class Picks(Spec):
     @action
     def pick(self, node: Node) -> None:
         """One more."""
-        require(len(self.picked) < 2)
+        require(len(self.picked) * len(self.picked) < 4)
         self.picked.add(node)
 
     @invariant

@@ -271,7 +271,7 @@ class Seats(Spec):
 
 def test_counting_is_refused_with_its_place() -> None:
     def resized(sizes: Mapping[str, Any]) -> Instance:
-        return instantiate(Seats, {"guests": 3, "seats": 2, **sizes})
+        return instantiate(Seats, {"guests": 3, "seats": 7, **sizes})
 
     with pytest.raises((UsageError, SizeDependentSpec), match=r"seats|how many elements"):
         prove(resized({}), resized, properties=["few"])

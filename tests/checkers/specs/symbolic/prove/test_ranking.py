@@ -84,7 +84,7 @@ TRYING = 'assuming="all_try"'
 TWO_DOORS = (DOOR.replace("enter(self, n: Node)", "enter(self, n: Node, left: bool)")).replace(
     "require(self.open)", "require(self.open == left)"
 )
-CROWD = DOOR.replace("require(self.open)", "require(len(self.inside) < 2)")
+CROWD = DOOR.replace("require(self.open)", "require(3 * len(self.inside) < len(self.nodes))")
 ONE_KEY = DOOR.replace(
     "enter(self, n: Node)", "enter(self, n: Node, keys: Annotated[Set[bool], at_most(1)])"
 ).replace("require(self.open)", "require(True in keys and False in keys)")

@@ -73,7 +73,7 @@ DEPENDENT = [
     "for k in [u, u]:\n    self.flag = not self.flag",
     "for k in [u, u]:\n    if k in self.seen:\n        self.flag = True\n    self.seen.add(k)",
     "require([u, u] == [u])",
-    "require(len([u for k in self.seen]) < len(self.nodes))",
+    "require(len([*self.seen, u]) < len(self.nodes))",
 ]
 
 
