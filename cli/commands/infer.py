@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
+from ...checkers.result import Verdict
 from ...language.ir.nodes import PropertyKind
 from ...support.errors import UsageError
 from ...support.files import read_text, write_whole
@@ -16,17 +17,17 @@ from ...traces.trace import Setting
 from ..catalog.layers import select_layer
 from ..catalog.registry import Model, find
 from ..catalog.settings import CheckSettings, instance_options
-from ..running.engines import CheckLimits
+from ..running.engines import INFER, CheckLimits
 from ..running.instances import build
 from ..running.present import check_details, check_result
-from ..running.results import CheckReport, finished
+from ..running.results import CheckReport, command_line, finished
 from ..running.saving import say_unsaved
 from ..running.second_opinion import require_same
 from ..terminal import options
 from ..terminal.detail import is_quiet
 from ..terminal.outputs import JsonOutput, as_warnings, require_trace_dir, require_writable
 from ..terminal.progress import ProgressDisplay
-from ..terminal.screen import ScreenSection, present
+from ..terminal.screen import ScreenSection, present, to_copy
 from ..terminal.status import guarded, say, tell, tolerating_closed_output
 
 if TYPE_CHECKING:
@@ -36,7 +37,7 @@ if TYPE_CHECKING:
     from ...checkers.specs.symbolic.infer.engine import InferenceResult
     from ...language.instance import Instance
 
-ENGINE = "infer"
+ENGINE = INFER
 FOUND_BY = "Found by: quorate infer "
 """Marks a generated file, which may be overwritten."""
 
@@ -51,9 +52,11 @@ def command(
         options.text_option("NAME", "Invariant to prove. Default: the one checked.", "--property"),
     ] = None,
     variables: Annotated[
-        int, options.int_option("Maximum quantified variables per clause.", 0, 6)
-    ] = 3,
-    literals: Annotated[int, options.int_option("Maximum literals per clause.", 1, 6)] = 3,
+        int | None, options.int_option("Maximum quantified variables per clause.", 0, 6)
+    ] = None,
+    literals: Annotated[
+        int | None, options.int_option("Maximum literals per clause.", 1, 6)
+    ] = None,
     time_limit: options.TimeLimitOption = None,
     out: Annotated[
         Path | None, options.path_option("FILE.py", "Write the invariants here.")
@@ -65,10 +68,12 @@ def command(
     from ...checkers.specs.symbolic.infer.clauses import ClauseTemplate
 
     found, settings = select_layer(find(model), instance, set_, (), property_)
+    sizes = {"variables": variables, "literals": literals}
+    given = {name: size for name, size in sizes.items() if size is not None}
     return infer(
         found,
         settings,
-        template=ClauseTemplate(variables, literals),
+        template=ClauseTemplate(**given) if given else None,
         time_limit=time_limit,
         out=out,
         trace_dir=trace_dir,
@@ -80,7 +85,7 @@ def infer(
     model: Model,
     settings: CheckSettings,
     *,
-    template: ClauseTemplate,
+    template: ClauseTemplate | None,
     time_limit: float | None,
     out: Path | None,
     trace_dir: Path | None,
@@ -135,7 +140,7 @@ def _ours(file: Path) -> bool:
 def _asked(
     model: Model,
     settings: CheckSettings,
-    template: ClauseTemplate,
+    template: ClauseTemplate | None,
     time_limit: float | None,
     *,
     quiet: bool,
@@ -182,16 +187,12 @@ def _invariants(instance: Instance, settings: CheckSettings) -> Sequence[str]:
     return found
 
 
-def _command(model: Model, settings: CheckSettings, template: ClauseTemplate) -> str:
+def _command(model: Model, settings: CheckSettings, template: ClauseTemplate | None) -> str:
     """The command that repeats this run."""
     words = ["quorate", "infer", model.name, *instance_options(settings, settings.parameters)]
     for name in settings.given.properties:
         words += ["--property", name]
-    usual = type(template)()
-    for name in ("variables", "literals"):
-        if getattr(template, name) != getattr(usual, name):
-            words += [f"--{name}", str(getattr(template, name))]
-    return shlex.join(words)
+    return shlex.join(words) + f" {template}" * (template is not None)
 
 
 def _parts(
@@ -202,3 +203,10 @@ def _parts(
         yield f"\nlearnt from {found.learnt}"
     if found.found.names and out is not None:
         yield f"the invariants are in {out}"
+    if found.found.names and report.result.verdict is Verdict.HOLDS:
+        result = report.result
+        given = dataclasses.replace(report.settings.given, properties=tuple(result.properties))
+        settings = dataclasses.replace(report.settings, given=given)
+        words = report.model, settings, report.parameters, CheckLimits(), result.engine
+        yield f"paste the invariants into the class {report.model.spec.__name__}"
+        yield to_copy("then check:", command_line(*words))

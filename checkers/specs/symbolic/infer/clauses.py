@@ -16,6 +16,9 @@ from .....support.limits import Deadline
 from .patterns import InvariantGrammar
 from .truth import ClauseLiteral, TruthTable
 
+MOST_IN_CLAUSE = 6
+"""The most variables, and the most literals, that a clause may be given."""
+
 
 @dataclass(frozen=True)
 class CandidateClause:
@@ -39,6 +42,19 @@ class ClauseTemplate:
 
     variables: int = 3
     literals: int = 3
+
+    def larger(self, *, quantified: bool) -> ClauseTemplate:
+        """The next larger shape. More variables are of use only if some can be `quantified`."""
+        usual = ClauseTemplate()
+        if self.variables < usual.variables or self.literals < usual.literals:
+            variables = max(self.variables, usual.variables)
+            return ClauseTemplate(variables, max(self.literals, usual.literals))
+        if quantified and self.variables <= self.literals:
+            return ClauseTemplate(self.variables + 1, self.literals)
+        return ClauseTemplate(self.variables, self.literals + 1)
+
+    def __str__(self) -> str:
+        return f"--variables {self.variables} --literals {self.literals}"
 
 
 def candidates(

@@ -8,6 +8,8 @@
 4. They are written down in Python (`source`), and that is what is proved: for any size where the
    spec allows it, else for the instance. A candidate that holds in small sizes only is dropped
    there, and the choice begins anew.
+
+If no clauses suffice and the caller has not fixed their size, longer ones are tried.
 """
 
 from __future__ import annotations
@@ -21,9 +23,11 @@ from typing import Any
 
 from .....language.instance import Instance
 from .....language.ir.nodes import PropertyKind
+from .....language.ir.walk import state_read
 from .....support.errors import UsageError
 from .....support.interrupts import allowing_interrupts, deferring_interrupts
 from .....support.limits import Deadline, Limit
+from .....support.omissions import OmissionKind
 from .....support.plurals import counted
 from ....result import INTERRUPTED, CheckResult, SolverQuery, Verdict
 from ...explorer import explore
@@ -31,7 +35,7 @@ from ...explorer.queries.visited import visited_states
 from .. import induction
 from ..prove.engine import prove
 from ..prove.generalizing import SizeDependentSpec, SizeGenericSpec, generalize_sizes
-from .clauses import CandidateClause, ClauseTemplate, candidates
+from .clauses import MOST_IN_CLAUSE, CandidateClause, ClauseTemplate, candidates
 from .filtering import InductiveClauseFilter, InductiveClauseSet
 from .patterns import InvariantGrammar
 from .source import InferredInvariants, module
@@ -49,6 +53,10 @@ SECONDS = 300.0
 """The time limit where none is given."""
 TRIES = 8
 """The number of retries after dropping candidates that hold only in small sizes."""
+LARGER = 2
+"""The number of larger templates that are tried unasked."""
+LARGER_SHARE = 0.1
+"""The share of the time limit that each of them gets."""
 
 
 @dataclass(frozen=True)
@@ -83,16 +91,14 @@ class _InvariantSearch:
     queries: list[SolverQuery] = field(default_factory=list)
     states: int = 0
 
-    def run(self) -> InferenceResult:
+    def run(self, larger: int) -> InferenceResult:
         """Look for clauses until they make a proof for any size, or nothing more can be done."""
         self.lifted = self._lifted()
         self._explore()
-        self._say("making candidates")
-        self.candidates = candidates(self.seen, self.template, self.deadline)
-        self.sizes = [self._filter(truth.grammar) for truth in self.seen]
+        choice = self._first_choice(larger)
         small: set[CandidateClause] = set()  # what is kept in small sizes only
         for _ in range(TRIES):
-            choice = self._choice(small)
+            choice = self._choice(small, self.deadline) if small else choice
             answer = self._answer(choice)
             failed = {o.property for o in answer.result.obligations if o.answer != "proved"}
             named = zip(choice.clauses, answer.found.names, strict=True)
@@ -101,14 +107,60 @@ class _InvariantSearch:
                 break
             self.deadline.check()
             small |= wrong
+        result = answer.result
+        if result.verdict is not Verdict.INCONCLUSIVE or result.stopped_by:
+            return answer
+        if choice.open:
+            return replace(answer, result=replace(result, would_help=self._would_help()))
+        if self.lifted is not None:  # The clauses do prove the instance at hand.
+            self.lifted = None
+            answer = self._answer(choice)
+            left = OmissionKind.OUT_OF_SCOPE.of("other sizes, whose proof fails", result.reason)
+            return replace(answer, result=answer.result.omitting(left))
         return answer
+
+    def _first_choice(self, larger: int) -> InductiveClauseSet:
+        """Choose from the template's clauses, and failing that from those of `larger` next ones."""
+        self._say("making candidates")
+        self.candidates = candidates(self.seen, self.template, self.deadline)
+        choice = self._choice(set(), self.deadline)
+        for _ in range(larger):
+            if not choice.open:
+                break
+            before = self.template, self.candidates
+            share = (self.deadline.seconds or SECONDS) * LARGER_SHARE
+            deadline = self.deadline.within(share)
+            self.template = self._larger()
+            self._say(f"trying {self.template}")
+            try:
+                self.candidates = candidates(self.seen, self.template, deadline)
+                choice = self._choice(set(), deadline)
+            except Limit.TIME.reached():
+                self.template, self.candidates = before
+                break
+        return choice
+
+    def _larger(self) -> ClauseTemplate:
+        return self.template.larger(quantified=bool(self.seen[0].grammar.ranges))
+
+    def _would_help(self) -> tuple[str, ...]:
+        """The changes that may help where no clauses of the template suffice."""
+        read = state_read(tuple(one.expr for one in self.seen[0].grammar.patterns))
+        unread = ", ".join(v.name for v in self.instance.ir.variables if v.name not in read)
+        own = "an invariant of your own that rules out the step shown, named with --property"
+        found = [own + f"; no candidate can speak of {unread}" * bool(unread)]
+        larger = self._larger()
+        if max(larger.variables, larger.literals) <= MOST_IN_CLAUSE:
+            found.append(f"longer clauses: {larger}")
+        return tuple(found)
 
     def so_far(self, reason: str, first: CheckResult) -> InferenceResult:
         """The clauses chosen when the search was ended, of which nothing is proved."""
         best = next((size.best for size in reversed(self.sizes) if size.best), ())
         grammar = InvariantGrammar(self.instance) if not self.seen else self.seen[0].grammar
         found = module(grammar, best, f"Not proved: {reason}.\n\nFound by: {self.command}")
-        result = replace(first.stopped(reason), seconds=self.deadline.elapsed)
+        longer = ("a higher --time-limit",) * (reason != INTERRUPTED)
+        result = replace(first.stopped(reason), seconds=self.deadline.elapsed, would_help=longer)
         with loaded(found) as lemmas:
             return InferenceResult(found, result, self.build({}, lemmas), self._learnt(len(best)))
 
@@ -119,8 +171,9 @@ class _InvariantSearch:
             f" {counted(len(self.candidates), 'candidate')}, {chosen} chosen"
         )
 
-    def _choice(self, small: set[CandidateClause]) -> InductiveClauseSet:
+    def _choice(self, small: set[CandidateClause], deadline: Deadline) -> InductiveClauseSet:
         """Clauses with which the goals are inductive in all sizes looked at, if there are any."""
+        self.sizes = [self._filter(truth.grammar, deadline) for truth in self.seen]
         choice = InductiveClauseSet((), tuple(c for c in self.candidates if c not in small))
         for size in self.sizes:
             choice = size.needed(choice.left, choice.clauses)
@@ -153,7 +206,8 @@ class _InvariantSearch:
                     instance, most=LEARNT, max_states=MOST_STATES, time_limit=left
                 )
             self.states += there.number
-            self.seen.append(TruthTable(InvariantGrammar(instance, kinds), there.states))
+            grammar = InvariantGrammar(instance, kinds, self.lifted and self.lifted.ir)
+            self.seen.append(TruthTable(grammar, there.states))
 
     def _purpose(self, *, proved: bool) -> str:
         """Describe the purpose of the invariants and the method that found them."""
@@ -163,11 +217,11 @@ class _InvariantSearch:
             what = f"Kept as long as {goals} is, but not enough to prove it."
         return f"{what}\n\nFound by: {self.command}"
 
-    def _filter(self, grammar: InvariantGrammar) -> InductiveClauseFilter:
+    def _filter(self, grammar: InvariantGrammar, deadline: Deadline) -> InductiveClauseFilter:
         by_name = {item.name: item for item in grammar.instance.ir.properties}
         goals = [by_name[name] for name in self.goals]
         return InductiveClauseFilter(
-            grammar, self.template, goals, self.deadline, self.queries, self.progress
+            grammar, self.template, goals, deadline, self.queries, self.progress
         )
 
     def _answer(self, choice: InductiveClauseSet) -> InferenceResult:
@@ -228,7 +282,8 @@ def infer(
     """Look for invariants with which the goals are inductive, and prove them together.
 
     The result is VIOLATED where the instance breaks a goal, INCONCLUSIVE where no clauses of the
-    template suffice. Raises UsageError for goals that are no invariants.
+    template suffice. Without a template, the usual one is tried and then larger ones. Raises
+    UsageError for goals that are no invariants.
     """
     kinds = {item.name: item.kind for item in instance.ir.properties}
     wrong = [name for name in goals if kinds.get(name) is not PropertyKind.ALWAYS]
@@ -249,7 +304,7 @@ def infer(
         instance, build, tuple(goals), template or ClauseTemplate(), command, deadline, progress
     )
     try:
-        return search.run()
+        return search.run(0 if template else LARGER)
     except Limit.TIME.reached():
         reason = f"the limit of {counted(seconds, 'second')} was reached"
     except KeyboardInterrupt:

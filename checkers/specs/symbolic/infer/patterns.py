@@ -6,18 +6,37 @@ parameter. `Lease(token, client) in messages` is one with two holes; `newest < t
 
 from __future__ import annotations
 
+import dataclasses
 import itertools
+import re
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, is_dataclass, replace
 from typing import Any
 
+from .....language.compiler.core import construct
 from .....language.instance import Instance
-from .....language.ir import types
-from .....language.ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Local, Op, Var
-from .....language.ir.walk import find, types_of
+from .....language.ir import dicts, types
+from .....language.ir.nodes import (
+    Apply,
+    Bind,
+    Binder,
+    Comprehension,
+    Const,
+    Do,
+    Expr,
+    Fold,
+    For,
+    If,
+    Local,
+    Op,
+    Var,
+)
+from .....language.ir.signatures import element_type
+from .....language.ir.unions import is_variant
+from .....language.ir.walk import find, rewritten, types_of
 from .....language.values.core import Value
 from .....language.values.domains import values_of
-from ..prove.generalizing import OrderedIntType
+from ..prove.generalizing import LIMIT, OrderedIntType
 
 MEMBER = "member"
 """The bound variable over the members of a possible quorum."""
@@ -72,36 +91,73 @@ def hole(number: int) -> str:
 
 @dataclass(frozen=True)
 class _PatternTerm:
-    """A value that a state has, or a constant; its holes are numbered from 0."""
+    """A value that a state has, or a constant; its holes are numbered from 0.
+
+    A value in a dict exists only if the statements `present` are true, which have its first holes.
+    """
 
     text: str
     expr: Expr
     kind: Any
     """Its type without the sizes of the instance (see `prove.generalizing`)."""
     holes: tuple[str, ...] = ()
+    present: tuple[_PatternTerm, ...] = ()
 
     def moved(self, by: int) -> _PatternTerm:
         """A copy with its holes numbered from `by`."""
         if not by or not self.holes:
             return self
-        text = self.text.format(*(f"{{{n + by}}}" for n in range(len(self.holes))))
+        text = _refilled(self.text, [f"{{{n + by}}}" for n in range(len(self.holes))])
         names = {hole(n): hole(n + by) for n in range(len(self.holes))}
-        return _PatternTerm(text, _renamed(self.expr, names), self.kind, self.holes)
+        present = tuple(one.moved(by) for one in self.present)
+        return _PatternTerm(text, _renamed(self.expr, names), self.kind, self.holes, present)
+
+
+def _refilled(text: str, holes: Sequence[str]) -> str:
+    """A text with other holes. Unlike `format`, it keeps the braces of strings escaped."""
+    return re.sub(r"\{\{|\{(\d+)\}", lambda m: holes[int(m[1])] if m[1] else m[0], text)
 
 
 def _renamed(expr: Expr, names: Mapping[str, str]) -> Expr:
-    """An expression of operators, its locals called otherwise."""
-    if isinstance(expr, Local):
-        return Local(expr.type, names[expr.name])
-    if isinstance(expr, Apply):
-        args = tuple(_renamed(arg, names) for arg in expr.args)
-        return Apply(expr.type, expr.op, args, expr.name, expr.label)
-    return expr
+    """An expression with some locals called otherwise."""
+    return rewritten(expr, Local, lambda one: Local(one.type, names.get(one.name, one.name)))
+
+
+def _member(enum: str, member: str) -> str:
+    """The text of a string or of a member of an enumeration."""
+    text = repr(member) if enum == "str" else f"{enum}.{member}"
+    return text.replace("{", "{{").replace("}", "}}")
+
+
+def _guarded(atom: AtomTemplate, present: Sequence[_PatternTerm]) -> AtomTemplate:
+    """A statement that is false, and does not raise, where a dict lacks one of its keys."""
+    if not present:
+        return atom
+    text = " and ".join((*(one.text for one in present), atom.text))
+    expr = Apply(types.BOOL, Op.AND, (*(one.expr for one in present), atom.expr))
+    return AtomTemplate(text, expr, atom.holes)
+
+
+def _slot(whole: Expr, key: Expr, name: str) -> Expr:
+    """The value of a dict at a key as an option, in any encoding. `name` is an unused local."""
+    kind = dicts.type_of(whole)
+    held = Apply(kind.fields[0][1], Op.FIELD, (whole,), dicts.HELD)
+    if isinstance(held.type, types.MapType):
+        return Apply(held.type.value, Op.GET, (held, key))
+    entry = Local(element_type(held.type), f"{name} entry")
+    own, value = construct.fields_of(entry)
+    value = construct.tuple_display([value]) if isinstance(kind.value, types.OptionType) else value
+    slot = types.OptionType(value.type)
+    keep = Bind(name, slot, Apply(slot, Op.COERCE, (value,)))
+    hit = If(Apply(types.BOOL, Op.EQ, (own, key)), (keep,))
+    loop = For(Binder(entry.name, entry.type, held), (hit,))
+    return Do(slot, (Bind(name, slot, Const(slot, None)), loop), Local(slot, name))
 
 
 def _with_quorums(root: object) -> set[str]:
-    """The node sets of which a spec asks whether some are a quorum."""
-    found: set[str] = set()
+    """The node sets of which a spec asks whether some are a quorum, or how many there are."""
+    sizes = (one.type for one in find(root, Const) if one.value == LIMIT)
+    found = {kind.parameter for kind in types_of(tuple(sizes)) if isinstance(kind, OrderedIntType)}
     for part in find(root, Apply):
         if part.op is Op.QUORUM:
             whole = part.args[1].type
@@ -113,10 +169,12 @@ def _with_quorums(root: object) -> set[str]:
 class InvariantGrammar:
     """The statements of one instance, the same for all sizes: patterns over ranges.
 
-    `kinds` are the types of the variables without sizes, if known.
+    `kinds` are the types of the variables without sizes, and `lifted` the whole IR, if known.
     """
 
-    def __init__(self, instance: Instance, kinds: Sequence[Any] | None = None) -> None:
+    def __init__(
+        self, instance: Instance, kinds: Sequence[Any] | None = None, lifted: Any = None
+    ) -> None:
         self.instance = instance
         variables = instance.ir.variables
         self._kinds = tuple(kinds or (v.type for v in variables))
@@ -127,7 +185,8 @@ class InvariantGrammar:
             whole = _PatternTerm(f"spec.{variable.name}", Var(variable.type, variable.name), kind)
             self._read(whole, found)
         of_states = tuple(self._statements(found))
-        quorums = [sort for sort in self.ranges if sort in _with_quorums(instance.ir)]
+        counted = _with_quorums((instance.ir, lifted.actions if lifted else ()))
+        quorums = [sort.name for sort in instance.ir.sorts if sort.name in counted]
         of_quorums = (one for sort in quorums for one in self._quorums(of_states, sort))
         self.patterns = (*self._alike(), *of_states, *of_quorums)
         self._values = {
@@ -173,10 +232,8 @@ class InvariantGrammar:
             case (OrderedIntType(parameter), types.IntType(low)) if low < self._low(parameter):
                 below = range(low, self._low(parameter))
                 found += [_PatternTerm(str(n), Const(target, n), kind) for n in below]
-            case types.EnumType("str", members), _:
-                found += [_PatternTerm(repr(m), Const(target, m), kind) for m in members]
             case types.EnumType(name, members), _:
-                found += [_PatternTerm(f"{name}.{m}", Const(target, m), kind) for m in members]
+                found += [_PatternTerm(_member(name, m), Const(target, m), kind) for m in members]
             case types.BoolType(), _:
                 found += [_PatternTerm(str(b), Const(target, b), kind) for b in (True, False)]
             case types.OptionType(inner), types.OptionType(wanted):
@@ -198,18 +255,36 @@ class InvariantGrammar:
         kind, own = term.kind, term.expr.type
         match kind, own:
             case types.MapType(key, value), types.MapType(own_key, own_value):
-                for at in self._filled(key, own_key):
+                for at in self._elements(key, own_key):
                     moved = at.moved(len(term.holes))
                     get = Apply(own_value, Op.GET, (term.expr, moved.expr))
-                    holes = (*term.holes, *at.holes)
-                    self._read(_PatternTerm(f"{term.text}[{moved.text}]", get, value, holes), found)
+                    text, holes = f"{term.text}[{moved.text}]", (*term.holes, *at.holes)
+                    self._read(_PatternTerm(text, get, value, holes, term.present), found)
+            case types.DictType(), types.DictType():
+                for at in self._elements(kind.key, own.key):
+                    self._read_item(term, at.moved(len(term.holes)), found)
             case types.RecordType(_, fields), types.RecordType(_, own_fields):
                 for (name, inner), (_, own_inner) in zip(fields, own_fields, strict=True):
                     part = Apply(own_inner, Op.FIELD, (term.expr,), name)
                     step = f"[{name[1:]}]" if kind.name == "tuple" else f".{name}"
-                    self._read(_PatternTerm(term.text + step, part, inner, term.holes), found)
+                    step = f"[{name!r}]" if kind.spelled == "TypedDict" else step
+                    self._read(replace(term, text=term.text + step, expr=part, kind=inner), found)
             case _:
                 found.append(term)
+
+    def _read_item(self, term: _PatternTerm, key: _PatternTerm, found: list[_PatternTerm]) -> None:
+        """That a dict has a key, and the values that the key leads to."""
+        holes = (*term.holes, *key.holes)
+        slot = _slot(term.expr, key.expr, f"slot {len(term.present)}")
+        assert isinstance(slot.type, types.OptionType)
+        there = construct.negation(Apply(types.BOOL, Op.IS_NONE, (slot,)))
+        has = _PatternTerm(f"{key.text} in {term.text}", there, types.BOOL, holes, term.present)
+        value: Expr = Apply(slot.type.inner, Op.NARROW, (slot,))
+        if isinstance(term.kind.value, types.OptionType):  # It is in a box.
+            (value,) = construct.fields_of(value)
+        text, present = f"{term.text}[{key.text}]", (*term.present, has)
+        found.append(has)
+        self._read(_PatternTerm(text, value, term.kind.value, holes, present), found)
 
     # --- Statements ---
 
@@ -225,13 +300,15 @@ class InvariantGrammar:
 
     def _statements(self, terms: Sequence[_PatternTerm]) -> Iterator[AtomTemplate]:
         for term in terms:
-            yield from self._of_one(term)
+            yield from (_guarded(atom, term.present) for atom in self._of_one(term))
         for first, second in itertools.combinations_with_replacement(terms, 2):
             numbers = isinstance(first.kind, OrderedIntType | types.IntType)
             same_kind = numbers and type(first.kind) is type(second.kind)
             alike = same_kind and _range_of(first.kind) == _range_of(second.kind)
             if alike and (first is not second or first.holes):
-                yield from self._compared(first, second, both=first is not second)
+                present = (*first.present, *second.moved(len(first.holes)).present)
+                compared = self._compared(first, second, both=first is not second)
+                yield from (_guarded(atom, present) for atom in compared)
 
     def _of_one(self, term: _PatternTerm) -> Iterator[AtomTemplate]:
         kind, own = term.kind, term.expr.type
@@ -242,7 +319,7 @@ class InvariantGrammar:
                 # Of two members, one is the other's negation.
                 for member in members[:1] if len(members) == 2 else members:
                     is_it = Apply(types.BOOL, Op.EQ, (term.expr, Const(own, member)))
-                    test = f"== {member!r}" if name == "str" else f"is {name}.{member}"
+                    test = ("== " if name == "str" else "is ") + _member(name, member)
                     yield AtomTemplate(f"{term.text} {test}", is_it, term.holes)
             case types.OptionType(), types.OptionType():
                 none = Apply(types.BOOL, Op.IS_NONE, (term.expr,))
@@ -262,8 +339,8 @@ class InvariantGrammar:
                 for number in (n for n in self._starts if low <= n <= high):
                     yield self._equal(term, _PatternTerm(str(number), Const(own, number), kind))
             case (
-                (types.SetType(element) | types.BagType(element)),
-                (types.SetType(inner) | types.BagType(inner)),
+                (types.SetType(element) | types.BagType(element) | types.SeqType(element)),
+                (types.SetType(inner) | types.BagType(inner) | types.SeqType(inner)),
             ):
                 for value in self._elements(element, inner):
                     moved = value.moved(len(term.holes))
@@ -286,7 +363,8 @@ class InvariantGrammar:
                 members = Comprehension(domain.type, Fold.SET, (binder,), member)
                 shown = [f"{{{new}}}" for new in numbers]
                 shown[place] = MEMBER
-                text = f"{{{{{MEMBER} for {MEMBER} in {nodes.source} if {pattern.shown(shown)}}}}}"
+                test = _refilled(pattern.text, shown)
+                text = f"{{{{{MEMBER} for {MEMBER} in {nodes.source} if {test}}}}}"
                 quorum = Apply(types.BOOL, Op.QUORUM, (members, domain))
                 call = f"is_quorum({text}, {nodes.source})"
                 yield AtomTemplate(call, quorum, rest, of_quorum=True)
@@ -311,8 +389,10 @@ class InvariantGrammar:
             yield AtomTemplate(f"{right} < {left}", Apply(types.BOOL, Op.LT, (other, one)), holes)
 
     def _elements(self, kind: Any, own: types.Type) -> list[_PatternTerm]:
-        """The forms of a set's elements; none where there is no way to write them."""
+        """The forms of a set's elements or a map's keys; none if they cannot be written."""
         match kind, own:
+            case types.DictType(), _:
+                return []
             case types.RecordType(), types.RecordType():
                 return self._records(kind, own)
             case types.UnionType(variants), types.UnionType(own_variants):
@@ -334,12 +414,23 @@ class InvariantGrammar:
             for part in combined:
                 terms.append(part.moved(len(holes)))
                 holes += part.holes
-            text = f"{kind.name}({', '.join(term.text for term in terms)})"
-            if kind.name == "tuple":
-                text = f"({' '.join(f'{term.text},' for term in terms)})"
+            text = self._call(kind, [term.text for term in terms])
             made = Apply(own, Op.RECORD, tuple(term.expr for term in terms))
             found.append(_PatternTerm(text, made, kind, tuple(holes)))
         return found
+
+    def _call(self, kind: types.RecordType, values: Sequence[str]) -> str:
+        """The text that makes a record of these values."""
+        if kind.name == "tuple":
+            return f"({' '.join(f'{value},' for value in values)})"
+        if is_variant(kind) and values:  # NOTE(mixed)
+            return values[0]
+        cls: Any = self.instance.universe.records.get(kind.name)
+        if kind.spelled == "TypedDict" or (
+            is_dataclass(cls) and any(f.kw_only for f in dataclasses.fields(cls))
+        ):
+            values = [f"{n}={v}" for (n, _), v in zip(kind.fields, values, strict=True)]
+        return f"{kind.name}({', '.join(values)})"
 
 
 def _same_number(one: Expr, other: Expr) -> Expr:
@@ -359,6 +450,6 @@ def _range_of(kind: Any) -> str | None:
 
 
 def _constants(instance: Instance) -> tuple[int, ...]:
-    """The integers in initial values, among them any that stands for "none yet"."""
+    """Zero and the integers in initial values, among them any that stands for "none yet"."""
     literals = find(instance.ir.variables, Const)
-    return tuple(sorted({one.value for one in literals if type(one.value) is int}))
+    return tuple(sorted({0, *(one.value for one in literals if type(one.value) is int)}))

@@ -16,6 +16,8 @@ from .patterns import InvariantGrammar
 
 _INDENT = " " * 4
 _WIDTH = 100
+_JOINT = re.compile(r"""'(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*"|\{.*?\}| (and|or) """)
+"""A place to break a line; strings and sets are matched so that they stay whole."""
 _USED = {"spec", "member", "is_quorum", "invariant", *dir(builtins)}
 """Names that mean something else in what is written."""
 
@@ -38,8 +40,9 @@ def module(
     names = list(itertools.islice((name for name in numbered if name not in taken), len(clauses)))
     spec = grammar.instance.spec
     owner = spec.__name__ if spec is not None else "object"
+    # In quotes, the annotation also works in the body of that class.
     bodies = [
-        f"@invariant\ndef {name}(spec: {owner}) -> bool:\n{_body(grammar, clause)}\n"
+        f'@invariant\ndef {name}(spec: "{owner}") -> bool:\n{_body(grammar, clause)}\n'
         for name, clause in zip(names, clauses, strict=True)
     ]
     known = _classes(grammar, "\n".join(bodies))
@@ -109,7 +112,7 @@ def _wrapped(part: str) -> str:
     """A part of a comprehension on a line of its own; one that is too long is taken apart."""
     deep = _INDENT * 2
     if len(deep + part) > _WIDTH:
-        part = re.sub(r" (and|or) ", rf"\n{deep}\1 ", part)
+        part = _JOINT.sub(lambda found: f"\n{deep}{found[1]} " if found[1] else found[0], part)
         part = re.sub(r"\((\{.*\}), (.*)\)", rf"(\n{deep}    \1,\n{deep}    \2,\n{deep})", part)
     return deep + part
 
