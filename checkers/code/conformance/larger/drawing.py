@@ -21,6 +21,8 @@ LONG = 100
 """The steps of a run whose bounds are high, and are to be reached."""
 _RESUMED = 0.6  # the share of walks that go on from a rare step of an earlier one
 _STALE = 10  # plans in a row that show nothing new, after which the rest are left out
+_WORK = 100_000_000  # words of successors after which the rest are left out too: some seconds
+_MOVE = 200  # the cost of a successor apart from its words
 _LEVELS = 3, 14  # repetitions of an effect that a history tells apart, in short and in long runs
 _HISTORY = 0.01  # the worth of a new history for a kind of step, where a new kind is worth 1
 
@@ -129,7 +131,7 @@ class RunDrawer:
         self._effects: dict[Hashable, int] = {}
         self._numbers: dict[tuple[int, int], int] = {}
         self._kinds: list[_KindCoverage] = []
-        self._stale = 0
+        self._stale = self._work = 0
 
     def runs(self, plans: Sequence[RunPlan], candidates: int = 1) -> list[SpecRun]:
         """Take some walks with each plan, and keep one for each plan that was used, the best first.
@@ -140,8 +142,10 @@ class RunDrawer:
             starts = self._stepper.starts()
         except SpecFailed:
             self.failing, starts = SpecRun(()), ()
-        walks = []
+        walks: list[_Walk] = []
         for plan in plans if starts else ():
+            if self._work >= _WORK:
+                return list(map(self._run, islice(self._best(walks), len(plans) // 2)))
             if self._stale >= _STALE:
                 break
             self._deadline.check()
@@ -232,6 +236,7 @@ class RunDrawer:
         waiting: list[Move] = []
         for action in sorted(range(len(times)), key=times.__getitem__):
             moves = stepper.moves(state, action)
+            self._work += len(moves) * (stepper.words + _MOVE)
             for move in moves:
                 if move[:2] not in held:
                     is_held = chance.random() < plan.delayed

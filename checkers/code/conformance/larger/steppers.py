@@ -41,6 +41,8 @@ class Stepper(Protocol):
 
     bounded: set[int]
     """The actions that are known to have a `within`."""
+    words: int
+    """The size of a state, by which the cost of a step grows. 0 if it is not packed."""
 
     def starts(self) -> Sequence[Any]:
         """The initial states."""
@@ -75,6 +77,7 @@ class InterpretedStepper:
         self.semantics = semantics_of(instance.ir, instance.universe)
         self.actions = [one.name for one in instance.ir.actions]
         self.bounded: set[int] = set()
+        self.words = 0
         self._claims = claims
 
     def starts(self) -> list[State]:
@@ -138,9 +141,13 @@ class NativeStepper:
         ir = replace(instance.ir, properties=claims, refinements=())
         self.bounded = {at for at, one in enumerate(ir.actions) if any(bounds_of(one.body))}
         self._code = code = CompiledStepper(instance, with_condition_branches(ir))
+        self.words = max(code.masks, default=0).bit_length() // 64
+        given = code.given(-1)  # These bits lie above the state's, and small numbers hash faster.
+        self._shift = max((given & -given).bit_length() - 1, 0)
+        self._given = given >> self._shift
         self._exact = InterpretedStepper(instance, claims)
         self._chooses = cache(code.chooses)
-        self._label = cache(code.label)
+        self._label = cache(lambda action, given: code.label(action, given << self._shift))
         self._value = lru_cache(1 << 14)(code.value)
 
     def starts(self) -> list[int]:
@@ -160,7 +167,7 @@ class NativeStepper:
             raise InternalDisagreement(
                 "compiled code has a trap that the evaluator lacks"
             ) from None
-        return [Move(action, code.given(one), one) for one in targets]
+        return [Move(action, one >> self._shift & self._given, one) for one in targets]
 
     def effect(self, state: int, move: Move) -> tuple[Hashable, int]:
         """See `Stepper`."""
@@ -188,5 +195,8 @@ class NativeStepper:
         label = self._label(move.action, move.arguments)
         if not self._chooses(move.action):
             return label
-        steps, after = self._exact.semantics.taken(self.values(state), label), move.target
-        return next(one.label for one in steps if one.target == self.values(after))
+        after = self.values(move.target)
+        for one in self._exact.semantics.taken(self.values(state), label):
+            if one.target == after:
+                return one.label
+        raise InternalDisagreement("compiled code has a step that the evaluator lacks")
