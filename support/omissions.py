@@ -113,6 +113,11 @@ class OmissionKind(Enum):
         "no race was tried in {} in which the code takes a step that the spec forbids",
         "let the code refuse a step that is disabled",
     )
+    EARLY_STEP = (
+        _DOUBT,
+        "the code is wrong if a step reaches a node before its recovery has ended: {}",
+        "refuse such steps in the code or, if nothing listens yet, in the adapter",
+    )
     UNJUDGED_OVERLAP = (
         _DOUBT,
         "no race was judged in {} of steps that can exceed a declared bound",

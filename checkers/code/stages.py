@@ -10,6 +10,11 @@ from enum import Enum
 from ...support.errors import UsageError
 from ...support.suggestions import brief, unknown
 
+CRASHES = 1200
+"""The default number of crashes, roughly: a step is chosen for each three."""
+SCHEDULES = 1000
+"""The default number of runs with overlapping steps."""
+
 
 class CampaignStage(Enum):
     """A stage of a campaign.

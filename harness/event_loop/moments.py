@@ -30,6 +30,7 @@ class StepMoments:
         self._timers = {id(one): one for one in loop._scheduled}
         self._sockets = {*loop.network.open}
         self._woken: dict[Any, None] = {}
+        self._held: dict[Any, None] = {}
         self._count, self.is_within_turn = 0, False
         self.has_run = False
         """True if a task has run since the last moment."""
@@ -85,12 +86,8 @@ class StepMoments:
         stacks = (await_stack(one.get_coro()) for one in self.working())
         return [[one for one in stack if is_foreign(one[0].f_code.co_filename)] for stack in stacks]
 
-    def kill(self) -> None:
-        """Stop the working tasks as `kill -9` does: no `finally` runs, no job and no timer.
-
-        To those who wait for them they look cancelled, and their locks and new sockets are free.
-        Within a turn, the jobs that were handed to threads win the race with the crash.
-        """
+    def hold(self) -> None:
+        """Let the working tasks wait for ever, with their locks. Their timers do not fire."""
         loop, tasks = self._loop, self.working()
         for handle in loop._ready:
             if _task_of(handle) in tasks:
@@ -99,19 +96,27 @@ class StepMoments:
             is_sleep = getattr(timer._callback, "__module__", "") == "asyncio.futures"
             if id(timer) not in self._timers and not is_sleep:
                 timer.cancel()
-        loop.faults.close([one for fd, one in loop.network.open.items() if fd not in self._sockets])
         for task in tasks:
-            if not self.is_within_turn:
-                loop.threads.dropped.add(task.label)
             if (awaited := task._fut_waiter) is not None:
                 for callback, _ in awaited._callbacks or ():
                     if getattr(callback, "__self__", None) is task:
                         awaited.remove_done_callback(callback)
-                if type(awaited) in (
-                    asyncio.Future,
-                    NumberedFuture,
-                ):  # so that no lock or queue picks it
-                    awaited.cancel()
+        self._held |= dict.fromkeys(tasks)
+
+    def kill(self) -> None:
+        """Stop the working tasks as `kill -9` does: no `finally` runs, no job and no timer.
+
+        To those who wait for them they look cancelled, and their locks and new sockets are free.
+        Within a turn, the jobs that were handed to threads win the race with the crash.
+        """
+        self.hold()
+        loop, tasks = self._loop, list(self._held)
+        loop.faults.close([one for fd, one in loop.network.open.items() if fd not in self._sockets])
+        for task in tasks:
+            if not self.is_within_turn:
+                loop.threads.dropped.add(task.label)
+            if type(task._fut_waiter) in (asyncio.Future, NumberedFuture):
+                task._fut_waiter.cancel()  # so that no lock or queue picks it
         for task in tasks:
             asyncio.Future.cancel(task)
             for lock in _held(task.get_coro()):

@@ -6,7 +6,8 @@ import math
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
-from typing import Any
+from functools import partial
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
@@ -14,23 +15,23 @@ from ....harness.adapter import Adapter, CancellableAdapter, Control
 from ....harness.coroutines import strict_awaiting
 from ....harness.event_loop.scheduler import AbortKind
 from ....harness.lockstep.coverage import ComparedVariableCounts
-from ....language.base.diagnostics import SpecErrors
-from ....language.bound_parameters import bound_names
 from ....language.instance import Instance
-from ....language.ir.capacity import CapacityLimitReached
 from ....language.ir.nodes import Kind
-from ....support.errors import UsageError
 from ....support.limits import NO_DEADLINE, Deadline, Limit
 from ....support.omissions import INTERRUPTION, Omission, OmissionKind
 from ....support.plurals import counted
 from ....support.processes import ProcessDied
-from ....traces.trace import Outcome, Setting
-from ...errors import SpecProblem
-from ..stages import CampaignCounts, CampaignStage
+from ....traces.trace import Outcome, Setting, stored
+from ..stages import CRASHES, SCHEDULES, CampaignCounts, CampaignStage
 from .engine import ConformanceOptions, ExploredInstance, TransitionTester, explore
 from .result import Conformance, DivergenceGroup, LargerCoverage, OverlapCoverage
 from .timeouts import StopReason
 from .totals import total, total_overlaps
+
+if TYPE_CHECKING:
+    from .graph import SpecGraph
+    from .larger import AgreedRuns
+    from .overlap.states import SampledStates
 
 _SHARES = {
     CampaignStage.TRANSITIONS: 4,
@@ -39,9 +40,10 @@ _SHARES = {
     CampaignStage.OVERLAPS: 2,
 }
 """The weights by which the time that is left is divided among the stages that are left."""
+_BEYOND = 4
+"""One in so many crashes and schedules is kept for larger instances, with their time."""
 SECONDS = 120.0
 """The time of a search through schedules, if the campaign has no limit."""
-_UNPLACED = OmissionKind.UNPLACED_CRASH
 _OF_TIME = OmissionKind.STOPPED, OmissionKind.CUT_RUNS
 
 
@@ -117,6 +119,22 @@ class _Finding:
     group: DivergenceGroup
 
 
+class _Part(NamedTuple):
+    """A piece of work after the transitions, with its weight in the division of time."""
+
+    stage: CampaignStage
+    weight: float
+    work: Callable[[Deadline], None]
+
+
+class _Ground(NamedTuple):
+    """An instance, a small one of its kind, and the states in which steps are interrupted."""
+
+    about: ExploredInstance
+    instance: Instance
+    states: SpecGraph | SampledStates
+
+
 @dataclass
 class _Campaign:
     adapter: Adapter
@@ -129,6 +147,10 @@ class _Campaign:
     ran: list[CampaignStage] = field(default_factory=list)
     finding: _Finding | None = None
     larger: LargerCoverage | None = None
+    agreed: Sequence[AgreedRuns] = ()
+    beyond: list[_Ground] = field(default_factory=list)
+    crash_notes: list[Omission] = field(default_factory=list)
+    placed: set[str] = field(default_factory=set)
     tears: int = 0
     cancellations: int = 0
     overlaps: list[OverlapCoverage] = field(default_factory=list)
@@ -167,42 +189,77 @@ class _Campaign:
 
     def _run(self) -> None:
         """Run the stages. Time that is left goes to the transitions that are left."""
-        work = self._later_stages()
-        later = [one for one in work if one in self.options.stages and not self.counts.skips(one)]
-        self._drive(self._share([CampaignStage.TRANSITIONS, *later]))
-        for at, stage in enumerate(later):
+        later = list(self._later_parts())
+
+        def share(weight: float, rest: Sequence[_Part]) -> Deadline:
+            whole = weight + sum(one.weight for one in rest)
+            return Deadline(self.deadline.remaining * weight / whole)
+
+        self._drive(share(_SHARES[CampaignStage.TRANSITIONS], later))
+        for at, (stage, weight, work) in enumerate(later, 1):
             if self._can_go_on(stage):
-                self.ran.append(stage)
+                self.ran += {stage}.difference(self.ran)
                 self.options.progress(f"stage {stage.value}")
                 try:
-                    work[stage](self._share(later[at:]))
+                    work(share(weight, later[at:]))
                 except ProcessDied as died:
                     self.reasons.append(
                         f"stage {stage.value}: the code's process ended with {died}"
                     )
                 except Limit.TIME.reached():
                     self.reasons.append(f"stage {stage.value}: the code ran past the time limit")
+        self._note_crashes()
         for tester in sorted(self.testers, key=lambda one: one is not self._needed):
             is_open = self._can_go_on(CampaignStage.TRANSITIONS) and not self.deadline.is_over
             if is_open and tester.ended is StopReason.LATE:
                 with strict_awaiting(self.adapter):
                     tester.drive(self.deadline)
 
-    def _later_stages(self) -> dict[CampaignStage, Callable[[Deadline], None]]:
-        """The stages that apply, in order. Those in the small instances have shorter findings."""
-        work: dict[CampaignStage, Callable[[Deadline], None]] = {}
-        if self.adapter.control is Control.SCHEDULED and self.testers[0].instance.spec is not None:
-            work = {CampaignStage.CRASHES: self._crash, CampaignStage.OVERLAPS: self._overlap}
-        if self.family is not None:
-            work[CampaignStage.LARGER] = self._run_larger
-        if CampaignStage.CRASHES in work and not any(map(_crashes_in, self.testers)):
-            work[CampaignStage.CRASHES] = work.pop(CampaignStage.CRASHES)  # See `_with_crashes`.
-        return work
+    def _later_parts(self) -> Iterator[_Part]:
+        """The work that applies, in order. That in the small instances has shorter findings."""
+        options, counts = self.options, self.counts
+        chosen = {one for one in options.stages if not counts.skips(one)}
+        has_larger = CampaignStage.LARGER in chosen and self.family is not None
+        schedules = options.schedules or counts.schedules or SCHEDULES
+        searches = [
+            (CampaignStage.CRASHES, self._crash, counts.crashes or CRASHES),
+            (CampaignStage.OVERLAPS, self._overlap, schedules),
+        ]
+        is_open = self.adapter.control is Control.SCHEDULED and self.testers[0].instance.spec
+        searches = [one for one in searches if is_open and one[0] in chosen]
+        for stage, search, most in searches:
+            most -= most // _BEYOND * has_larger
+            yield _Part(stage, _SHARES[stage], partial(search, partial(self._small, stage), most))
+        if has_larger:
+            yield _Part(CampaignStage.LARGER, _SHARES[CampaignStage.LARGER], self._run_larger)
+            for stage, search, most in searches:
+                work = partial(search, self._beyond, most // _BEYOND)
+                yield _Part(stage, _SHARES[stage] * 2 / _BEYOND, work)
 
-    def _share(self, stages: Sequence[CampaignStage]) -> Deadline:
-        """The time of the first of the stages that are left."""
-        part = _SHARES[stages[0]] / sum(_SHARES[one] for one in stages)
-        return Deadline(self.deadline.remaining * part)
+    def _small(self, stage: CampaignStage) -> list[_Ground]:
+        """The small instances in which a stage has something to do."""
+        if stage is CampaignStage.CRASHES:
+            cancels = isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable
+            testers = [one for one in self.testers if cancels or _crashes_in(one)]
+        else:
+            testers = [one for one in self.testers if one.done.failures] or self.testers
+        return [_Ground(one.explored, one.instance, one.spec) for one in testers]
+
+    def _beyond(self) -> list[_Ground]:
+        """The larger instances in which the code has agreed with random runs."""
+        from .overlap.running import OverlapTester
+
+        options = self.options
+        for instance, runs in self.agreed[len(self.beyond) :]:
+            tester = OverlapTester(instance, self.adapter, options.flaws)
+            with strict_awaiting(self.adapter):
+                states = tester.states_along(runs, options.seed, options.workers, self.deadline)
+            self.beyond.append(_Ground(self._nearest(instance), instance, states))
+        return self.beyond
+
+    def _nearest(self, larger: Instance) -> ExploredInstance:
+        given = stored(larger.parameters).items()
+        return max(self.testers, key=lambda one: len(one.parameters.items() & given)).explored
 
     @property
     def _needed(self) -> TransitionTester:
@@ -263,95 +320,65 @@ class _Campaign:
             self.reasons.append(str(INTERRUPTION))
         elif not found.is_complete:
             self.omissions.append(OmissionKind.CUT_SHORT.of("runs in larger instances"))
+        self.agreed = found.agreed
         if found.finding is not None:
-            given = found.finding.group.trace.meta.parameters.items()
-            nearest = max(self.testers, key=lambda one: len(one.parameters.items() & given))
-            self.finding = _Finding(CampaignStage.LARGER, nearest.explored, *found.finding)
+            about = self._nearest(found.finding.instance)
+            self.finding = _Finding(CampaignStage.LARGER, about, *found.finding)
 
-    def _crash(self, deadline: Deadline) -> None:
-        from .overlap.crashes import CRASHES, CrashTester
+    def _crash(self, grounds: Callable[[], list[_Ground]], left: int, deadline: Deadline) -> None:
+        from .overlap.crashes import CrashTester
 
-        cancels = isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable
-        testers = [one for one in self.testers if cancels or _crashes_in(one)]
-        if not any(map(_crashes_in, testers)):
-            testers += self._with_crashes(deadline)
-        left, notes, placed = self.counts.crashes or CRASHES, list[Omission](), set[str]()
-        for tester, parts in self._divided(testers):
-            with self._searching(tester, "crashes inside steps", deadline, parts) as (own, options):
-                found, group = CrashTester(
-                    tester.instance, self.adapter, self.options.flaws
-                ).searched(tester.spec, max(left // parts, 1), own.remaining, **options)
+        for (about, instance, states), parts in self._divided(grounds()):
+            tester = CrashTester(instance, self.adapter, self.options.flaws)
+            with self._searching("crashes inside steps", deadline, parts) as (own, options):
+                most = max(left // parts, 1)
+                found, group = tester.searched(states, most, own.remaining, **options)
             left -= min(max(found.crashes, found.cancellations), left // parts)
             self.tears += found.crashes
             self.cancellations += found.cancellations
-            notes += found.omissions
-            placed |= {
-                one for one in _crashes_in(tester) if _UNPLACED.of(one) not in found.omissions
-            }
+            self.crash_notes += found.omissions
+            self.placed |= found.placed
             if group is not None:
-                about = (tester if tester in self.testers else self.testers[0]).explored
-                self.finding = _Finding(CampaignStage.CRASHES, about, tester.instance, group)
-        for one in {(one.kind, one.subject): one for one in notes}.values():
+                self.finding = _Finding(CampaignStage.CRASHES, about, instance, group)
+
+    def _note_crashes(self) -> None:
+        """Say what the crashes of all instances have left out."""
+        for one in {(one.kind, one.subject): one for one in self.crash_notes}.values():
             if one.kind is OmissionKind.STOPPED:
                 self.omissions.append(OmissionKind.CUT_SHORT.of("crashes inside steps"))
             elif one.kind is OmissionKind.UNREPEATED_FAILURE:
                 self.reasons.append(str(one))
-            elif not (one.kind is _UNPLACED and one.subject in placed):
+            elif not (one.kind is OmissionKind.UNPLACED_CRASH and one.subject in self.placed):
                 self.omissions.append(one)
+        is_tried = self.placed or self.crash_notes or any(map(_crashes_in, self.testers))
+        can_crash = any(one.kind is Kind.CRASH for one in self.testers[0].instance.ir.actions)
+        if CampaignStage.CRASHES in self.ran and can_crash and not is_tried:
+            self.omissions.append(OmissionKind.NO_CRASH.of())
 
-    def _with_crashes(self, deadline: Deadline) -> list[TransitionTester]:
-        """The start of a graph with higher bounds, if those of the small ones allow no crash.
+    def _overlap(self, grounds: Callable[[], list[_Ground]], left: int, deadline: Deadline) -> None:
+        from .overlap.running import OverlapTester
 
-        The random runs have gone first, so that a step that fails by itself is not blamed on one.
-        """
-        small = self.testers[0]
-        if not any(one.kind is Kind.CRASH for one in small.instance.ir.actions):
-            return []
-        if self.family is not None and CampaignStage.LARGER in self.options.stages:
-            assert small.instance.spec is not None
-            is_bound = bound_names(small.instance.spec).cuts_steps
-            bounds = {n: v for n, v in small.parameters.items() if type(v) is int and is_bound(n)}
-            raised = {name: 1 for name, value in bounds.items() if not value}
-            raised = raised or {name: value + 1 for name, value in bounds.items()}
-            with suppress(UsageError, SpecErrors, SpecProblem, CapacityLimitReached):
-                instance = self.family.make({**small.parameters, **raised})
-                seconds = None if deadline.remaining == math.inf else max(deadline.remaining, 1)
-                explored = explore(instance, self.counts.states or 1, seconds)
-                tester = TransitionTester(explored, self.adapter, self.options, small.compared)
-                if _crashes_in(tester):
-                    return [tester]
-        self.omissions.append(OmissionKind.NO_CRASH.of())
-        return []
-
-    def _overlap(self, deadline: Deadline) -> None:
-        from .overlap.running import SCHEDULES, OverlapTester
-
-        left = self.options.schedules or self.counts.schedules or SCHEDULES
-        undecided = [one for one in self.testers if one.done.failures]
-        for tester, parts in self._divided(undecided or self.testers):
-            with self._searching(tester, "overlapping steps", deadline, parts) as (own, options):
-                found, group = OverlapTester(
-                    tester.instance, self.adapter, self.options.flaws
-                ).searched(tester.spec, max(left // parts, 1), own.remaining, **options)
+        for (about, instance, states), parts in self._divided(grounds()):
+            tester = OverlapTester(instance, self.adapter, self.options.flaws)
+            with self._searching("overlapping steps", deadline, parts) as (own, options):
+                most = max(left // parts, 1)
+                found, group = tester.searched(states, most, own.remaining, **options)
             left -= found.search.schedules
             self.overlaps.append(found)
             if group is not None:
-                about = tester.explored, tester.instance
-                self.finding = _Finding(CampaignStage.OVERLAPS, *about, group)
+                self.finding = _Finding(CampaignStage.OVERLAPS, about, instance, group)
             else:
                 self._note_hindrances(found, own)
 
-    def _divided(
-        self, testers: Sequence[TransitionTester]
-    ) -> Iterator[tuple[TransitionTester, int]]:
+    def _divided(self, grounds: Sequence[_Ground]) -> Iterator[tuple[_Ground, int]]:
         """Yield each instance with the number of those that are left, until the campaign ends."""
-        for at, tester in enumerate(testers):
+        for at, ground in enumerate(grounds):
             if not (self.finding or str(INTERRUPTION) in self.reasons):
-                yield tester, len(testers) - at
+                yield ground, len(grounds) - at
 
     @contextmanager
     def _searching(
-        self, tester: TransitionTester, what: str, deadline: Deadline, parts: int
+        self, what: str, deadline: Deadline, parts: int
     ) -> Iterator[tuple[Deadline, dict[str, Any]]]:
         """Give a search on the scheduled loop its part of the time, and its options."""
         options, seconds = self.options, deadline.remaining / parts

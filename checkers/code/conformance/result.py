@@ -117,7 +117,8 @@ class OverlapCoverage:
     `left_out` counts the cases that the code fails even one step at a time, because one step
     disables another and the adapter relies on that guard. In `blind` of the `cases`, an order
     of the steps leaves the spec's types. `unjudged` are the pairs of actions with only such cases.
-    `same_node` is true if steps of one node overlapped as well.
+    `same_node` is true if steps of one node overlapped as well. `doubts` are failures that the
+    code may not be to blame for.
     """
 
     search: Interleaving
@@ -126,6 +127,7 @@ class OverlapCoverage:
     blind: int = 0
     unjudged: tuple[str, ...] = ()
     same_node: bool = False
+    doubts: tuple[Omission, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -161,11 +163,15 @@ class DrivenInstance:
 
 @dataclass(frozen=True)
 class CrashCoverage:
-    """The crashes and the cancellations that were judged inside steps, and what was left out."""
+    """The crashes and the cancellations that were judged inside steps, and what was left out.
+
+    `placed` has the crash actions that have struck some step.
+    """
 
     crashes: int = 0
     cancellations: int = 0
     omissions: tuple[Omission, ...] = ()
+    placed: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True)
@@ -317,6 +323,7 @@ class Conformance:
             yield OmissionKind.SAME_NODE_OVERLAP.of()
         if overlaps is not None and overlaps.left_out:
             yield OmissionKind.UNGUARDED_OVERLAP.of(counted(overlaps.left_out, "combination"))
+        yield from overlaps.doubts if overlaps else ()
         yield from self.unjudged
         yield from self.left_out
         yield from OmissionKind.UNCALLED_FUNCTION.each(one.text for one in self.never_ran)

@@ -362,7 +362,10 @@ class Cashier:
 
 
 def put_till(monkeypatch, store, crashes):
-    monkeypatch.setenv("QUORATE_COUNTS", "runs=0,crashes=20,schedules=20")
+    monkeypatch.setenv(
+        "QUORATE_COUNTS",
+        "runs=0,crashes=20,schedules=20" if crashes else "runs=16,crashes=80,schedules=0",
+    )
     monkeypatch.setitem(INSTANCES, "till", f"max_crashes = {crashes}")
     put("till", store=store, adapter=SCHEDULED)
     write(Path(), "shelf.py", TILL.replace("Till", "Shelf"))

@@ -15,7 +15,7 @@ from .....harness.lockstep.coverage import ComparedVariableCounts
 from .....language.base.diagnostics import SpecErrors
 from .....language.evaluation.traps import is_limit
 from .....language.instance import Instance
-from .....language.ir.capacity import CapacityLimitReached
+from .....language.ir.capacity import CapacityLimitReached, Key
 from .....language.retries import with_capacity
 from .....language.values.labels import Trap
 from .....support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
@@ -27,7 +27,7 @@ from ..workers import together
 from .drawing import LONG, RunDrawer, RunPlan, SpecRun, drawn_plans
 from .driving import CodeUnderTest, RunCounts, RunFailure
 from .fixed_sizes import fixed_parameter
-from .shrinking import FailureShrinker, smallest_spec_failure
+from .shrinking import FailureShrinker, followed, smallest_spec_failure
 from .sizes import GROWTHS, InstanceSizes, Parameters, Size
 from .steppers import InterpretedStepper, NativeStepper, Stepper, claims_of
 
@@ -36,6 +36,7 @@ RUNS = 360
 _SHRINKING = 400  # runs that a failure may cost
 _CANDIDATES = 3  # walks of a compiled spec for each one that the code is driven along
 _INTERPRETED = 3  # the cost of a run without compiled code
+_KEPT = 1000  # steps of the best runs of a size, for other stages
 _WORTH_COMPILING = 400  # steps in one size
 
 
@@ -44,6 +45,13 @@ class LargerFinding(NamedTuple):
 
     instance: Instance
     group: DivergenceGroup
+
+
+class AgreedRuns(NamedTuple):
+    """Runs of a larger instance on which the code agrees."""
+
+    instance: Instance
+    runs: Sequence[SpecRun]
 
 
 @dataclass(frozen=True)
@@ -55,6 +63,7 @@ class LargerRuns:
     2. `actions` counts the agreeing steps of each action, and `tears` the crashes between effects.
     3. The outcome of a `finding` may also be INCONCLUSIVE, or an error that a small instance has.
     4. `is_complete` is false if the deadline or an interrupt ended the runs.
+    5. `agreed` has the best runs of two sizes, if the adapter is scheduled.
     """
 
     runs: int = 0
@@ -67,6 +76,7 @@ class LargerRuns:
     omissions: tuple[Omission, ...] = ()
     finding: LargerFinding | None = None
     is_complete: bool = True
+    agreed: tuple[AgreedRuns, ...] = ()
 
 
 def run_larger(
@@ -115,9 +125,14 @@ def _is_steered(instance: Instance, adapter: Adapter) -> bool:
 
 @dataclass
 class _SizeResult:
-    """The runs in one size. `stopped` is the exception that has ended them early."""
+    """The runs in one size. `stopped` is the exception that has ended them early.
+
+    `capacities` are those that the instance needs for the `best` runs.
+    """
 
     counts: RunCounts = field(default_factory=RunCounts)
+    best: Sequence[SpecRun] = ()
+    capacities: Mapping[Key, int] = field(default_factory=dict)
     failure: RunFailure | None = None
     spec_failure: SpecRun | None = None
     too_large: str = ""
@@ -136,6 +151,7 @@ class _Search:
     def __post_init__(self) -> None:
         self._counts, self._driven = RunCounts(), list[Size]()
         self._omissions: list[Omission] = []
+        self._best: list[tuple[Size, _SizeResult]] = []
 
     def result(self, workers: int, tell: Callable[[int], None]) -> LargerRuns:
         """Search, and sum up."""
@@ -162,7 +178,18 @@ class _Search:
             omissions=tuple(dict.fromkeys(self._omissions)),
             finding=finding,
             is_complete=is_complete,
+            agreed=() if finding else tuple(self._agreed()),
         )
+
+    def _agreed(self) -> Iterator[AgreedRuns]:
+        """The kept runs of sizes that the code is made for. Under CPython, copies have no steps."""
+        ceilings = self.sizes.ceilings.items()
+        for size, result in self._best:
+            instance, runs = self.sizes.fresh(size.parameters), result.best
+            if instance and all(int(size.parameters[name]) <= most for name, most in ceilings):
+                instance.take_capacities(result.capacities)
+                own = runs if instance.compiled else [followed(instance, one) for one in runs]
+                yield AgreedRuns(instance, own)
 
     def _searched(self, workers: int, tell: Callable[[int], None]) -> LargerFinding | None:
         """Take the sizes in order. After a limit of the code, the rest are chosen again."""
@@ -235,6 +262,8 @@ class _Search:
             drawn = partial(self._drawn, instance, size, plans)
             runs, result.spec_failure = with_capacity(instance, drawn)
             result.failure = self.code.failure(instance, size.parameters, runs, result.counts, tell)
+            if size.is_kept and size.raised and self.code.adapter.control is Control.SCHEDULED:
+                result.best, result.capacities = runs[: _KEPT // size.length], instance.capacities
         except (SpecErrors, CapacityLimitReached) as error:
             result.too_large = str(error).partition("\n")[0]
         except (LimitReached, KeyboardInterrupt) as error:
@@ -263,6 +292,7 @@ class _Search:
         self._counts.add(result.counts)
         if result.counts.runs and not result.failure:
             self._driven.append(size)
+            self._best += [(size, result)] if result.best else []
         if result.too_large:
             self._omissions.append(OmissionKind.TOO_LARGE.of(_options(size), result.too_large))
         if result.stopped is not None:

@@ -21,19 +21,23 @@ _Instances = dict[frozenset[tuple[str, Setting]], Instance | None]
 
 
 class Growth(NamedTuple):
-    """The increase of each node set, each bound and each other number, and the longest run."""
+    """The increase of each node set, each bound and each other number, and the longest run.
+
+    The best runs of a size that `is_kept` serve the stages with crashes and overlaps.
+    """
 
     nodes: int
     bounds: int
     length: int
     numbers: int = 0
+    is_kept: bool = False
 
 
 GROWTHS = (
     Growth(0, 1, 40),
-    Growth(1, 1, 40),
+    Growth(1, 1, 40, is_kept=True),
     Growth(0, 2, 50, numbers=1),
-    Growth(0, 4, 100, numbers=4),
+    Growth(0, 4, 100, numbers=4, is_kept=True),
     Growth(1, 2, 60),
     Growth(2, 2, 60),
     Growth(0, 12, 200),
@@ -52,6 +56,7 @@ class Size(NamedTuple):
     parameters: Parameters
     small: Parameters
     length: int
+    is_kept: bool = False
 
     @property
     def raised(self) -> dict[str, range]:
@@ -147,10 +152,10 @@ class InstanceSizes:
         wanted = {n: max(int(one[n]) for one in self._small) + step for n, step in more.items()}
         for name, ceiling in self.ceilings.items():
             wanted[name] = max(int(small[name]), min(wanted.get(name, 0), ceiling))
-        size = Size({**small, **wanted}, small, growth.length)
+        size = Size({**small, **wanted}, small, growth.length, growth.is_kept)
         if not wanted or self._is_valid(size.parameters):
             return size
-        size = Size(small, small, growth.length)
+        size = Size(small, small, growth.length, growth.is_kept)
         for name, value in [*wanted.items()] * 2:  # One parameter may make room for another.
             low = int(small[name])
             # An assumption may ask for an odd number.

@@ -1,9 +1,9 @@
 """Things that happen within a step, on the scheduled loop, with the spec as the oracle.
 
-`sampling` picks `cases` from a state graph, and `probing` runs a step alone to find its awaits.
-`running` lets other steps begin there, and `judging` asks if some order of the spec's steps
-explains the result. `crashes` crashes a node or cancels a request there, and `atomicity` asks if
-the step has happened wholly or not at all. `runner` has what both share.
+`sampling` picks `cases` in the `states` of a graph or of runs, and `probing` runs a step alone to
+find its awaits. `running` lets other steps begin there, and `judging` asks if some order of the
+spec's steps explains the result. `crashes` has `trials` crash a node or cancel a request there, and
+`atomicity` asks if the step has happened wholly or not at all. `runner` has what both share.
 """
 
 from __future__ import annotations

@@ -15,6 +15,7 @@ from .....language.retries import AutoCapacityEvaluator
 from .....language.values.core import State
 from .....language.values.labels import Label, Trap
 from .....traces.display.events import SYSTEM, infer_event
+from .....traces.formatting import step_text
 from .....traces.partial_states import Named
 from .....traces.trace import Trace
 
@@ -89,6 +90,16 @@ class OverlapCase:
         return self.fault == CRASH and client(self.lanes[0][0]) == client(self.then[0]) != SYSTEM
 
     @property
+    def recovery(self) -> tuple[Label, ...]:
+        """The crash that is the fault, and the restart after it."""
+        return self.then if self.fault == CRASH else ()
+
+    @property
+    def fault_text(self) -> str:
+        """The fault, in words."""
+        return step_text(self.then[0]) if self.fault == CRASH else "a cancellation"
+
+    @property
     def actions(self) -> str:
         """The names of the steps' actions."""
         return " and ".join(sorted(one.action for one in self.steps))
@@ -141,6 +152,18 @@ class LabelFollower:
         """The steps of a lane, as if it ran alone."""
         states = [state, *(after for _, after in self.taken(state, labels))]
         return self.steps([*states, *states[-1:] * len(labels)], labels)
+
+    def after(self, case: OverlapCase, labels: Iterable[Label]) -> OverlapCase | None:
+        """A case at the end of another way; None if its steps are not as possible there."""
+
+        def possible(case: OverlapCase) -> list[int]:
+            ways = ([one.label for one in order] for order in orders(self.lanes(case)))
+            return [len(self.taken(case.states[-1], (*one, *case.then))) for one in (*ways, ())]
+
+        taken = self.taken(case.states[0], labels)
+        states = case.states[0], *(state for _, state in taken)
+        moved = replace(case, states=states, labels=tuple(label for label, _ in taken))
+        return moved if possible(moved) == possible(case) else None
 
     def lanes(self, case: OverlapCase) -> list[list[OverlappingStep]]:
         """The steps of each lane. One that begins within the first step follows it, if it can."""

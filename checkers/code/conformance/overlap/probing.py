@@ -11,7 +11,7 @@ import gc
 import inspect
 import sys
 from collections import deque
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from copy import copy, deepcopy
 from dataclasses import dataclass, field
@@ -19,6 +19,7 @@ from functools import cache
 from types import CodeType, FrameType
 from typing import Any, NamedTuple, cast
 
+from .....harness.adapter import StepRefused
 from .....harness.event_loop.frames import innermost_line
 from .....harness.event_loop.schedule import CRASH
 from .....harness.event_loop.sessions import SessionDriver
@@ -153,6 +154,52 @@ class StepProber:
             ):
                 moments.append(moment._replace(callees=_names(callees)))
         return StepProbe(tuple(moments), _names(classes), *await own.outside(mine), ends)
+
+
+async def awaits_of(driver: SessionDriver, step: OverlappingStep) -> frozenset[Hashable]:
+    """Take a step, and return the places at which it has waited."""
+    found: set[Hashable] = set()
+
+    def note(_: int) -> None:
+        found.update(tuple((f.f_code.co_name, at) for f, at in x) for x in lone.moments.stacks())
+
+    await (lone := LoneStep(driver, step, note)).run()
+    return frozenset(found)
+
+
+async def is_gated(
+    restart: OverlappingStep, step: OverlappingStep, moment: int, driver: SessionDriver
+) -> bool:
+    """True if a step is refused or delayed at a moment of a restart, or with 0 before it.
+
+    That shows that somebody decides when the node serves. So does a restart that has returned.
+    """
+    reached = asyncio.Event()
+
+    def hold(number: int) -> None:
+        if number == moment:
+            lone.moments.end()
+            lone.moments.hold()
+            reached.set()
+
+    lone = LoneStep(driver, restart, hold)
+    if moment:
+        running = driver.spawn(lone.run(), "the restart")
+        running.add_done_callback(lambda _: reached.set())
+        await reached.wait()
+        if running.done() or (lone.task is not None and lone.task.done()):
+            return not running.done()
+        running.cancel()
+    try:
+        await driver.step(*step, expected=step.before)
+    except StepRefused:
+        return True
+    except Exception:  # noqa: BLE001 - whatever a node raises that is not there yet
+        return False
+    finally:
+        if moment:
+            lone.moments.kill()
+    return False
 
 
 def _is_named(case: OverlapCase) -> bool:

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import gc
+from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
-from itertools import takewhile
+from itertools import count, takewhile
 from typing import Any, TypeVar, cast
 
-from .....harness.adapter import AnyAdapter, NondeterministicStep, StepRefused
+from .....harness.adapter import AnyAdapter, ConcurrentAdapter, NondeterministicStep, StepRefused
 from .....harness.event_loop.frames import IN_PYTHON
 from .....harness.event_loop.intercepting import intercepting
 from .....harness.event_loop.loop import SimulatedLoop
@@ -24,8 +25,9 @@ from .....language.instance import Instance
 from .....language.ir.nodes import Kind
 from .....language.values.core import State
 from .....language.values.labels import Label
-from .....support.limits import Deadline
+from .....support.limits import NO_DEADLINE, Deadline
 from .....support.processes import ProcessPool
+from .....support.shrinking import shrink
 from .....traces.differences import FieldDiff
 from .....traces.display.events import SYSTEM
 from .....traces.partial_states import IGNORE, Named
@@ -42,6 +44,7 @@ R = TypeVar("R")
 
 _RUN = 20.0  # real seconds for one run
 _TURNS = 100_000  # of one run
+_SHRINKING = 120  # other ways to a case that are tried
 
 
 @dataclass(frozen=True)
@@ -57,7 +60,7 @@ class ClosestOrder:
 
 
 @dataclass
-class CaseRunner:
+class CaseRunner(ABC):
     """An adapter with `Control.SCHEDULED`, and the instance that is its oracle."""
 
     instance: Instance
@@ -67,14 +70,16 @@ class CaseRunner:
 
     def __post_init__(self) -> None:
         self._paths = LabelFollower(self.instance)
+        adapter = self.adapter
+        self._concurrent = isinstance(adapter, ConcurrentAdapter) and bool(adapter.concurrent)
 
+    @abstractmethod
     async def _test(self, case: OverlapCase, driver: SessionDriver) -> None:
         """Run a case in a session that has come to its state. End the run if it fails."""
-        raise NotImplementedError
 
+    @abstractmethod
     def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
         """The words for the end of a failed run."""
-        raise NotImplementedError
 
     async def overlap(self) -> None:
         """The program of the search: the seed of a run picks its case."""
@@ -142,6 +147,17 @@ class CaseRunner:
         places = (divmod(at, workers) for at in range(len(items)))
         done = takewhile(lambda place: place[0] < len(shares[place[1]]), places)
         return [shares[worker][at] for at, worker in done]
+
+    def _shortened(self, case: OverlapCase, fails: Callable[[OverlapCase], bool]) -> OverlapCase:
+        """Leave out steps on the way to a case, for as long as it fails."""
+        attempts = count()
+
+        def tried(labels: tuple[Label, ...]) -> tuple[Label, ...] | None:
+            moved = self._paths.after(case, labels)
+            return moved.labels if moved and next(attempts) < _SHRINKING and fails(moved) else None
+
+        (labels,) = self._each(partial(shrink, tried=tried), [case.labels], 1, NO_DEADLINE)
+        return self._paths.after(case, labels) or case
 
     def _shown_again(self, case: OverlapCase) -> Interleaving:
         """Run a case that has failed without delays once more, for its table."""

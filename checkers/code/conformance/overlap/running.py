@@ -14,7 +14,6 @@ from random import Random
 from typing import Any, TypeVar
 
 from .....harness.adapter import (
-    ConcurrentAdapter,
     NondeterministicStep,
     StepRefused,
     TrustingAdapter,
@@ -29,7 +28,7 @@ from .....language.ir.nodes import Kind
 from .....language.values.core import State
 from .....language.values.labels import Label
 from .....support.limits import NO_DEADLINE, Deadline
-from .....support.omissions import OmissionKind
+from .....support.omissions import Omission, OmissionKind
 from .....traces.differences import state_differences
 from .....traces.display.events import SYSTEM
 from .....traces.formatting import show, step_text
@@ -37,17 +36,18 @@ from .....traces.partial_states import Named
 from .....traces.trace import Trace
 from ...interleaving import Interleaving, interleave
 from ..graph import SpecGraph
+from ..larger.drawing import SpecRun
 from ..result import DivergenceGroup, OverlapCoverage
 from .atomicity import AtomicityJudge
 from .cases import OverlapCase, OverlappingStep, client, orders
 from .judging import REFUSED, ObservedCall, SpecOracle, told
-from .probing import StepProber
+from .probing import StepProber, awaits_of, is_gated
 from .runner import CaseRunner, ClosestOrder, begun, fields_of, is_answer, lane_name, until
-from .sampling import OverlapSampler, spread
+from .sampling import OverlapSampler
+from .states import RunStates, SampledStates, sampled, spread, steered_actions
 
 T = TypeVar("T")
 
-SCHEDULES = 1000
 _DELAY = 0.05
 """The seconds of all delays in a run. More would let the code's leases run out unasked."""
 _RESTS = 40  # times that the state of free processes is read
@@ -63,6 +63,7 @@ class _OverlapSearch:
     pairs: list[OverlapCase] = field(default_factory=list)
     ran: list[OverlapCase] = field(default_factory=list)
     left_out: list[OverlapCase] = field(default_factory=list)
+    early: dict[str, Omission | None] = field(default_factory=dict)
     is_late: bool = False
 
 
@@ -73,18 +74,22 @@ class OverlapTester(CaseRunner):
     def __post_init__(self) -> None:
         super().__post_init__()
         self._oracle = SpecOracle(self.instance)
-        self._concurrent = isinstance(self.adapter, ConcurrentAdapter) and self.adapter.concurrent
 
     def searched(
-        self, spec: SpecGraph, schedules: int, seconds: float, **options: Any
+        self, spec: SpecGraph | SampledStates, schedules: int, seconds: float, **options: Any
     ) -> tuple[OverlapCoverage, DivergenceGroup | None]:
-        """Search a sample of the cases of a graph. The options are those of `interleave`."""
-        sampler = OverlapSampler(spec, options["seed"], concurrent=bool(self._concurrent))
+        """Search a sample of the cases in some states. The options are those of `interleave`."""
+        states = sampled(spec, options["seed"])
+        sampler = OverlapSampler(states, options["seed"], concurrent=self._concurrent)
         search = _OverlapSearch(Deadline(seconds), options)
         failed = self._at_awaits(search, sampler, schedules * 3 // 4)
+        failed = [one for one in failed if not self._is_too_early(search, one)]
         aimed = len(search.ran)
         if failed:
-            found = self._shown_again(min(failed, key=lambda one: len(one.labels)))
+            case = min(failed, key=lambda one: len(one.labels))
+            if not states.has_shortest_ways:
+                case = self._shortened(case, lambda one: self._judged(one) == (one, True))
+            found = self._shown_again(case)
             if found.failure is None:
                 text = f"{self.cases[0].actions} failed when they overlapped, but not a second time"
                 found = replace(found, omissions=(OmissionKind.UNREPEATED_FAILURE.of(text),))
@@ -93,7 +98,34 @@ class OverlapTester(CaseRunner):
         late = [OmissionKind.STOPPED.of("the time limit was reached")] * search.is_late
         found = replace(found, schedules=found.schedules + aimed, different=found.different + aimed)
         found = replace(found, omissions=(*found.omissions, *late), seconds=search.deadline.elapsed)
-        return self._coverage(found, search.ran, search.left_out), self._group(found)
+        coverage = self._coverage(found, search.ran, search.left_out)
+        return replace(coverage, doubts=tuple(filter(None, search.early.values()))), self._group(
+            found
+        )
+
+    def states_along(
+        self, runs: Sequence[SpecRun], seed: int, workers: int, deadline: Deadline
+    ) -> RunStates:
+        """Take the code along runs, and sample their states by the awaits of the next step."""
+        return RunStates(
+            self.instance, runs, self._each(self._awaits, runs, workers, deadline), seed
+        )
+
+    def _is_too_early(self, search: _OverlapSearch, case: OverlapCase) -> bool:
+        """True if a case fails in a restart of a node that never refuses or delays a step.
+
+        Its server may listen only after the recovery, and so the failure is noted as a doubt.
+        """
+        if not case.is_of_restart or not case.moment:
+            return False
+        restart, step = (one.action for one in case.steps)
+        if restart not in search.early:
+            pairs = (one for one in search.pairs if one.steps[0].action == restart)
+            others = {one.steps[1].action: replace(one, moment=case.moment) for one in pairs}
+            gates = self._each(self._has_gate, [case, *others.values()], 1, NO_DEADLINE)
+            doubt = OmissionKind.EARLY_STEP.of(f"{step} during {restart}")
+            search.early[restart] = None if any(gates) else doubt
+        return search.early[restart] is not None
 
     def _all(
         self, search: _OverlapSearch, work: Callable[[OverlapCase], T], cases: list[OverlapCase]
@@ -157,9 +189,12 @@ class OverlapTester(CaseRunner):
                 **search.options,
             )
             case = found.failure and self._case_of(found.failure.schedule)
-            if not case or self._each(partial(self._fair, every=True), [case], 1, NO_DEADLINE)[0]:
+            if not case:
                 return found
-            search.left_out += [one for one in self.cases if one.actions == case.actions]
+            if not self._is_too_early(search, case):
+                if self._each(partial(self._fair, every=True), [case], 1, NO_DEADLINE)[0]:
+                    return found
+                search.left_out += [one for one in self.cases if one.actions == case.actions]
             self.cases = [one for one in self.cases if one.actions != case.actions]
         return Interleaving()
 
@@ -189,7 +224,7 @@ class OverlapTester(CaseRunner):
             if not {one.steps[-1].kind, one.steps[-1].action} & trusted
             if self._begin_together(one) or one.steps[-1].kind is not Kind.DELIVER
         }
-        return OverlapCoverage(found, len(cases), len(unguarded), *blind, bool(self._concurrent))
+        return OverlapCoverage(found, len(cases), len(unguarded), *blind, self._concurrent)
 
     def _begin_together(self, case: OverlapCase) -> bool:
         """True if the first step of each lane is possible at the start, and may run beside all."""
@@ -218,6 +253,19 @@ class OverlapTester(CaseRunner):
         steps = self._paths.steps(case.states, case.labels)
         self._oracle.start_after(self._paths.named(case.states[0]), steps)
 
+    def _awaits(self, run: SpecRun) -> list[Hashable]:
+        """The awaits of each step of a run, up to the first step of a process."""
+        found, steered = list[Hashable](), steered_actions(self.instance)
+
+        async def probe(driver: SessionDriver) -> None:
+            for step in self._paths.steps(*run):
+                if step.label.action in steered:
+                    return
+                found.append(await awaits_of(driver, step))
+
+        self._ran(OverlapCase(run.states[:1], (), ()), probe)
+        return found
+
     def _meetings(self, case: OverlapCase) -> list[tuple[Hashable, OverlapCase]]:
         """A case for each moment of the first step, with the awaits that meet in it."""
         (first,), (second,) = self._paths.lanes(replace(case, moment=1))
@@ -243,6 +291,12 @@ class OverlapTester(CaseRunner):
             ]
 
         return self._ran(case, probe)[0] or []
+
+    def _has_gate(self, case: OverlapCase) -> bool:
+        """True if the code or the adapter keeps steps from a node that is down or starting."""
+        (restart,), (step,) = self._paths.lanes(case)
+        probes = (partial(is_gated, restart, step, at) for at in {0, 1, case.moment})
+        return any(self._ran(case, probe)[0] for probe in probes)
 
     def _judged(self, case: OverlapCase) -> tuple[OverlapCase | None, bool]:
         """Run a case without delays. Return it as it can be judged, and True if it fails."""

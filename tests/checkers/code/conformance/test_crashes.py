@@ -126,6 +126,7 @@ def test_a_cancelled_request_does_all_or_nothing(tested, server, reason):
 SLOT = """
 import asyncio
 from contextlib import asynccontextmanager
+from functools import partial
 from quorate.harness import Control, StepRefused
 from quorate.language import Spec, crash, invariant, request, require, restart
 
@@ -222,6 +223,16 @@ class FlagFirst(DataFirst):
 class UpAtOnce(DataFirst):
     is_early = True
 
+class ListensLater(UpAtOnce):
+    async def recover(self):
+        self.server, self.up = Server(self.disk, self.order), True
+        self.server.recover = partial(load, self.server)
+        await self.server.recover()
+
+async def load(server):
+    await asyncio.sleep(0.001)
+    server.rows = server.disk.rows
+
 class AnswersInVain(DataFirst):
     async def recover(self):
         self.server, self.up = Server(self.disk, ()), True
@@ -243,6 +254,7 @@ class AnswersInVain(DataFirst):
         ("FlagFirst", "crashes", 1, "neither the whole step nor none of it"),
         ("DataFirst", "overlaps", 0, "conforms"),
         ("AnswersInVain", "overlaps", 1, "recover() and store() overlap"),
+        ("ListensLater", "overlaps", 0, "before its recovery has ended: read during recover"),
         ("UpAtOnce", "overlaps", 1, "recover() and read() overlap"),
     ],
 )

@@ -1,0 +1,239 @@
+"""The states in which cases begin: those of a state graph, or of runs in a larger instance."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
+from functools import cache
+from itertools import zip_longest
+from operator import methodcaller, ne
+from random import Random
+from typing import NamedTuple, TypeVar
+
+import numpy as np
+
+from .....language.declare.processes import ALL_ENDED, move_of
+from .....language.instance import Instance
+from .....language.ir.nodes import Kind
+from .....language.retries import AutoCapacityEvaluator
+from .....language.values.core import State
+from .....language.values.labels import Label, Trap
+from ..graph import SpecGraph
+from ..larger.drawing import SpecRun
+from ..moves import edge_coverage
+from ..planning import ShortestPathTree
+from .cases import client
+
+T = TypeVar("T")
+
+_NEAR, _FAR = 1000, 2000  # states of a graph that are looked at: the first, and some others
+_PLACES = 120  # steps of runs that are looked at
+_FREE = 80  # states from which processes run
+
+
+class SampledStep(NamedTuple):
+    """A step out of a state, with its node and the numbers of the variables that it changes."""
+
+    label: Label
+    target: int
+    node: str
+    changes: tuple[int, ...]
+
+
+class SampledStates(ABC):
+    """States by their numbers. Cases begin in the `starts`, of which the nearest come first.
+
+    The steps of processes are left out, since the code cannot be told to take them.
+    """
+
+    starts: Sequence[int]
+    has_shortest_ways = False
+
+    def __init__(self, instance: Instance) -> None:
+        self.instance = instance
+        self._steered = steered_actions(instance)
+        self.steps = cache(self._steps)
+
+    @abstractmethod
+    def values(self, state: int) -> State:
+        """The values of the variables."""
+
+    @abstractmethod
+    def way(self, state: int) -> SpecRun:
+        """A run to one of the `starts`."""
+
+    @abstractmethod
+    def _targets(self, state: int, kind: Kind | None) -> Iterable[tuple[Label, int]]:
+        """The steps of a kind, or of any, out of a state."""
+
+    def step(self, state: int, label: Label) -> SampledStep | None:
+        """The step out of a state that has the action and the parameters of a label."""
+        return self.steps(state).get(call_of(label))
+
+    def firsts(self, state: int) -> Collection[SampledStep]:
+        """The steps out of one of the `starts` with which a case may begin."""
+        return self.steps(state).values()
+
+    def awaits(self, state: int) -> Hashable:
+        """The code's awaits in the first step out of one of the `starts`, if they are known."""
+        return None
+
+    def free_runs(self) -> tuple[Sequence[int], Sequence[Label], bool]:
+        """States from which processes run freely, their first steps, and True if they all end."""
+        return (), (), False
+
+    def _steps(self, state: int, kind: Kind | None = None) -> Mapping[Hashable, SampledStep]:
+        """The steps out of a state, by action and parameters, and with any one of their choices."""
+        own = (one for one in self._targets(state, kind) if one[0].action not in self._steered)
+        return {call_of(label): self._step(state, label, target) for label, target in own}
+
+    def _step(self, state: int, label: Label, target: int) -> SampledStep:
+        both = enumerate(zip(self.values(state), self.values(target), strict=True))
+        return SampledStep(label, target, client(label), tuple(at for at, (a, b) in both if a != b))
+
+
+class GraphStates(SampledStates):
+    """The first states of a graph, and a sample of the others."""
+
+    has_shortest_ways = True
+
+    def __init__(self, spec: SpecGraph, seed: int) -> None:
+        super().__init__(spec.graph.instance)
+        self._spec, self._graph = spec, (graph := spec.graph)
+        self._actions = [one.name for one in self.instance.ir.actions]
+        self._moves = moves = edge_coverage(graph)
+        steered = [at for at, name in enumerate(self._actions) if name in self._steered]
+        usable = ~np.isin(graph.action, steered)[moves.edge]
+        self._tree = ShortestPathTree.of(moves, usable, moves.initial)
+        reached = [x for x in np.concatenate(self._tree.levels).tolist() if x < graph.expanded]
+        far = Random(seed).sample(reached[_NEAR:], min(_FAR, len(reached[_NEAR:])))
+        self.starts = [*reached[:_NEAR], *sorted(far)]
+        self._values = cache(graph.state)
+
+    def values(self, state: int) -> State:
+        """See `SampledStates`."""
+        return self._values(state)
+
+    def way(self, state: int) -> SpecRun:
+        """The shortest run."""
+        moves, path = self._moves, self._tree.path(state)
+        numbers = [*(int(moves.source[one]) for one in path), state]
+        edges = zip(numbers, (int(moves.edge[one]) for one in path), strict=False)
+        labels = tuple(self._spec.labels(at)[edge - self._graph.first[at]] for at, edge in edges)
+        return SpecRun(tuple(map(self._values, numbers)), labels)
+
+    def _targets(self, state: int, kind: Kind | None) -> Iterable[tuple[Label, int]]:
+        if state >= self._graph.expanded:
+            return ()
+        steps = zip(self._spec.labels(state), self._graph.targets(state), strict=True)
+        return (one for one in steps if kind in (None, one[0].kind))
+
+    def free_runs(self) -> tuple[Sequence[int], Sequence[Label], bool]:
+        """See `SampledStates`."""
+        firsts: dict[object, Label] = {}
+        processes, graph = self.instance.processes, self._graph
+        for state in range(min(graph.expanded, 10 * _FAR) if processes else 0):
+            for label in self._spec.labels(state):
+                if move := move_of(processes, label):
+                    firsts.setdefault((move.process.name, move.arguments), label)
+        ends = ALL_ENDED in self._actions and self._actions.index(ALL_ENDED) in graph.action
+        return self.starts[:_FREE] if firsts else (), list(firsts.values()), ends
+
+
+class RunStates(SampledStates):
+    """Some states of runs on which the code has agreed. A case begins with the run's next step.
+
+    `awaits` has the code's awaits in each step. Each action gets its share, with each set of
+    variables that it changes and each sequence of awaits. Other steps are computed on demand.
+    """
+
+    def __init__(
+        self,
+        instance: Instance,
+        runs: Sequence[SpecRun],
+        awaits: Sequence[Sequence[Hashable]],
+        seed: int,
+    ) -> None:
+        super().__init__(instance)
+        self._evaluator = AutoCapacityEvaluator(instance, instance)
+        self._of_action = cache(self._steps_of)
+        places = [
+            (self._kind(run, at, one), (run, at, one))
+            for run, some in zip(runs, awaits, strict=False)
+            for at, one in enumerate(some)
+        ]
+        chosen = spread(sorted(places, key=lambda place: place[1][1]), Random(seed))[:_PLACES]
+        self._chosen = sorted(chosen, key=lambda place: place[1])
+        self._values = [run.states[at] for run, at, _ in self._chosen]
+        self.starts = range(len(self._values))
+
+    def _kind(self, run: SpecRun, at: int, awaits: Hashable) -> Hashable:
+        """The kind of a step. Those after which the bounds leave no crash are a kind apart."""
+        before, after = run.states[at : at + 2]
+        crashes = (one.name for one in self.instance.ir.actions if one.kind is Kind.CRASH)
+        can_crash = any(self._evaluator(methodcaller("steps_of", x, after))[0] for x in crashes)
+        return run.labels[at].action, tuple(map(ne, before, after)), awaits, can_crash
+
+    def values(self, state: int) -> State:
+        """See `SampledStates`."""
+        return self._values[state]
+
+    def way(self, state: int) -> SpecRun:
+        """The run up to there."""
+        run, length, _ = self._chosen[state]
+        return run.until(length)
+
+    def step(self, state: int, label: Label) -> SampledStep | None:
+        """See `SampledStates`."""
+        target = self._of_action(state, label.action).get(call_of(label))
+        return target and self._step(state, *target)
+
+    def firsts(self, state: int) -> Collection[SampledStep]:
+        """The run's step."""
+        run, length, _ = self._chosen[state]
+        return list(filter(None, [self.step(state, run.labels[length])]))
+
+    def awaits(self, state: int) -> Hashable:
+        """See `SampledStates`."""
+        return self._chosen[state][2]
+
+    def _targets(self, state: int, kind: Kind | None) -> Iterable[tuple[Label, int]]:
+        names = (one.name for one in self.instance.ir.actions if kind in (None, one.kind))
+        return (one for name in names for one in self._of_action(state, name).values())
+
+    def _steps_of(self, state: int, action: str) -> dict[Hashable, tuple[Label, int]]:
+        found = {}
+        for one in self._evaluator(methodcaller("steps_of", action, self._values[state]))[0]:
+            if not isinstance(one.target, Trap):
+                found[call_of(one.label)] = one.label, len(self._values)
+                self._values.append(one.target)
+        return found
+
+
+def steered_actions(instance: Instance) -> set[str]:
+    """The actions that belong to processes."""
+    return {ALL_ENDED, *(name for one in instance.processes for name in one.actions)}
+
+
+def sampled(spec: SpecGraph | SampledStates, seed: int) -> SampledStates:
+    """The states of a graph, unless they have been sampled already."""
+    return GraphStates(spec, seed) if isinstance(spec, SpecGraph) else spec
+
+
+def call_of(label: Label) -> Hashable:
+    """The part of a label that the code is told: its action and its parameters."""
+    return label.action, label.parameters
+
+
+def spread(found: Iterable[tuple[Hashable, T]], chance: Random) -> list[T]:
+    """Pairs of a kind and an item as items of each kind in turn: the first, and then any."""
+    kinds: dict[object, list[T]] = {}
+    for kind, item in found:
+        kinds.setdefault(kind, []).append(item)
+    mixed = ([first, *chance.sample(rest, len(rest))] for first, *rest in kinds.values())
+    return list(in_turn(mixed))
+
+
+def in_turn(lists: Iterable[Sequence[T]]) -> Iterator[T]:
+    """The first item of each list, then the second of each, and so on."""
+    return (one for each in zip_longest(*lists) for one in each if one is not None)

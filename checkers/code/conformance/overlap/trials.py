@@ -1,0 +1,358 @@
+"""One run with a fault at a moment of a step: what follows the fault, and how that is judged."""
+
+from __future__ import annotations
+
+import asyncio
+import errno
+from abc import ABC, abstractmethod
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import cached_property
+
+from .....harness.adapter import AnyAdapter, NondeterministicStep, StepRefused
+from .....harness.event_loop.frames import innermost_line
+from .....harness.event_loop.schedule import CANCEL, ScheduleDecision
+from .....harness.event_loop.scheduler import AbortKind, AbortReason
+from .....harness.event_loop.sessions import SessionDriver, StepBlocked
+from .....harness.lockstep.session_run import BY_ENVIRONMENT
+from .....harness.user_errors import error_line, raised_by_code
+from .....language.instance import Instance
+from .....language.ir.nodes import Kind
+from .....language.values.core import State
+from .....language.values.labels import Label
+from .....traces.differences import FieldDiff, state_differences
+from .....traces.formatting import step_text
+from .....traces.partial_states import IGNORE, Named
+from .atomicity import AtomicityJudge
+from .cases import LabelFollower, OverlapCase, OverlappingStep
+from .judging import ObservedCall, SpecOracle
+from .probing import StepProbe
+from .runner import ClosestOrder, LoneStep, fields_of, lane_name, until
+
+_MARGIN = 1e-4  # virtual seconds
+Differences = tuple[FieldDiff, ...]
+
+
+@dataclass(frozen=True)
+class TrialSubjects:
+    """The code and the spec of all trials."""
+
+    adapter: AnyAdapter
+    instance: Instance
+    paths: LabelFollower
+
+    @cached_property
+    def oracle(self) -> SpecOracle:
+        """The spec with the results of its steps."""
+        return SpecOracle(self.instance)
+
+
+@dataclass
+class FaultTrial(ABC):
+    """A step with a fault at the moment of its case. If that never comes, the fault follows it.
+
+    The session has come to the state of the case. A trial that fails ends the run.
+    """
+
+    subjects: TrialSubjects
+    case: OverlapCase
+    probe: StepProbe
+    driver: SessionDriver
+
+    def __post_init__(self) -> None:
+        self._paths, self._start = self.subjects.paths, self.case.states[-1]
+        self._step, *self._then = self._lane(self.case.steps[0], *self.case.then)
+        self._judge = AtomicityJudge(self.subjects.instance, self._step.label, self.case.messages)
+        self._lone = LoneStep(self.driver, self._step, self._at)
+        self._struck = self.driver.loop.create_future()
+        self._is_after = self._is_answered = False
+        self._text = ""
+
+    @staticmethod
+    def kind_of(case: OverlapCase) -> type[FaultTrial]:
+        """The trial for a case."""
+        if case.fault == CANCEL:
+            return Cancellation
+        if case.lanes[1:]:
+            return CrashInOverlap
+        return CrashInRestart if case.is_of_restart else CrashInStep
+
+    async def run(self) -> None:
+        """Take the step up to the fault, then what follows that, and judge the state."""
+        scheduler = self.driver.loop.scheduler
+        scheduler.fault_free = False
+        await self._until_struck()
+        await self._follow()
+        scheduler.fault_free = True
+        try:
+            await self.driver.shown()
+        except Exception as error:  # noqa: BLE001 - whatever the adapter raises
+            return self._diverge(f"and then the adapter can show no state: {error_line(error)}")
+        agrees, shown = await until(self.driver, lambda shown: not self._differences(shown))
+        return await self._go_on(shown) if agrees else self._reject(shown)
+
+    @abstractmethod
+    def _strike(self) -> None:
+        """Let the fault happen, while no task runs."""
+
+    @abstractmethod
+    async def _follow(self) -> None:
+        """Take what comes between the fault and the look at the state."""
+
+    @abstractmethod
+    def _differences(self, shown: Named) -> Differences:
+        """The differences from the nearest state that the spec allows after the fault."""
+
+    async def _go_on(self, shown: Named) -> None:  # noqa: B027 - most trials end here
+        """Test more, from a state that the spec allows."""
+
+    def _complaint(self) -> str:
+        """The words for a state that the spec does not allow."""
+        if self._is_after or self._is_answered:
+            return "and the step is lost in part or whole"
+        return "and leaves neither the whole step nor none of it"
+
+    def _half(self, shown: Named) -> State | None:
+        """The code's state if it has a part of the step, and a retry in the spec completes that."""
+        return None
+
+    def _lane(self, *labels: Label) -> list[OverlappingStep]:
+        return self._paths.lane(self._start, labels)
+
+    def _ends(self, *labels: Label) -> list[Named]:
+        return self._paths.ends(self._start, labels)
+
+    async def _until_struck(self) -> None:
+        running = self.driver.spawn(self._lone.run(), "the step")
+        await asyncio.wait([running, self._struck], return_when=asyncio.FIRST_COMPLETED)
+        if not self._struck.done():
+            running.result()
+            self._is_after = True
+            self._at(self.case.moment)
+        running.cancel()
+
+    def _at(self, moment: int) -> None:
+        if moment == self.case.moment:
+            self._lone.moments.end()
+            self._is_answered = self._lone.is_answered
+            self._text = f"{self.case.fault_text} comes {self._when()}"
+            self._strike()
+            self._struck.set_result(None)
+
+    def _when(self) -> str:
+        stack = max(self._lone.moments.stacks(), key=len, default=[])
+        places = list(dict.fromkeys(innermost_line(stack[: at + 1]) for at in range(len(stack))))
+        place = f" ({' > '.join(places[1:] or places)})" if places else ""
+        when = "after the answer to" if self._is_answered else "within"
+        return f"{'after' if self._is_after else when} {step_text(self._step.label)}{place}"
+
+    def _note_fault(self) -> None:
+        decision = ScheduleDecision(f"moment {self.case.moment}", self.case.fault)
+        self.driver.loop.scheduler.take(decision, self._text)
+
+    async def _take(self, steps: Sequence[OverlappingStep]) -> None:
+        """Take the steps of a recovery. If the adapter cannot, the run says nothing."""
+        await self.driver.loop.idle()
+        for step in steps:
+            try:
+                await self.driver.step(*step, expected=step.before)
+            except Exception as error:
+                if raised_by_code(error, self.subjects.adapter) and not _is_held(error):
+                    raise
+                raise NondeterministicStep(f"{step.label.action}: {error_line(error)}") from None
+
+    def _reject(self, shown: Named) -> None:
+        found = self._differences(shown)
+        self._diverge(f"{self._complaint()} ({fields_of(found)})", found, self._half(shown))
+
+    def _diverge(self, text: str, found: Differences = (), half: State | None = None) -> None:
+        order = ClosestOrder((*self.case.steps, *self.case.recovery), found, half)
+        ending = AbortReason(AbortKind.RAISED, f"{self._text}, {text}", "not atomic", data=order)
+        self.driver.loop.scheduler.end(ending)
+
+    def _from_whole_or_nothing(self, shown: Named) -> Differences:
+        """The differences from the step and the recovery, or without an answer from the latter."""
+        judge, probe, recovery = self._judge, self.probe, self.case.recovery
+        done, undone = self._ends(self._step.label, *recovery), self._ends(*recovery)
+        if self._is_after:
+            return min((state_differences(one, shown) for one in done), key=len)
+        found = [
+            judge.differences(
+                one, shown, {*probe.answers, *judge.unrecorded(one, undone[0], shown)}
+            )
+            for one in done
+        ]
+        if not self._is_answered:
+            found += [judge.differences(one, shown, probe.given) for one in undone]
+        if all(found) and not self._is_answered:
+            # The spec may have a step of its own for that half, such as a job that runs in vain.
+            labels = (x for x in self._paths.labels(self._start) if x.kind not in BY_ENVIRONMENT)
+            ends = (end for one in labels for end in self._ends(one, *recovery))
+            if any(not judge.differences(one, shown, probe.given) for one in ends):
+                return ()
+        return min(found, key=len)
+
+
+class CrashInStep(FaultTrial):
+    """After the recovery, the step has happened wholly or not at all."""
+
+    def _strike(self) -> None:
+        self._note_fault()
+        self._lone.moments.kill()
+
+    async def _follow(self) -> None:
+        await self._take(self._then)
+
+    def _differences(self, shown: Named) -> Differences:
+        return self._from_whole_or_nothing(shown)
+
+    def _half(self, shown: Named) -> State | None:
+        if self._is_after or self._is_answered or not self.subjects.instance.compiled:
+            return None
+        undone = self._ends(*self.case.then)[0]
+        seen = {name: one for name, one in shown.items() if name not in self.probe.given}
+        if (half := self._judge.half(undone, seen)) is None:
+            return None
+        ends, steps = self._paths.ends, self.case.steps
+        retried = ends(state := tuple(half.values()), steps)
+        return state if retried and retried == ends(tuple(undone.values()), steps) else None
+
+
+class CrashInRestart(FaultTrial):
+    """The next restart finds all that neither the crash nor the restart changes in the spec."""
+
+    def _strike(self) -> None:
+        self._note_fault()
+        self._lone.moments.kill()
+
+    async def _follow(self) -> None:
+        with suppress(NondeterministicStep):  # to the adapter, it may still be down
+            await self._take(self._then[:-1])
+        await self._take([self._step])
+
+    def _differences(self, shown: Named) -> Differences:
+        way = self._paths.steps(self.case.states, self.case.labels)
+        crashes = (one for one in way if one.label.action == self.case.then[0].action)
+        changed = self._step.changes.union(*(one.changes for one in crashes))
+        return self._judge.differences(self._step.after, shown, changed)
+
+    def _complaint(self) -> str:
+        return "and the next restart finds something lost"
+
+
+class CrashInOverlap(FaultTrial):
+    """The first step waits while a second runs. Nothing may rest on the first if it is then lost.
+
+    The second step rests on the first if it sends, writes or answers what the spec has only after
+    the first.
+    """
+
+    _answer: ObservedCall | None = None
+
+    def _strike(self) -> None:
+        self._lone.moments.hold()
+
+    async def _follow(self) -> None:
+        driver, (_, second, *then) = self.driver, self._lane(*self.case.steps, *self.case.then)
+        await driver.loop.idle()
+        call = driver.call("apply", second.label, dict(second.before), dict(second.after))
+        task = driver.spawn(call, lane_name(self.case.lanes, 1))
+        await driver.loop.idle(task)
+        if task.done() and not task.cancelled() and task.exception() is None:
+            self._answer = ObservedCall(second.label, 3, 4, task.result())
+            self._text += f", when {step_text(second.label)} has overtaken it"
+        self._note_fault()
+        self._lone.moments.kill()
+        await self._take(then)
+
+    def _differences(self, shown: Named) -> Differences:
+        if self._answer is None or self._is_after:
+            return ()
+        (first, second), then = self.case.steps, self.case.then
+        both, undone = self._ends(first, second, *then), self._ends(*then)
+        alone = [*self._ends(second, *then), *undone]
+        free = {*self.probe.given, *self.probe.answers, *self.case.messages}
+        # Only that counts which the first step writes, and a crash does not take away.
+        lasting = {n for n, one in self._ends(first, *then)[0].items() if one != undone[0][n]}
+        if not self._fits(undone, shown, lasting - free):
+            return ()
+        others = ({*shown} - self._step.changes) | {*self.case.messages}
+        rests = any(
+            self._fits(both, shown, {name}) and not self._fits(alone, shown, {name})
+            for name in others - self.probe.given
+        )
+        if not (rests or self._is_answer_of_both()):
+            return ()
+        ends = *both, *self._ends(second, first, *then)
+        return min((self._compared(one, shown, lasting - free) for one in ends), key=len)
+
+    def _compared(self, end: Named, shown: Named, names: set[str]) -> Differences:
+        return self._judge.differences({n: one for n, one in end.items() if n in names}, shown)
+
+    def _fits(self, ends: Sequence[Named], shown: Named, names: set[str]) -> bool:
+        return any(not self._compared(one, shown, names) for one in ends)
+
+    def _is_answer_of_both(self) -> bool:
+        """True if the spec gives the second step's answer after the first, and not without it."""
+        oracle, answer, (first, second) = self.subjects.oracle, self._answer, self.case.steps
+        if answer is None or answer.result is IGNORE or not oracle.returns(second.action):
+            return False
+        way = self._paths.steps(self.case.states, self.case.labels)
+        oracle.start_after(self._paths.named(self.case.states[0]), way)
+        after_first = oracle.explains([ObservedCall(first, 1, 2, IGNORE), answer], strict=True)
+        return after_first and not oracle.explains([answer], strict=True)
+
+    def _complaint(self) -> str:
+        return "and the first step is lost, although the second has relied on it"
+
+
+class Cancellation(FaultTrial):
+    """The request happens wholly or not at all, holds no lock, and outlasts a crash."""
+
+    def _strike(self) -> None:
+        self._note_fault()
+        if self._lone.task is not None:
+            self._lone.task.cancel()
+
+    async def _follow(self) -> None:
+        if self._lone.task is not None:
+            await self.driver.finished([self._lone.task])
+            await self.driver.settle()
+        await self.driver.loop.idle()
+        while await self.driver.next_timer(self.probe.ends + _MARGIN):
+            pass  # Work that is shielded from the cancellation takes its usual time.
+
+    def _differences(self, shown: Named) -> Differences:
+        return self._from_whole_or_nothing(shown)
+
+    async def _go_on(self, shown: Named) -> None:
+        if self._then and self._then[0].label.kind is Kind.CRASH:
+            await self._survive_a_crash(shown)
+        elif self._then:
+            await self._take_another(self._then[0])
+
+    async def _survive_a_crash(self, shown: Named) -> None:
+        await self._take(self._then)
+        recoveries = *self._then, *self._lane(*self.case.then)
+        durable = self._step.changes.difference(*(one.changes for one in recoveries))
+        kept = {name: shown[name] for name in sorted(durable) if name in shown}
+        agrees, shown = await until(self.driver, lambda shown: not state_differences(kept, shown))
+        if not agrees:
+            found = state_differences(kept, shown)
+            crash = step_text(self.case.then[0])
+            self._diverge(f"and then {crash} changes {fields_of(found)}", found)
+
+    async def _take_another(self, step: OverlappingStep) -> None:
+        try:
+            await self.driver.step(*step, expected=step.before)
+        except StepBlocked as blocked:
+            self._diverge(f"and then {step_text(step.label)} is blocked: {blocked}")
+        except StepRefused:
+            pass
+
+
+def _is_held(error: Exception) -> bool:
+    """True for the error of a lock or a port that the system would have taken from the dead."""
+    is_taken = isinstance(error, OSError) and error.errno in (errno.EADDRINUSE, errno.EAGAIN)
+    return is_taken or "database is locked" in str(error)

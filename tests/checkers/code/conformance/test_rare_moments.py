@@ -1,0 +1,174 @@
+"""Crashes while steps overlap, and crashes and overlaps that need a larger instance."""
+
+import json
+import shlex
+from pathlib import Path
+
+import pytest
+
+from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
+from quorate.tests.cli.conftest import own_imports, quorate
+from quorate.tests.depth import when_deep
+
+__all__ = ["intercepted_once", "own_imports", "quorate"]
+
+SPEC = """
+from quorate.language import *
+
+class Journal(Spec):
+    max_records: int = parameter(1)
+    records: int = 0
+    reported: int = 0
+
+    @request
+    def append(self) -> None:
+        within(self.records < self.max_records, "more records")
+        self.records += 1
+
+    @request
+    def size(self) -> int:
+        return self.records
+
+    @timeout
+    def report(self) -> None:
+        self.reported = self.records
+
+    @crash
+    def reboot(self) -> None:
+        pass
+"""
+CODE = """
+import asyncio
+
+class Right:
+    def __init__(self, disk, tell):
+        self.disk, self.tell, self.lock = disk, tell, asyncio.Lock()
+        self.records = disk["old"] + disk["new"]
+
+    async def write(self, **files):
+        await asyncio.sleep(0.001)
+        self.disk.update(files)
+
+    async def append(self):
+        async with self.lock:
+            await self.store()
+            self.records += 1
+
+    async def store(self):
+        if self.disk["new"] == 2:
+            await self.compact()
+        await self.write(new=self.disk["new"] + 1)
+
+    async def compact(self):
+        await self.write(old=self.disk["old"] + 2, new=0)
+
+    async def size(self):
+        return self.records
+
+    async def report(self):
+        self.tell(self.records)
+
+class MemoryFirstUnderLock(Right):
+    async def append(self):
+        async with self.lock:
+            self.records += 1
+            await self.store()
+
+    async def size(self):
+        async with self.lock:
+            return self.records
+
+    async def report(self):
+        self.tell(await MemoryFirstUnderLock.size(self))
+
+class AnswersEarly(MemoryFirstUnderLock):
+    size = Right.size
+
+class ReportsEarly(MemoryFirstUnderLock):
+    report = Right.report
+
+class CompactsInTwoWrites(Right):
+    async def compact(self):
+        await self.write(new=0)
+        await self.write(old=self.disk["old"] + 2)
+
+class CompactsWithoutMemory(Right):
+    async def compact(self):
+        records, self.records = self.records, 0
+        await super().compact()
+        self.records = records
+"""
+ADAPTER = """
+import store
+from quorate.harness import Control
+
+class Session:
+    def __init__(self):
+        self.disk, self.reports = {"old": 0, "new": 0}, [0]
+        self.server = store.NAME(self.disk, self.reports.append)
+
+    async def apply(self, label, before, after):
+        if label.action != "reboot":
+            return await getattr(self.server, label.action)()
+        self.server = store.NAME(self.disk, self.reports.append)
+
+    def project(self):
+        return {"records": self.server.records, "reported": self.reports[-1]}
+
+    def close(self): ...
+
+class Adapter:
+    control, concurrent = Control.SCHEDULED, True
+
+    def start(self, parameters, flaws):
+        return Session()
+"""
+
+
+@pytest.fixture
+def conform(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=16,crashes=120,schedules=160")
+
+    def run(server, stages, spec=SPEC):
+        Path("journal.py").write_text(spec)
+        Path("store.py").write_text(CODE)
+        Path("adapter.py").write_text(ADAPTER.replace("NAME", server))
+        options = "--against", "adapter.py:Adapter", "--stages", stages, "--workers", 1
+        return json.loads(quorate("conform", "journal.py", *options, "--json", "-").out)
+
+    return run
+
+
+def replayed(quorate, found):
+    return quorate(*shlex.split(found["groups"][0]["replay"])[1:]).status
+
+
+@pytest.mark.parametrize("server", ["MemoryFirstUnderLock", *when_deep("Right")])
+def test_right_code_passes_in_all_sizes(conform, server):
+    found = conform(server, "larger,crashes,overlaps")
+    assert found["verdict"] == "conforms", found
+
+
+@pytest.mark.parametrize(("server", "step"), [("AnswersEarly", "size"), ("ReportsEarly", "report")])
+def test_a_step_may_not_rely_on_one_that_a_crash_undoes(quorate, conform, server, step):
+    found = conform(server, "crashes")
+    assert f"when {step}() has overtaken it, and the first step is lost" in json.dumps(found)
+    assert replayed(quorate, found) == 1
+
+
+@pytest.mark.parametrize(
+    ("server", "stage", "spec"),
+    [
+        ("CompactsInTwoWrites", "crashes", SPEC),
+        ("CompactsWithoutMemory", "overlaps", SPEC.replace("+= 1", "+= eval('1')")),
+    ],
+    ids=["compiled", "not compiled"],
+)
+def test_an_await_that_only_a_larger_instance_reaches_is_tried(
+    quorate, conform, server, stage, spec
+):
+    found = conform(server, f"larger,{stage}", spec)
+    assert (found["verdict"], found["stage"]) == ("diverged", stage)
+    trace = json.loads(Path(shlex.split(found["groups"][0]["replay"])[2]).read_text())
+    assert trace["#meta"]["overlap"]["start"] == 2  # the way there is as short as it can be
+    assert replayed(quorate, found) == 1
