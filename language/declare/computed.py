@@ -157,7 +157,7 @@ def _stored(node: ast.stmt) -> list[str]:
     match node:
         case ast.AnnAssign(ast.Name(name), value=ast.expr()):
             return [name]
-        case ast.FunctionDef(name) | ast.ClassDef(name):
+        case ast.FunctionDef(name) | ast.AsyncFunctionDef(name) | ast.ClassDef(name):
             return [name]
         case ast.Assign(targets):
             return [n.id for one in targets for n in ast.walk(one) if isinstance(n, ast.Name)]
