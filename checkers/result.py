@@ -151,6 +151,30 @@ class SecondOpinion:
         return [*OmissionKind.UNCONFIRMED.each(cut), *shared.each(self.unconfirmed)]
 
 
+@dataclass(frozen=True)
+class CoroutineOpinion:
+    """The comparison of the actions of processes with the author's coroutines.
+
+    They agree on the steps out of `states` states or, if it is `whole`, everywhere. `difference`
+    says where they differ, and `obstacle` why they could not be compared.
+    """
+
+    states: int = 0
+    whole: bool = False
+    difference: str = ""
+    obstacle: str = ""
+
+    @property
+    def summary(self) -> str:
+        """The reach of the opinion, in words."""
+        if self.difference:
+            return f"the processes are not translated as CPython runs them: {self.difference}"
+        if self.obstacle:
+            return f"not confirmed on the real coroutines: {self.obstacle}"
+        every = "all " * (self.whole and self.states != 1)
+        return f"the real coroutines take the same steps in {every}{counted(self.states, 'state')}"
+
+
 MAY_LIE_BEYOND = "a `within` leaves out steps on the way from there: the goal may lie beyond it"
 """The note on a state from which a goal is out of reach inside the bounds."""
 
@@ -250,6 +274,7 @@ class CheckResult:
     17. `stopped_by` is the cause that ended the search, to which `reason` may add figures and
         advice. `open_for` names the properties of which `reason` says why they are undecided.
     18. `would_help` names changes to the command or the spec that may finish a failed proof.
+    19. `coroutines` is the opinion of the real coroutines on a spec with processes.
     """
 
     engine: str
@@ -299,6 +324,7 @@ class CheckResult:
     stopped_by: str = ""
     open_for: tuple[str, ...] = ()
     would_help: tuple[str, ...] = ()
+    coroutines: CoroutineOpinion | None = None
 
     @property
     def interrupted(self) -> bool:

@@ -19,6 +19,7 @@ from .declare.processes import ProcessTable, expansion_of, variables_of
 from .declare.temporal import refined_claims
 from .evaluation.evaluator import IREvaluator
 from .implicit_parameters import with_parameters
+from .inference.variables import shared_locals
 from .ir.capacity import (
     MOST_CELLS,
     MOST_STRINGS,
@@ -267,6 +268,8 @@ def _translated(request: _InstantiateArgs, capacities: CapacityTable) -> Instanc
         check_flaws(spec, known, flaws)
         given = {**request.parameters, **dict.fromkeys(flaws, True)}
         shape = shape_of(spec, given, capacities)
+    if expansion_of(shape.spec).tables and (shared := shared_locals(shape.spec, compiled=True)):
+        raise SpecErrors(shared)
     found = _properties(shape, request.properties)
     ir = build_ir(shape, found, sources, sink, followed=followed)
     sink.raise_if_any()

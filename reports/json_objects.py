@@ -60,6 +60,7 @@ def check_json(check: CheckSummary) -> Json:
         **_attributes(result, *_OF_CHECK),
         **_attributes(check, "violations", "unproved"),
         "reason": result.reason or None,
+        "coroutines": result.coroutines and as_json(result.coroutines),
         "second_opinion": opinion and {**as_json(opinion), "lines": opinion.lines()},
         "workers": max(check.inputs.workers, result.workers),
         "states_per_second": (result.distinct_states or 0) / result.seconds if counted else None,

@@ -125,8 +125,11 @@ def judge(
         return case.failed(str(error))
     limited = report.result.verdict is Verdict.INCONCLUSIVE
     found = () if limited else tuple(unmet_expectations(case.entry, report.result))
-    opinion = report.result.second_opinion  # A busy machine may be its obstacle.
-    if means and not (limited or found or report.unsaved or (opinion and opinion.obstacle)):
+    # A busy machine may be their obstacle.
+    opinions = report.result.second_opinion, report.result.coroutines
+    if means and not (
+        limited or found or report.unsaved or any(o and o.obstacle for o in opinions)
+    ):
         store_verdict(question, means, report)
     told = _told(case, question, CachedVerdict(report.summary(), report.saved), found)
     told = replace(told, unsaved=report.unsaved, in_memory=_not_saved(report))

@@ -9,10 +9,10 @@ from ...language.instance import Instance
 from ...support.errors import UsageError
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings, stored
+from .coroutines import decided_with_coroutines
 from .engines import EXPLORE, CheckLimits
 from .instances import build, runnable, under_python
 from .results import CheckReport, command_line, finished
-from .second_opinion import decided
 
 
 def run(
@@ -31,7 +31,9 @@ def run(
     """
     make = {EXPLORE: runnable, PYTHON: under_python}.get(engine, build)
     instance = instance or make(model, settings.parameters, settings.flaws)
-    instance, result = decided(engine, model, instance, settings, limits, quiet=quiet)
+    instance, result = decided_with_coroutines(
+        engine, model, instance, settings, limits, quiet=quiet
+    )
     _require_start(model, result)
     command = command_line(model, settings, stored(instance.parameters), limits, engine)
     about = model, settings, limits, instance

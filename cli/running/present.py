@@ -89,6 +89,8 @@ def _evidence(report: CheckReport, *, sparse: bool) -> Iterator[Line]:
         if not (sparse and is_confirmed):
             yield Text(opinion.summary, style="" if is_confirmed else "yellow")
     if not sparse:
+        if (real := result.coroutines) and real.states and not real.difference:
+            yield Text(real.summary)
         yield figures(result, brief=not is_verbose())
         yield from _savings(result)
     warnings = left_out_by_refinements(report.model, result)

@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections import deque
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
@@ -19,6 +20,9 @@ ALL_ENDED = "processes_ended"
 """The action that changes nothing once every process has ended, so that this is no deadlock."""
 
 EXPANSIONS = "__quorate_processes__"
+
+UNWINDING = "__quorate_unwinding__"
+"""The attribute of a class in which an uncaught exception waits for its `finally` blocks."""
 
 
 @dataclass(frozen=True)
@@ -113,7 +117,11 @@ class ProcessExpansion:
     generated: set[str] = field(default_factory=set)  # the names that the class has got
     actions: set[str] = field(default_factory=set)
     untyped: set[str] = field(default_factory=set)  # the variables of locals without annotation
-    loops: set[str] = field(default_factory=set)  # the variables with the rest of a `for`
+    loops: set[str] = field(default_factory=set)  # the variables with the object of a `for`
+    primed: set[str] = field(default_factory=set)  # the processes that begin at a point
+    # By process: the variables that say if its node is up, with the position of that argument.
+    hosts: dict[str, list[tuple[str, int]]] = field(default_factory=dict)
+    has_finally: bool = False
     errors: list[Diagnostic] = field(default_factory=list)
 
 
@@ -129,9 +137,31 @@ def variables_of(spec: type) -> frozenset[str]:
 
 
 def with_actions(spec: type, steps: Iterable[Any]) -> tuple[Any, ...]:
-    """Some steps, with the names of its actions in the place of each process or its name."""
-    tables, found = expansion_of(spec).tables, list[Any]()
+    """Some steps, with the names of their actions in the place of each process and each point.
+
+    A point goes by its first action, and has a further one for each other call that reaches it.
+    """
+    groups: dict[str, list[str]] = {}
+    for table in expansion_of(spec).tables.values():
+        groups[table.name], first = list(table.actions), dict[str, str]()
+        for place in (one for one in table.places.values() if one.action):
+            groups.setdefault(first.setdefault(place.name, place.action), []).append(place.action)
+    found: list[Any] = []
     for one in steps:
         name = one if isinstance(one, str) else getattr(one, "__name__", "")
-        found += tables[name].actions if name in tables else [one]
+        found += [step for step in groups.get(name, [one]) if step not in found]
     return tuple(found)
+
+
+def has_fixed_keys(source: object) -> bool:
+    """True for a collection that must keep its elements or keys while a loop runs over it."""
+    if isinstance(source, Iterator):
+        raise TypeError("an iterator cannot be kept across a point: loop over `list(...)` of it")
+    return isinstance(source, dict | set | deque)
+
+
+def is_assigned(flag: bool | None, name: str) -> bool:
+    """Return True if the flag of a local is set, and fail as Python does otherwise."""
+    if flag is None:
+        raise UnboundLocalError(f"{name} is read before it has a value")
+    return True

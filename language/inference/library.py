@@ -11,6 +11,7 @@ from typing import Any
 
 from ..values.tuples import field_names, is_record_class
 from .values import (
+    DEEPEST,
     NONE,
     AbstractBox,
     TypeSlot,
@@ -26,6 +27,7 @@ from .values import (
     of_hint,
     present,
     row,
+    stored_boxes,
     total,
     union,
 )
@@ -96,7 +98,7 @@ def method(receiver: Any, name: str, args: list[Values], named: Named) -> Values
             extend(receiver, union(*args, _keywords(named)))
         case "pop" | "popleft":
             receiver.change()
-            return elements([receiver])
+            return _removed(elements([receiver]))
         case "union" | "symmetric_difference":
             return copy(receiver, union(*args))
         case "copy" | "intersection" | "difference":
@@ -106,6 +108,11 @@ def method(receiver: Any, name: str, args: list[Values], named: Named) -> Values
         case _ if name in _REMOVING or name.endswith("_update"):
             receiver.change()
     return _scalar(name)
+
+
+def _removed(values: Values) -> Values:
+    """Objects that have left their collection. That matters only for the locals of processes."""
+    return values if stored_boxes.get() is None else copied(values, DEEPEST)
 
 
 def _keywords(named: Named) -> Values:
@@ -120,6 +127,7 @@ def _of_dict(one: AbstractBox, name: str, args: list[Values]) -> Values | None:
     match name, args:
         case "get" | "pop", [key, *default]:
             one.slots[0].seek(key)
+            values = _removed(values) if name == "pop" else values
             return union(values, *default, [NONE] * (name == "get" and not default))
         case "setdefault", [key, *default]:
             one.change(key, default[0] if default else [NONE])
@@ -131,7 +139,7 @@ def _of_dict(one: AbstractBox, name: str, args: list[Values]) -> Values | None:
         case "items" | "most_common", _:
             return iterator(row(keys, values), lazy=live and name == "items")
         case "popitem", _:
-            return row(keys, values)
+            return row(keys, _removed(values))
     return None
 
 

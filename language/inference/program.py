@@ -54,7 +54,7 @@ class TypeInference:
         self.fields: dict[tuple[type, str], TypeSlot] = {}
         self._context = contextvars.Context()
         self._context.run(bare_fields.set, self.fields)
-        self.locals = SavedProcessLocals(spec)
+        self.locals = SavedProcessLocals(spec, self.slots)
         self._context.run(stored_boxes.set, self.locals.stored if self.locals.slots else None)
         self._bound = type_variables(spec)
         self._active: list[ast.AST] = []
@@ -96,7 +96,8 @@ class TypeInference:
     def _gains(self) -> list[int]:
         slots = (*self.slots.values(), *self.fields.values(), *self.locals.slots)
         usages = [one.usage for one in slots if one.usage]
-        return [one.gains for one in usages] + [one.changed for one in usages if self.locals.slots]
+        changed = [one.changed for one in usages if self.locals.slots]
+        return [*(one.gains for one in usages), *changed, *self.locals.edits]
 
     def enter(self, function: Values) -> None:
         """Call a function with the arguments that its annotations give."""

@@ -71,10 +71,11 @@ def declarations(spec: type) -> tuple[DeclaredAttribute, ...]:
     return tuple(found)
 
 
-def shared_locals(spec: type) -> list[Diagnostic]:
-    """Errors for the locals of processes that would share a mutable object across a point."""
+def shared_locals(spec: type, *, compiled: bool = False) -> list[Diagnostic]:
+    """Errors for the locals of processes that no state can keep, or no `compiled` one."""
     try:
-        return list(_program(spec).locals.errors.values())
+        found = _program(spec).locals
+        return list((found.shared if compiled else found.errors).values())
     except DeclarationError:  # It is reported with its place later.
         return []
 

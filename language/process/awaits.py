@@ -26,7 +26,7 @@ _APART = "await it in a statement of its own, and keep the result in a local"
 def waits(*nodes: ast.AST | None) -> bool:
     """True if some syntax has a place at which a coroutine may stop."""
     parts = (one for node in nodes if node is not None for one in within(node))
-    stops = ast.Await | ast.AsyncFor | ast.AsyncWith
+    stops = ast.Await | ast.AsyncFor | ast.AsyncWith | ast.Yield | ast.YieldFrom
     return any(isinstance(one, stops) or getattr(one, "is_async", 0) for one in parts)
 
 

@@ -28,6 +28,7 @@ from .calls import require_right_calls
 from .declaration import ProcessMethod
 from .generated_source import compiled
 from .graph import ControlFlowGraph
+from .places import Mentions
 from .source import (
     MEMBERS,
     MissingSourceError,
@@ -76,6 +77,10 @@ class _ProcessClassExpander:
                     found += ast.walk(ParsedFunction.read(function, None).node)
         return found
 
+    @cached_property
+    def _mentions(self) -> Mentions:
+        return Mentions(self.syntax)
+
     def _moves_itself(self, name: str, declared: ProcessMethod[Any]) -> bool:
         """True if a step of a process may stop or reset its own instance."""
         names = {n for one in reached([declared], self.spec) for n in names_in(one.__code__)}
@@ -118,7 +123,7 @@ class _ProcessClassExpander:
                 message = f"{owner.__name__}.{name} hides a process"
                 raise Untranslatable(None, message, "use another name")
             main = ParsedFunction.read(declared.function, owner)
-            graph = ControlFlowGraph(self.spec, main, self.is_rebound)
+            graph = ControlFlowGraph(self.spec, main, self.is_rebound, self._mentions)
             made.append(ProcessTranslator(name, graph, self._watched(name), self._initial(name)))
             made[-1].moves_itself = self._moves_itself(name, declared)
             self.expansion.owners[name] = owner
@@ -149,6 +154,8 @@ class _ProcessClassExpander:
         expansion.tables[one.name] = table
         expansion.members |= {(one.name, member) for member in (*MEMBERS, *one.watched)}
         expansion.loops |= set(map(table.variable, one.graph.loops))
+        expansion.primed |= {one.name} if one.is_primed else set()
+        expansion.has_finally |= one.graph.has_finally
         tables = (old.tables[one.name] for old in self.inherited if one.name in old.tables)
         former = [pair for old in tables for pair in old.places.items()]
         self._points[one.name] = {place.name for _, place in (*former, *table.places.items())}
@@ -158,8 +165,9 @@ class _ProcessClassExpander:
             if Any in (hint, *typing.get_args(hint)[1:]):
                 expansion.untyped.add(name)
         key = one.graph.parameters
-        hosts = ((prefix, at) for prefix in self._crashing for at in self._hosts(one, prefix))
-        alive = [f"{one.own}.{prefix}up[{key[at]}]" for prefix, at in hosts]
+        hosts = [(f"{p}up", at) for p in self._crashing for at in self._hosts(one, p)]
+        expansion.hosts[one.name] = hosts
+        alive = [f"{one.own}.{variable}[{key[at]}]" for variable, at in hosts]
         actions = list(one.actions(vars(expansion.owners[one.name])[one.name].kind, alive))
         methods = [*dict(actions), *one.helpers(place for _, place in former)]
         self._add_methods(one, methods, {action.name: kind for action, kind in actions})

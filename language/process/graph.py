@@ -3,24 +3,35 @@
 from __future__ import annotations
 
 import ast
+import contextlib
 import inspect
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, replace
 from typing import Any
 
 from ..base.kinds import SourceSpan
 from ..declare.members import MISSING
 from ..declare.parts import members_of
-from . import loops
+from ..declare.processes import UNWINDING
+from . import loops, managers
 from .awaits import AwaitHoister, assignment, waits
 from .declaration import ProcessMethod, kind_of, point
-from .loop_sources import require_snapshot
-from .nodes import AwaitNode, BasicBlock, BranchNode, ExceptHandler, FlowNode, LoopHeader
+from .nodes import (
+    AwaitNode,
+    BasicBlock,
+    BranchNode,
+    ExceptHandler,
+    FlowNode,
+    FunctionEntry,
+    LoopHeader,
+)
+from .places import Mentions, Places
 from .source import (
     ParsedFunction,
     ProcessScope,
     Untranslatable,
     binding_field,
+    bound_in,
     code,
     expression,
     name_of,
@@ -32,6 +43,7 @@ from .source import (
 
 MOST_STATEMENTS = 20_000
 """Statements of a process with all its helpers written out, at most."""
+_LIBRARY = f"{__name__.partition('.')[0]}.models.environment."
 
 
 @dataclass(frozen=True)
@@ -47,13 +59,17 @@ class JumpTargets:
     handlers: tuple[ExceptHandler, ...] = ()
     heads: tuple[FlowNode, ...] = ()
     handling: ast.ExceptHandler | None = None
-    body: tuple[ast.stmt, ...] = ()  # of the innermost function
+    body: tuple[ast.stmt, ...] = ()  # of all these functions, with the values of their parameters
+    # In a context manager: the node for a `yield`, from that statement and what follows it.
+    yielding: Callable[[ast.Yield, FlowNode, JumpTargets], FlowNode] | None = None
 
 
 class ControlFlowGraph:
     """The graph of a process in a class. `rebound` are the attributes that some code assigns."""
 
-    def __init__(self, spec: type, main: ParsedFunction, rebound: Callable[[str], bool]) -> None:
+    def __init__(
+        self, spec: type, main: ParsedFunction, rebound: Callable[[str], bool], spec_code: Mentions
+    ) -> None:
         self.spec, self._rebound = spec, rebound
         self.names = ProcessScope(main)
         given = main.node.args
@@ -66,7 +82,9 @@ class ControlFlowGraph:
                 message = f"{one.arg} names the instance of the process, so it cannot be assigned"
                 raise Untranslatable(one, message, "assign to a local with another name")
         self._parts = members_of(spec)
+        self._places = Places(spec, self.names, self.own, spec_code)
         self.loops: set[str] = set()
+        self.has_finally = False
         self._awaits, self._size = AwaitHoister(self.names, self._is_stable), 0
         self.end = FlowNode()
         self.entry = FlowNode([self._body({}, JumpTargets((main,), (), self.end))])
@@ -94,14 +112,11 @@ class ControlFlowGraph:
             return node
 
         body = rebuilt(self.names.body(function, same), resolved)
-        context = replace(context, body=tuple(body))
-        return self.block([*body, ast.Return(None)], context.returns, context)
-
-    def _callee(self, node: ast.expr) -> tuple[Any, int]:
-        if (found := self.names.value(node)) is MISSING and isinstance(node, ast.Attribute):
-            member = inspect.getattr_static(self.spec, node.attr, None)
-            return getattr(member, "__func__", member), not isinstance(member, staticmethod)
-        return found, 0
+        context = replace(context, body=(*context.body, *body))
+        first = self.block([*body, ast.Return(None)], context.returns, context)
+        given = inspect.signature(function.python, follow_wrapped=False).parameters
+        own = frozenset(self.names.of(function, one) for one in function.assigned - {*given})
+        return FunctionEntry([first], locals=own)
 
     def _owner(self, name: str, behind: type | None, at: ast.AST) -> type:
         classes = self.spec.__mro__
@@ -156,9 +171,13 @@ class ControlFlowGraph:
                 return self._loop(node, then, context)
             case ast.Try():
                 return self._try(node, then, context)
-            case ast.With() | ast.AsyncWith() | ast.AsyncFor() | ast.TryStar():
+            case ast.With() | ast.AsyncWith():
+                return self._with(node, then, context)
+            case ast.Expr(ast.Yield(value) as pause) if context.yielding and not waits(value):
+                return context.yielding(pause, then, context)
+            case ast.AsyncFor() | ast.TryStar():
                 message = "a process cannot wait in this statement, or jump out of it"
-                raise Untranslatable(node, message, "write `try` with `finally`, or a plain loop")
+                raise Untranslatable(node, message, "write a plain `try`, or a plain loop")
             case ast.Expr(ast.Await(call)) | ast.Assign([ast.Name()], ast.Await(call)):
                 if not waits(call):
                     target_name = name_of(getattr(node, "targets", [None])[0])
@@ -209,18 +228,23 @@ class ControlFlowGraph:
         if isinstance(node, ast.For) and waits(node.iter):
             first, values = self._awaits.test(node.iter)
             again = ast.For(node.target, values, node.body, node.orelse, lineno=0)
+            context = replace(context, body=(*context.body, *first))
             return self.block([*first, standing_for(again, node)], then, context)
         if not waits(*node.body, getattr(node, "test", None)):
             return self.block(loops.without_jumps(node, self.names, context.result), then, context)
         if isinstance(node, ast.For):
-            require_snapshot(node, context.body, self.own, self._callee)
-        first, test, taking, rounds, rest = loops.as_while(node, self.names, self._is_stable)
-        self.loops.add(rest)
+            lowering = loops.LoopLowering(
+                node, self.names, self._places, context.body, context.calls
+            )
+            first, test, taking, rounds, checks = lowering.lowered(self._is_stable)
+            self.loops |= lowering.held
+        else:
+            first, test, taking, rounds, checks = loops.LoweredLoop([], node.test, [])
         head = LoopHeader(statement=node, outer=context.heads, rounds=rounds)
         inner = replace(context, breaks=then, continues=head, heads=(*context.heads, head))
         body = self.block(node.body, head, inner)
         arms = [self.block(taking, body, inner), self.block(node.orelse, then, context)]
-        head.successors = [self._branch(test, arms, inner)]
+        head.successors = [self.block([*checks], self._branch(test, arms, inner), inner)]
         return self.block(first, head, context)
 
     def _try(self, node: ast.Try, then: FlowNode, context: JumpTargets) -> FlowNode:
@@ -234,13 +258,14 @@ class ControlFlowGraph:
             def through(target: Any) -> Any:
                 return target and self.block(final, target, outside)
 
-            then = through(then)
+            then, self.has_finally = through(then), True
+            handlers = (*context.handlers, *self._uncaught(context))
             inner = replace(
                 context,
                 returns=through(context.returns),
                 breaks=through(context.breaks),
                 continues=through(context.continues),
-                handlers=tuple(replace(one, body=through(one.body)) for one in context.handlers),
+                handlers=tuple(replace(one, body=through(one.body)) for one in handlers),
             )
         bodies = ((h, self.block(h.body, then, replace(inner, handling=h))) for h in node.handlers)
         own = tuple(ExceptHandler(one.type, one.name, body) for one, body in bodies)
@@ -248,10 +273,93 @@ class ControlFlowGraph:
         catching = replace(inner, handlers=own if everything else own + inner.handlers)
         return self.block(node.body, self.block(node.orelse, then, inner), catching)
 
+    def _uncaught(self, context: JumpTargets) -> Iterator[ExceptHandler]:
+        """A last handler that keeps the failure while the `finally` blocks run, if one is due."""
+        if hasattr(self.spec, UNWINDING) and not any(one.first for one in context.handlers):
+            noting, raising = getattr(self.spec, UNWINDING)()
+            caught, kept = (self.names.local((UNWINDING, one), one) for one in ("error", "failure"))
+            constant = self.names.constant
+            first = code(f"{kept} = {constant('failure_of', noting)}({caught})")
+            last = BasicBlock([], code(f"raise {constant('error_of', raising)}({kept})"))
+            yield ExceptHandler(
+                expression(constant("Exception", Exception)), caught, last, (*first,)
+            )
+
+    def _with(
+        self, node: ast.With | ast.AsyncWith, then: FlowNode, context: JumpTargets
+    ) -> FlowNode:
+        item, *more = node.items
+        manager, is_async = item.context_expr, isinstance(node, ast.AsyncWith)
+        body: list[ast.stmt] = (
+            [standing_for(type(node)(more, node.body), node)] if more else node.body
+        )
+        if waits(item):
+            advice = "await it in a statement of its own, and keep the result in a local"
+            raise Untranslatable(manager, "`await` cannot stand in the head of a `with`", advice)
+        if isinstance(manager, ast.Call):
+            if self.names.value(manager.func) is contextlib.suppress and not is_async:
+                return self.block(managers.suppressing(manager, body), then, context)
+            called, owner, given = self._callee(manager, context)
+            if generator := managers.generator_of(called, is_async=is_async):
+                function = ParsedFunction.read(generator, owner, manager)
+                arguments = _arguments(generator, manager, given)
+                use = ast.withitem(manager, item.optional_vars)
+                return self._generated(function, arguments, use, body, then, context)
+        assigned = set().union(*map(bound_in, node.body))
+        cls = self._places.class_of(manager, context.body)
+        managers.require_manager(cls, manager, is_async=is_async)
+        first, place = self._places.pinned(manager, context.body, assigned, "manager")
+        around = managers.entering(place, item.optional_vars, body, is_async=is_async)
+        return self.block([*first, *around], then, context)
+
+    def _generated(
+        self,
+        function: ParsedFunction,
+        arguments: dict[str, Any],
+        use: ast.withitem,
+        body: list[ast.stmt],
+        then: FlowNode,
+        context: JumpTargets,
+    ) -> FlowNode:
+        """A block in the place of the `yield` of a manager.
+
+        Each way out of the block resumes a copy of the manager that ends where this way leads.
+        """
+        call, assigned = use.context_expr, set().union(*map(bound_in, body))
+
+        def copy(end: FlowNode, yielding: Any) -> FlowNode:
+            entered = replace(context, yielding=yielding)
+            return self._call(function, call, arguments, "", end, entered, assigned)
+
+        def failure(what: str, at: JumpTargets) -> FlowNode:
+            (made,) = code(f"raise {self.names.constant('RuntimeError', RuntimeError)}({what!r})")
+            return BasicBlock([], [standing_for(made, call)], at.handlers)
+
+        def resumed(end: Any, pause: ast.Yield) -> Any:
+            found = []
+
+            def again(other: ast.Yield, after: FlowNode, at: JumpTargets) -> FlowNode:
+                found.extend([(after, at.handlers)] * (origin(other) == origin(pause)))
+                return failure("generator didn't stop", context)
+
+            return end and copy(end, again) and found[0]
+
+        def block(pause: ast.Yield, *_: object) -> FlowNode:
+            (after, handlers), jumps = resumed(then, pause), {}
+            for name in ("returns", "breaks", "continues"):
+                jumps[name] = (resumed(getattr(context, name), pause) or [None])[0]
+            value = pause.value or ast.Constant(None)
+            stores: list[ast.stmt] = [ast.Expr(value)] * isinstance(value, ast.Call)
+            if use.optional_vars:
+                stores = [ast.Assign([use.optional_vars], value, lineno=0)]
+            return self.block([*stores, *body], after, replace(context, handlers=handlers, **jumps))
+
+        return copy(failure("generator didn't yield", context), block)
+
     def _raise_again(self, node: ast.stmt, context: JumpTargets) -> FlowNode:
         """A bare `raise`. The state keeps no exception, so its class has to decide the handler."""
         caught = self._classes(context.handling.type) if context.handling else None
-        for handler in context.handlers:
+        for handler in (one for one in context.handlers if not one.first):
             wanted = self._classes(handler.classes)
             if caught and wanted:
                 if not any(issubclass(a, b) or issubclass(b, a) for a in caught for b in wanted):
@@ -264,7 +372,8 @@ class ControlFlowGraph:
         what = ast.unparse(handled) if handled else "an exception"
         failure = self.names.constant("RuntimeError", RuntimeError)
         (again,) = code(f"raise {failure}({what + ' is raised again'!r})")
-        return BasicBlock([], [standing_for(again, node)])
+        last = tuple(one for one in context.handlers if one.first)
+        return BasicBlock([], [standing_for(again, node)], last)
 
     def _classes(self, node: ast.expr | None) -> tuple[type, ...] | None:
         if node is None:
@@ -272,23 +381,32 @@ class ControlFlowGraph:
         found = tuple(map(self.names.value, node.elts if isinstance(node, ast.Tuple) else [node]))
         return found if all(isinstance(one, type) for one in found) else None
 
-    def _await(self, call: ast.expr, target: str, then: FlowNode, context: JumpTargets) -> FlowNode:
-        called, owner, given = MISSING, None, list[ast.expr]()
-        if isinstance(call, ast.Call):
-            called = self.names.value(call.func)
-            match call.func:
-                case ast.Attribute(ast.Name(self.own) as own, name):
-                    owner, given = self._owner(name, None, call), [own]
-                    called = vars(owner)[name]
-                    if isinstance(called, ProcessMethod):
-                        message = f"{name} is a process, which runs by itself"
-                        raise Untranslatable(call, message, "move the common code into a helper")
-                case ast.Attribute(inner, name) if self.names.value(inner) in self.spec.__mro__:
-                    classes = self.names.value(inner).__mro__
-                    owner = next((one for one in classes if name in vars(one)), None)
+    def _callee(
+        self, call: ast.Call, context: JumpTargets
+    ) -> tuple[Any, type | None, list[ast.expr]]:
+        """The function that is called, the class that defines it, and the object that it gets."""
+        called, owner, given = self.names.value(call.func), None, list[ast.expr]()
+        match call.func:
+            case ast.Attribute(ast.Name(self.own) as own, name):
+                owner, given = self._owner(name, None, call), [own]
+                called = vars(owner)[name]
+                if isinstance(called, ProcessMethod):
+                    message = f"{name} is a process, which runs by itself"
+                    raise Untranslatable(call, message, "move the common code into a helper")
+            case ast.Attribute(inner, name) if self.names.value(inner) in self.spec.__mro__:
+                classes = self.names.value(inner).__mro__
+                owner = next((one for one in classes if name in vars(one)), None)
+            case ast.Attribute(inner, name) if called is MISSING:
+                classes = getattr(self._places.class_of(inner, context.body), "__mro__", ())
+                if owner := next((one for one in classes if name in vars(one)), None):
+                    called, given = vars(owner)[name], [inner]
         if isinstance(called, staticmethod):
             called, given = called.__func__, []
-        called = called.function if isinstance(called, ProcessMethod) else called
+        return called.function if isinstance(called, ProcessMethod) else called, owner, given
+
+    def _await(self, call: ast.expr, target: str, then: FlowNode, context: JumpTargets) -> FlowNode:
+        is_call = isinstance(call, ast.Call)
+        called, owner, given = self._callee(call, context) if is_call else (MISSING, None, [])  # type: ignore[arg-type]
         if isinstance(call, ast.Call) and called is point:
             then = self.block(code(f"{target} = None" if target else ""), then, context)
             return self._point(call, then, context)
@@ -298,31 +416,40 @@ class ControlFlowGraph:
                 "await `point(...)`, an `async def` of the spec, or one defined above the class"
             )
             raise Untranslatable(call, f"a process cannot await `{ast.unparse(call)}`", advice)
-        if any(one.python is called for one in context.functions):
-            raise Untranslatable(call, f"{called.__name__} awaits itself", "write a loop")
         function = ParsedFunction.read(called, owner, call)
-        return self._call(function, call, given, target, then, context)
+        if called.__name__ == "__aexit__":  # It does not look at the exception.
+            arguments = {called.__code__.co_varnames[0]: given[0]}
+        else:
+            arguments = _arguments(called, call, given)
+        return self._call(function, call, arguments, target, then, replace(context, yielding=None))
 
     def _call(
         self,
         function: ParsedFunction,
-        call: ast.Call,
-        given: list[ast.expr],
+        call: ast.expr,
+        arguments: dict[str, Any],
         target: str,
         then: FlowNode,
         context: JumpTargets,
+        assigned: Collection[str] = (),
     ) -> FlowNode:
-        same, first = dict[str, ast.expr](), []
-        arguments = _arguments(function.python, call, given)
+        """A function in the place of a call. The caller's locals `assigned` change meanwhile."""
+        if any(one.python is function.python for one in context.functions):
+            raise Untranslatable(call, f"{function.node.name} awaits itself", "write a loop")
+        same, first = dict[str, ast.expr](), list[ast.stmt]()
+        receiver = getattr(getattr(call, "func", None), "value", None)
         assigns = any(isinstance(one, ast.NamedExpr) for one in ast.walk(call))
         for name, value in arguments.items():
             if not isinstance(value, ast.expr):
                 constant = value is None or type(value) in (bool, int, str)
                 value = expression(repr(value) if constant else self.names.constant(name, value))
             # The caller's locals cannot change during the call, so they need no second variable.
-            may_change = assigns or name in function.assigned
+            may_change = assigns or name in function.assigned or name_of(value) in assigned
             if isinstance(value, ast.Name | ast.Constant) and not may_change:
                 same[name] = value
+            elif not may_change and (id(value) == id(receiver) or self._is_lock(value, context)):
+                before, same[name] = self._places.pinned(value, context.body, assigned, name)
+                first += before
             else:
                 first.append(assignment(self.names.of(function, name), value))
         wanted = f"{function.node.name.strip('_')}_result"
@@ -332,7 +459,11 @@ class ControlFlowGraph:
         assert place is not None
         inner = JumpTargets((*context.functions, function), (*context.calls, place), then, result)
         inner = replace(inner, handlers=context.handlers, heads=context.heads)
+        inner = replace(inner, body=(*context.body, *first), yielding=context.yielding)
         return self.block(first, self._body(same, inner), context)
+
+    def _is_lock(self, node: ast.expr, context: JumpTargets) -> bool:
+        return hasattr(self._places.class_of(node, context.body), "__aenter__")
 
     def _point(self, call: ast.Call, then: FlowNode, context: JumpTargets) -> FlowNode:
         given, place = _arguments(point, call, []), origin(call)
@@ -341,7 +472,10 @@ class ControlFlowGraph:
         if not isinstance(name, str) or not (name.isascii() and f"_{name}".isidentifier()):
             raise Untranslatable(call, "the name of a point is one word in quotes", 'write "read"')
         helper = context.functions[-1].node.name.strip("_") if context.calls else ""
-        made = AwaitNode([then], name=name, helper=helper, calls=(*context.calls, place))
+        # A point of a lock is shown at the author's line.
+        own = sum(not one.python.__module__.startswith(_LIBRARY) for one in context.functions)
+        calls = (*context.calls, place)[: own or None]
+        made = AwaitNode([then], name=name, helper=helper, calls=calls)
         match given["until"]:
             case ast.Lambda(arguments, body) if not ast.unparse(arguments):
                 made.until = body

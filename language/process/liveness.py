@@ -6,9 +6,19 @@ import ast
 from collections.abc import Callable, Iterable, Iterator
 
 from .nodes import AwaitNode, BasicBlock, BranchNode, FlowNode, reachable
-from .source import COMPREHENSIONS, SCOPES, Untranslatable, binding_field, bound_in, name_of
+from .source import (
+    COMPREHENSIONS,
+    SCOPES,
+    ProcessScope,
+    Untranslatable,
+    binding_field,
+    bound_in,
+    name_of,
+)
+from .unassigned import track_assignments
 
 Known = frozenset[str]
+_ByNode = dict[FlowNode, set[str]]
 
 
 class _LiveLocalsScan:
@@ -102,7 +112,7 @@ def _edges(node: FlowNode, every: Known) -> tuple[set[str], list[tuple[FlowNode,
     match node:
         case BasicBlock(successors, statements, handlers):
             assigned = [flow.block(statements)] * len(successors)
-            assigned += [flow.block([one.classes]) | {one.name or ""} for one in handlers]
+            assigned += [flow.block([o.classes, *o.first], Known([o.name or ""])) for o in handlers]
         case BranchNode(statement=ast.If(test)):
             assigned = [flow.block([test])] * 2
         case BranchNode(statement=ast.Match(subject, cases)):
@@ -122,11 +132,32 @@ def _settled(
             found[node] |= more
 
 
-def live_locals(entry: FlowNode, every: Known) -> dict[FlowNode, set[str]]:
-    """The live locals that surely have a value at each node.
+def live_locals(entry: FlowNode, names: ProcessScope, given: Known) -> dict[FlowNode, set[str]]:
+    """The live locals that surely have a value at each node, besides those that are `given`.
 
     Raises Untranslatable for a local that cannot be kept at a point.
     """
+    live, unset = _solved(entry, Known(names.locals - given))
+    stops = [one for one in live if isinstance(one, AwaitNode)]
+    unfit = dict(_unfit(list(live)))
+    for stop in stops:
+        for name in sorted(live[stop] & unfit.keys()):
+            message = f"{name} is {unfit[name]}, which cannot be kept across this point"
+            advice = "keep the plain values that you need of it"
+            raise Untranslatable(stop.calls[-1], message, advice)
+    if unsure := {name for one in stops for name in live[one] & unset[one]}:
+        for name in sorted(unsure):
+            track_assignments(live, name, names)
+        live, unset = _solved(entry, Known(names.locals - given))
+    for stop in stops:
+        for name in sorted(live[stop] & unset[stop]):
+            message = f"{name} may have no value at this point, and is read later"
+            raise Untranslatable(stop.calls[-1], message, f"assign it first: `{name} = None`")
+    return {node: live[node] - unset[node] for node in live}
+
+
+def _solved(entry: FlowNode, every: Known) -> tuple[_ByNode, _ByNode]:
+    """The locals that may still be read at each node, and those that may have no value there."""
     nodes = [entry, *reachable(entry)]
     effects = {node: _edges(node, every) for node in nodes}
     edges = [(node, *edge) for node in nodes for edge in effects[node][1]]
@@ -134,16 +165,7 @@ def live_locals(entry: FlowNode, every: Known) -> dict[FlowNode, set[str]]:
     _settled(live, lambda: ((node, live[to] - assigned) for node, to, assigned in edges[::-1]))
     unset = {node: set(every if node is entry else ()) for node in nodes}
     _settled(unset, lambda: ((to, unset[node] - assigned) for node, to, assigned in edges))
-    unfit = dict(_unfit(nodes))
-    for stop in (one for one in nodes if isinstance(one, AwaitNode)):
-        for name in sorted(live[stop] & unfit.keys()):
-            message = f"{name} is {unfit[name]}, which cannot be kept across this point"
-            advice = "keep the plain values that you need of it"
-            raise Untranslatable(stop.calls[-1], message, advice)
-        for name in sorted(live[stop] & unset[stop]):
-            message = f"{name} may have no value at this point, and is read later"
-            raise Untranslatable(stop.calls[-1], message, f"assign it first: `{name} = None`")
-    return {node: live[node] - unset[node] for node in nodes}
+    return live, unset
 
 
 def _unfit(nodes: list[FlowNode]) -> Iterator[tuple[str, str]]:

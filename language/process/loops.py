@@ -4,14 +4,19 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Callable, Iterator
+from collections import Counter
+from collections.abc import Callable, Collection, Iterator, Sequence
+from functools import partial
 from typing import NamedTuple
 
+from ..declare.processes import has_fixed_keys
 from .awaits import assignment, waits
+from .places import VIEWS, WRAPPERS, Places, operands
 from .source import (
     SCOPES,
     ProcessScope,
     Untranslatable,
+    bound_in,
     code,
     expression,
     name_of,
@@ -22,6 +27,9 @@ from .source import (
 )
 
 NO_POINT = "this loop never reaches a point, so its step would not end"
+_LAZY = {"map", "filter", "iter", "count", "cycle", "repeat", "takewhile", "dropwhile", "groupby"}
+_BY_POSITION = {"enumerate", "zip", *VIEWS}
+"""Iterators whose next element is the one at that position in a new iterator."""
 ADD_POINT = "put `await point()` into it, or wait with `await point(until=lambda: ...)`"
 
 
@@ -104,34 +112,112 @@ class LoweredLoop(NamedTuple):
     test: ast.expr
     taking: list[ast.stmt]
     rounds: ast.expr | None = None  # a constant that bounds their number
-    rest: str = ""  # the local with the elements that are left
+    checks: Sequence[ast.stmt] = ()  # before each test
 
 
-def as_while(
-    node: ast.For | ast.While, names: ProcessScope, is_stable: Callable[[ast.expr], bool]
-) -> LoweredLoop:
-    """Make a loop's progress a value: a `for` counts through a `range`, or keeps what is left."""
-    if isinstance(node, ast.While):
-        return LoweredLoop([], node.test, [])
-    if waits(node.target):
-        raise Untranslatable(node.target, "`await` cannot stand in the target of a loop")
-    word = next(filter(None, map(name_of, ast.walk(node.target))), "").strip("_") or "round"
-    roles = "next", "end", "left", "item"
-    at, end, rest, item = (names.local((origin(node), one), f"{word}_{one}") for one in roles)
-    target = ast.Assign([node.target], expression(item), lineno=0)
-    if counted := _range(node.iter, names):
-        low, high, step = counted
-        length = expression(f"{names.constant('abs', abs)}(A - B)", A=high, B=low)
-        rounds = length if is_stable(low) and is_stable(high) else None
-        first = [assignment(at, low)]
-        if not is_stable(high):
-            first, high = [*first, assignment(end, high)], expression(end)
-        test = expression(f"{at} {'<' if step > 0 else '>'} HIGH", HIGH=high)
-        taking = [*code(f"{item} = {at}; {at} = {at} + {step}"), target]
-        return LoweredLoop(first, test, taking, rounds)
-    first = [assignment(rest, standing_for(expression("[*ALL]", ALL=node.iter), node.iter))]
-    taking = [*code(f"{item} = {rest}[0]; {rest} = {rest}[1:]"), target]
-    return LoweredLoop(first, expression(rest), taking, rest=rest)
+class LoopLowering:
+    """Makes a loop's progress a value. `body` and `calls` are those of `Places.is_settled`."""
+
+    def __init__(
+        self,
+        node: ast.For,
+        names: ProcessScope,
+        places: Places,
+        body: Sequence[ast.stmt],
+        calls: Collection[object],
+    ) -> None:
+        self._node, self._names, self._places = node, names, places
+        self._body, self._calls = body, calls
+        self._word = next(filter(None, map(name_of, ast.walk(node.target))), "").strip("_")
+        self._word = self._word or "round"
+        self.held: set[str] = set()  # the locals that only the loop has, with what it runs over
+
+    def _local(self, role: str) -> str:
+        return self._names.local((origin(self._node), role), f"{self._word}_{role}")
+
+    def lowered(self, is_stable: Callable[[ast.expr], bool]) -> LoweredLoop:
+        """Count through a `range`, keep what is left of a copy, or keep a position."""
+        node, names = self._node, self._names
+        if waits(node.target):
+            raise Untranslatable(node.target, "`await` cannot stand in the target of a loop")
+        at, end, rest, item = map(self._local, ("next", "end", "left", "item"))
+        target = ast.Assign([node.target], expression(item), lineno=0)
+        if counted := _range(node.iter, names):
+            low, high, step = counted
+            length = expression(f"{names.constant('abs', abs)}(A - B)", A=high, B=low)
+            rounds = length if is_stable(low) and is_stable(high) else None
+            first = [assignment(at, low)]
+            if not is_stable(high):
+                first, high = [*first, assignment(end, high)], expression(end)
+            test = expression(f"{at} {'<' if step > 0 else '>'} HIGH", HIGH=high)
+            taking = [*code(f"{item} = {at}; {at} = {at} + {step}"), target]
+            return LoweredLoop(first, test, taking, rounds)
+        sources = [one for one, is_source in operands(node.iter) if is_source]
+        for one in sources:
+            if _called(one) in _LAZY or isinstance(one, ast.GeneratorExp):
+                advice = f"loop over `list({ast.unparse(node.iter)})`, or write a `while`"
+                raise Untranslatable(one, "an iterator cannot be kept across a point", advice)
+        settled = partial(self._places.is_settled, loop=node, body=self._body, calls=self._calls)
+        if not all(map(settled, sources)):
+            return self._by_position(at, item, target)
+        taking = [*code(f"{item} = {rest}[0]; {rest} = {rest}[1:]"), target]
+        first = [assignment(rest, _listed(node.iter))]
+        return LoweredLoop(first, expression(rest), taking)
+
+    def _by_position(self, at: str, item: str, target: ast.stmt) -> LoweredLoop:
+        """Look at the objects again in every round, as Python's iterators do."""
+        backwards = _called(self._node.iter) == "reversed"
+        whole = rebuilt(self._node.iter.args[0] if backwards else self._node.iter)  # type: ignore[attr-defined]
+        assigned = set().union(*map(bound_in, (self._node.target, *self._node.body)))
+        found, first, checks = dict(operands(whole)), list[ast.stmt](), list[ast.stmt]()
+        inner = {part for one in found for part in ast.walk(one)}
+        wrappers = {_called(one) for one in ast.walk(whole) if one not in inner} & WRAPPERS
+        # A local that is read nowhere else need not be kept: the loop keeps its object.
+        names = (one for part in self._body for one in ast.walk(part) if isinstance(one, ast.Name))
+        reads = Counter(one.id for one in names if isinstance(one.ctx, ast.Load))
+        assigned |= {name_of(one) for one in found if reads[name_of(one)] == 1}
+        for number, (one, is_source) in enumerate(found.items()):
+            if not is_source:
+                first.append(assignment(option := self._local(f"option{number}"), rebuilt(one)))
+                vars(one)["place"] = expression(option)
+                continue
+            before, place = self._places.pinned(rebuilt(one), self._body, assigned, self._word)
+            first += before
+            self.held |= {name_of(place)} if before else set()
+            if wrappers - _BY_POSITION or self._places.class_of(one, self._body) is not list:
+                keys = self._local(f"keys{number or ''}")
+                noting, check = self._unchanged(place, keys, always=bool(wrappers - _BY_POSITION))
+                first, checks = first + noting, checks + check
+            vars(one)["place"] = place
+        items = _listed(rebuilt(whole, lambda one: vars(one).get("place", one)))
+        size = expression(f"{self._names.constant('len', len)}(ALL)", ALL=items)
+        first += code(f"{at} = SIZE - 1" if backwards else f"{at} = 0", SIZE=size)
+        test = expression(f"{'0 <= ' * backwards}{at} < SIZE", SIZE=rebuilt(size))
+        taking = code(f"{item} = ALL[{at}]; {at} = {at} {'+-'[backwards]} 1", ALL=rebuilt(items))
+        return LoweredLoop(first, test, [*taking, target], checks=checks)
+
+    def _unchanged(
+        self, place: ast.expr, keys: str, *, always: bool
+    ) -> tuple[list[ast.stmt], list[ast.stmt]]:
+        """Statements that note the keys of a dict, a set or a deque, and that fail on a change."""
+        name, text = self._names.constant, ast.unparse(self._node.iter)
+        fixed = "True" if always else f"{name('has_fixed_keys', has_fixed_keys)}(PLACE)"
+        message = f"what `{text}` runs over has changed during the loop"
+        noting = code(f"{keys} = ALL if {fixed} else []", ALL=_listed(place), PLACE=place)
+        failure = f"raise {name('RuntimeError', RuntimeError)}({message!r})"
+        (check,) = code(f"if {fixed} and ALL != {keys}: {failure}", ALL=_listed(place), PLACE=place)
+        standing_for(check.body[0], self._node.iter)  # type: ignore[attr-defined]
+        return noting, [standing_for(check, self._node.iter)]
+
+
+def _listed(node: ast.expr) -> ast.expr:
+    return standing_for(expression("[*ALL]", ALL=node), node)
+
+
+def _called(node: ast.AST) -> str:
+    """The last name of the function, if some syntax is a call."""
+    called = getattr(node, "func", None)
+    return getattr(called, "attr", name_of(called))
 
 
 def _range(node: ast.expr, names: ProcessScope) -> tuple[ast.expr, ast.expr, int] | None:

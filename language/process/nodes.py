@@ -22,11 +22,15 @@ class FlowNode:
 
 @dataclass(frozen=True)
 class ExceptHandler:
-    """An `except` clause. The `finally` blocks on the way to it are the beginning of its `body`."""
+    """An `except` clause. The `finally` blocks on the way to it are the beginning of its `body`.
+
+    `first` runs in the clause itself, where its `name` is still bound.
+    """
 
     classes: ast.expr | None
     name: str | None
     body: FlowNode
+    first: tuple[ast.stmt, ...] = ()
 
 
 @dataclass(eq=False)
@@ -39,6 +43,13 @@ class BasicBlock(FlowNode):
     def edges(self) -> list[FlowNode]:
         """The next node and the handlers."""
         return [*self.successors, *(one.body for one in self.handlers)]
+
+
+@dataclass(eq=False, kw_only=True)
+class FunctionEntry(BasicBlock):
+    """The beginning of a call. Its statements only make some of the function's `locals` None."""
+
+    locals: frozenset[str]
 
 
 @dataclass(eq=False, kw_only=True)

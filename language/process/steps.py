@@ -14,7 +14,7 @@ from graphlib import TopologicalSorter
 from typing import Any
 
 from .loops import ADD_POINT, NO_POINT
-from .nodes import AwaitNode, BasicBlock, BranchNode, FlowNode, LoopHeader, reachable
+from .nodes import AwaitNode, BasicBlock, BranchNode, ExceptHandler, FlowNode, LoopHeader, reachable
 from .source import ProcessScope, Untranslatable, code, expression, rebuilt, standing_for
 
 Used = frozenset[str]
@@ -126,8 +126,19 @@ class _AcyclicRegion:
         if not isinstance(node, BasicBlock) or not node.handlers:
             return [*statements, *(rest[0] if rest else ())]
         clauses = [ast.ExceptHandler(rebuilt(one.classes), one.name, []) for one in node.handlers]
-        arms = [self._path(one.body, used) for one in node.handlers]
+        arms = [[*rebuilt([*one.first]), *self._path(one.body, used)] for one in node.handlers]
+        for clause, arm, one in zip(clauses, arms, node.handlers, strict=True):
+            if self._outlives_clause(one, arm):
+                clause.name = self._step.names.local((one.name, "caught"), f"{one.name}_caught")
+                arm[:0] = code(f"{one.name} = {clause.name}")
         return _filled(ast.Try(statements, clauses, [], []), arms + rest)
+
+    def _outlives_clause(self, handler: ExceptHandler, arm: list[ast.stmt]) -> bool:
+        """True if an exception may be read after a jump out of its clause, which unbinds it."""
+        if not handler.name or self._step.next not in mentioned(BasicBlock([], arm)):
+            return False
+        ahead = (handler.body, *reachable(handler.body, lambda one: not _arrives(one)))
+        return any(handler.name in mentioned(one) for one in ahead)
 
     def _loop(self, head: LoopHeader, cycle: set[FlowNode], used: Used) -> list[ast.stmt]:
         step, exits = self._step, self._edges[head]
@@ -174,6 +185,7 @@ def _filled(made: ast.If | ast.Match | ast.Try, arms: list[list[ast.stmt]]) -> l
 def mentioned(node: FlowNode) -> frozenset[str]:
     """The names that a node reads or assigns."""
     parts = [*getattr(node, "statements", ())]
+    parts += [part for one in getattr(node, "handlers", ()) for part in one.first]
     if isinstance(node, BranchNode):
         parts.append(node.statement)
     every = (one for part in parts for one in ast.walk(part))

@@ -19,7 +19,7 @@ from ..declare.processes import ENDED, START, ProcessTable, ProgramPoint
 from ..runtime.collections import Map
 from .graph import ControlFlowGraph
 from .liveness import live_locals
-from .nodes import AwaitNode, BasicBlock, FlowNode, LoopHeader, reachable
+from .nodes import AwaitNode, BasicBlock, FlowNode, FunctionEntry, LoopHeader, reachable
 from .source import MEMBERS, Untranslatable, code, expression, origin, rebuilt, standing_for
 from .steps import StepCodeWriter, mentioned
 
@@ -33,7 +33,7 @@ def _place(name: str, at: SourceSpan, action: str, kept: Collection[str]) -> Pro
 
 def _first_point(entry: FlowNode) -> AwaitNode | None:
     """The point at which a process begins, if it does nothing before."""
-    ahead = reachable(entry, lambda one: type(one) in (FlowNode, LoopHeader))
+    ahead = reachable(entry, lambda one: type(one) in (FlowNode, FunctionEntry, LoopHeader))
     return next((one for one in ahead if isinstance(one, AwaitNode)), None)
 
 
@@ -52,11 +52,12 @@ class ProcessTranslator:
     ) -> None:
         self.name, self.graph, self.own = name, graph, graph.own
         self.main = graph.names.main
-        every = frozenset(graph.names.locals - {graph.own, *graph.parameters})
-        self.watched = {one for one in watched if one in every}
-        live = self._held = live_locals(graph.entry, every)
+        given = frozenset({graph.own, *graph.parameters})
+        self.watched = {one for one in watched if one in graph.names.locals - given}
+        live = self._held = live_locals(graph.entry, graph.names, given)
         start = AwaitNode([graph.entry], name=START, calls=(self._span,))
         first = self.first = _first_point(graph.entry) or start
+        self.is_primed = first is not start
         stops = [one for one in live if isinstance(one, AwaitNode)]
         stops.sort(key=lambda one: [(at.line, at.column) for at in one.calls])
         self.live = {one: live.get(one, set()) | self.watched for one in (first, *stops)}

@@ -1,10 +1,11 @@
-"""Mixins that model a protocol's environment: networks, crashes, timers and partitions."""
+"""Mixins that model a protocol's environment: networks, crashes, timers, locks and partitions."""
 
 from .connections import Connections
 from .crashes import CrashRestart
 from .detectors import FailureDetector
 from .incarnations import Incarnation, Incarnations
 from .leases import Leases
+from .locks import Lock, Semaphore
 from .networks import BoundedNetwork, Copy, CountingNetwork, FifoNetwork, UnorderedNetwork
 from .partitions import Partitions
 from .rings import HashRing, is_between
@@ -22,7 +23,9 @@ __all__ = [
     "Incarnation",
     "Incarnations",
     "Leases",
+    "Lock",
     "Partitions",
+    "Semaphore",
     "Timers",
     "UnorderedNetwork",
     "HashRing",

@@ -8,6 +8,7 @@ before its first statement, and -1 after its last.
 import contextlib
 import gc
 import inspect
+import operator
 from collections import defaultdict
 from collections.abc import Mapping
 from itertools import product
@@ -23,6 +24,8 @@ def plain(value):
     """A value of Python's or of an engine's, in a form that compares."""
     if hasattr(value, "items"):
         return tuple(sorted((repr(plain(key)), plain(one)) for key, one in value.items()))
+    if hasattr(value, "__dataclass_fields__"):
+        return tuple(plain(getattr(value, name)) for name in value.__dataclass_fields__)
     if isinstance(value, str | int | None) or not hasattr(value, "__iter__"):
         return str(value) if isinstance(value, str) else repr(value)
     items = [plain(one) for one in value]
@@ -40,6 +43,10 @@ def _inside(value, spec):
         return tuple(_inside(one, spec) for one in gc.get_referents(value))
     if value is spec or callable(value) or inspect.isgenerator(value) or inspect.iscode(value):
         return None
+    if type(value).__name__.startswith("async_generator") or hasattr(value, "gen"):
+        return None  # The line tells where a manager waits.
+    if type(value).__name__.startswith(("dict_", "_deque_")):
+        return operator.length_hint(value)
     if hasattr(value, "__next__"):
         return tuple(_inside(one, spec) for one in value.__reduce__()[1:])
     if isinstance(value, tuple):
@@ -78,9 +85,14 @@ class World:
         one = self.coroutines[who]
         if one.cr_frame is None or not one.cr_suspended:
             return -(one.cr_frame is None)
-        while inspect.iscoroutine(one.cr_await):
-            one = one.cr_await
-        return one.cr_frame.f_lineno
+        frames = []
+        while one is not None:
+            if type(one).__name__.startswith("async_generator_"):
+                one = next(filter(inspect.isasyncgen, gc.get_referents(one)))
+            frames.append(getattr(one, "cr_frame", None) or getattr(one, "ag_frame", None))
+            one = getattr(one, "cr_await", None) or getattr(one, "ag_await", None)
+        own = (one for one in frames if one and "environment" not in one.f_code.co_filename)
+        return [*own][-1].f_lineno
 
     def visible(self):
         values = tuple(plain(getattr(self.spec, name)) for name in self.variables)

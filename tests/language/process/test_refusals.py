@@ -47,23 +47,13 @@ class Example(Spec):
 """
 # The line with the comment is blamed, in those words.
 REFUSED = [
-    "log = self.log\nawait point()  # log would share a mutable object\nlog.append(1)",
     "queue = self.queue\nawait point()  # queue would share\nself.count = len(queue)",
-    "jobs = list(self.jobs)\nawait point()  # jobs would share\njobs[0].tries = 2",
-    "mine = [1]\nself.log = mine\nawait point()  # mine would share\nmine.append(2)",
-    "a = b = [1]\nawait point()  # b would share\na.append(2)\nself.count = len(b)",
-    "for n in self.log:  # other steps may change `self.log`\n    await point()",
-    "for n, m in enumerate(self.log):  # other steps may change\n    await point()",
-    "todo = [1]\nfor n in todo:\n    await point()\n    todo.append(2)  # the loop may change",
     "for n in (m for m in self.log):  # an iterator cannot be kept\n    await point()",
-    "todo = [1]\nfor n in todo:\n    await self.grow(todo)  # the loop may change",
-    "m = {1: [1]}\nfor n in m[1]:\n    await point()\n    m[1].append(2)  # the loop may change",
-    "a = [1]\nb = a\nfor n in a:\n    await point()\n    b.append(2)  # the loop may change",
-    "for n in self.counts():  # an iterator cannot be kept\n    await point()",
-    "pairs = enumerate(self.log)\nfor n in pairs:  # an iterator cannot\n    await point()",
+    "for n in self.counts():\n    await point()  # is an iterator",
+    "pairs = enumerate(self.log)\nfor n in pairs:\n    await point()  # is an iterator",
     "later = self.counts()\nawait point()  # later is an iterator\nself.count = sum(later)",
     "await self.missing()  # has no method 'missing'",
-    "if me:\n    seen = 1\nawait point()  # seen may have no value\nself.count = seen",
+    "me and (seen := 1)\nawait point()  # seen may have no value\nself.count = seen",
     "f = lambda: 1\nawait point()  # f is a function\nself.count = f()",
     "try:\n    1 / 0\nexcept Exception as e:\n    await point()  # an exception\n    print(e)",
     "try:\n    await point()\nfinally:\n    return  # a jump out of `finally`",
@@ -72,7 +62,7 @@ REFUSED = [
     "await asyncio.sleep(1)  # cannot await `asyncio.sleep(1)`",
     "await self.worker(me)  # worker is a process",
     "self.log = [await self.read() for _ in range(2)]  # write a `for` loop",
-    "async with self.log:  # write `try` with `finally`\n    pass",
+    "async with self.log:  # use `Lock` or `Semaphore`\n    pass",
     "await point(until=self.count > 0)  # write `until=lambda: self.count > 0`",
     "await point(f'a{me}')  # one word in quotes",
     "await point('ended')  # is the end of a process",
@@ -81,7 +71,15 @@ REFUSED = [
     "point()  # without `await`",
     "self.read()  # without `await`",
 ]
+SHARING = [
+    "log = self.log\nawait point()  # log would share a mutable object\nlog.append(1)",
+    "jobs = list(self.jobs)\nawait point()  # jobs would share\njobs[0].tries = 2",
+    "mine = [1]\nself.log = mine\nawait point()  # mine would share\nmine.append(2)",
+    "a = b = [1]\nawait point()  # b would share\na.append(2)\nself.count = len(b)",
+    "a = self.log\nself.log = []\nself.log = a\nawait point()  # a would share\na.append(2)",
+]
 ACCEPTED = [
+    "todo = [1]\nfor n in todo:\n    await self.grow(todo)",
     "log = list(self.log)\nawait point()\nlog.append(1)\nself.log = log",
     "log = self.log\nself.count = len(log)\nawait point()",
     "mine = [1]\nif me:\n    self.log = mine\n    return\nawait point()\nself.log = mine",
@@ -98,9 +96,9 @@ def example(body, folder, more=""):
     return loaded(source, folder).Example, source.splitlines()
 
 
-def require_refusal(spec, lines):
+def require_refusal(spec, lines, builds=(instantiate, lambda one: under_cpython(one, {}))):
     ((line, words),) = [(at, one.split("# ")[1]) for at, one in enumerate(lines, 1) if "# " in one]
-    for build in (instantiate, lambda one: under_cpython(one, {})):
+    for build in builds:
         with pytest.raises(SpecErrors) as raised:
             build(spec)
         (found,) = raised.value.diagnostics
@@ -111,6 +109,13 @@ def require_refusal(spec, lines):
 @pytest.mark.parametrize("body", REFUSED, ids=lambda one: re.search("# (.*)", one)[1])
 def test_a_process_is_refused(body, tmp_path):
     require_refusal(*example(body, tmp_path))
+
+
+@pytest.mark.parametrize("body", SHARING, ids=lambda one: re.search("# (.*)", one)[1])
+def test_a_local_that_shares_an_object_is_left_to_cpython(body, tmp_path):
+    spec, lines = example(body, tmp_path)
+    require_refusal(spec, lines, [instantiate])
+    assert under_cpython(spec, {}).processes
 
 
 @pytest.mark.parametrize(

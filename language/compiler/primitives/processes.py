@@ -1,0 +1,26 @@
+"""The functions that the generated steps of processes call."""
+
+from __future__ import annotations
+
+import ast
+
+from ...declare.processes import has_fixed_keys, is_assigned
+from ...ir.nodes import Expr
+from ...ir.types import DictType, MapType, SetType, Type
+from ...syntax.templates import written
+from ..core import construct
+from ..core.builder import Builder
+from ..dispatch.tables import FUNCTIONS
+from ..values import none_checks
+
+
+@FUNCTIONS.entry(has_fixed_keys)
+def _has_fixed_keys(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+    kind = none_checks.operand(body, node.args[0]).type
+    keyed = isinstance(kind, DictType | MapType | SetType)
+    return construct.truth(keyed or getattr(kind, "spelled", "") == "deque")
+
+
+@FUNCTIONS.entry(is_assigned)
+def _is_assigned(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+    return body.condition(written("int(FLAG) > 0", node, FLAG=node.args[0]))  # None is a trap.

@@ -1,0 +1,417 @@
+"""Tells how a process can hold on to an object while it waits: as a copy, by its place, or itself.
+
+Holding the object itself is always right, but only CPython can run that if steps change it. A copy
+and a place compile, so each is taken where a closed list of forms shows that it means the same.
+"""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import inspect
+import sys
+import typing
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from functools import cached_property
+from types import GenericAlias
+from typing import Any
+
+from ..base.kinds import Durability
+from ..declare.computed import ComputedDefault
+from ..declare.declarations import InitialValue
+from ..declare.members import MISSING, evaluated, spec_classes, value_of
+from ..runtime.collections import Map, Seq
+from ..runtime.frozen import EmptyCollection, MutableCollection, UniformMap
+from .awaits import assignment
+from .source import (
+    COMPREHENSIONS,
+    MissingSourceError,
+    ParsedFunction,
+    ProcessScope,
+    expression,
+    name_of,
+    origin,
+    rebuilt,
+    standing_for,
+    within,
+)
+
+_VALUES = MutableCollection, EmptyCollection, tuple, frozenset, str, range, int
+"""Classes whose objects never change, or give a loop a snapshot."""
+_DISPLAYS = ast.List, ast.Tuple, ast.Set, ast.Dict, ast.Constant, ast.BinOp, *COMPREHENSIONS[:3]
+_COPYING = {"list", "tuple", "set", "frozenset", "dict", "sorted", "range", "deque", "Counter"}
+_COPYING |= {"product", "combinations", "permutations", "nsmallest", "nlargest"}
+_READING = {*_COPYING, "len", "sum", "min", "max", "any", "all", "bool", "choose", "is_quorum"}
+_COPYING_METHODS = {"copy", "union", "intersection", "difference", "split", "most_common"}
+VIEWS = {"items", "keys", "values"}
+WRAPPERS = {"enumerate", "zip", "reversed", "chain", "islice", "pairwise", "zip_longest"}
+_READING_METHODS = {*_COPYING_METHODS, *VIEWS, "get", "index", "count"}
+_OPERATIONS = ast.Compare, ast.BinOp, ast.UnaryOp, ast.Starred, ast.FormattedValue
+_HEADS = ast.For, ast.comprehension, ast.If, ast.While, ast.Assert
+
+
+class Mentions:
+    """Some syntax, with the use that it makes of each name and attribute."""
+
+    def __init__(self, nodes: Iterable[ast.AST]) -> None:
+        self.nodes = list(nodes)
+
+    @cached_property
+    def parents(self) -> dict[ast.AST, ast.AST]:
+        """The node above each node."""
+        return {part: one for one in self.nodes for part in ast.iter_child_nodes(one)}
+
+    def of_local(self, name: str) -> list[ast.AST]:
+        """The nodes that read or bind a local."""
+        fields = "id", "name", "rest"
+        return [one for one in self.nodes if name in (getattr(one, f, None) for f in fields)]
+
+    def of_attribute(self, name: str) -> list[ast.AST]:
+        """The nodes that name an attribute of any object. A part gives it a prefix."""
+        found = (one for one in self.nodes if isinstance(one, ast.Attribute))
+        return [one for one in found if f"_{name}".endswith(f"_{one.attr}")]
+
+    def assigned(self, node: ast.AST) -> ast.expr | None:
+        """The value, if a node is the target of an assignment."""
+        match self.parents.get(node):
+            case ast.Assign([target], value) | ast.AnnAssign(target, _, value) if target is node:
+                return value
+            case ast.Tuple(targets) as whole if isinstance(row := self.assigned(whole), ast.Tuple):
+                plain = ast.Starred not in map(type, (*targets, *row.elts))
+                pairs = zip(targets, row.elts, strict=False)
+                return next((value for one, value in pairs if plain and one is node), None)
+        return None
+
+    def only_reads(self, node: ast.AST, depth: int = 0) -> bool:
+        """True if a mention neither changes nor passes on the objects `depth` look-ups below it."""
+        if not isinstance(getattr(node, "ctx", ast.Load()), ast.Load):
+            return False
+        match above := self.parents.get(node):
+            case ast.Subscript(whole, _, context) if whole is node:
+                return self.only_reads(above, depth - 1) if depth else type(context) is ast.Load
+            case _ if depth or not isinstance(node, ast.expr):
+                return False
+            case ast.Attribute(_, method):
+                return method in _READING_METHODS
+            case ast.Call(called):
+                return name_of(called) in _READING or name_of(called) in WRAPPERS
+        return isinstance(above, (*_OPERATIONS, *_HEADS))
+
+    def constructs(self, node: ast.AST | None) -> bool:
+        """True inside `__init__` or `@start`, which run before any process has the object."""
+        while node is not None and not isinstance(node, ast.FunctionDef):
+            node = self.parents.get(node)
+        if node is None:
+            return False
+        return node.name == "__init__" or "start" in map(name_of, node.decorator_list)
+
+
+class Places:
+    """The expressions of one process. `spec_code` is all the syntax of its class."""
+
+    def __init__(self, spec: type, names: ProcessScope, own: str, spec_code: Mentions) -> None:
+        self._spec, self._names, self._own, self._code = spec, names, own, spec_code
+        self._held: dict[str, Any] = {}
+
+    @cached_property
+    def _is_opaque(self) -> bool:
+        """True if code may reach an attribute without naming it."""
+        names = set(map(name_of, self._code.nodes))
+        return not names or not names.isdisjoint({"setattr", "getattr", "vars"})
+
+    def class_of(self, node: ast.expr, body: Sequence[ast.stmt]) -> Any:
+        """The class that the declarations give an expression in a body; MISSING if they do not."""
+        hint = self._hint(node, _mentions(body), set())
+        found = typing.get_origin(hint) or hint
+        return found if isinstance(found, type) and found is not Any else MISSING
+
+    def _hint(self, node: ast.expr | None, body: Mentions, open_: set[str]) -> Any:
+        found: Any = MISSING
+        match node:
+            case ast.Name(self._own):
+                found = self._spec
+            case ast.Name(name) if name in self._held:
+                found = self._held[name]
+            case ast.Name(name) if name not in open_:
+                bindings = filter(_binds, body.of_local(name))
+                hints = [self._bound(one, body, open_ | {name}) for one in bindings]
+                found = _common(hints)
+            case ast.Attribute(inner, name):
+                found = self._member(self._hint(inner, body, open_), name)
+            case ast.Subscript(inner, key) if not isinstance(key, ast.Slice):
+                found = _element(self._hint(inner, body, open_), keys=False)
+            case ast.Call(ast.Attribute(inner, "pop" | "popleft" | "get"), [] | [_]):
+                found = _element(self._hint(inner, body, open_), keys=False)
+            case ast.Call(ast.Name("choose" | "min" | "max"), [inner]):
+                found = _element(self._hint(inner, body, open_), keys=True)
+            case ast.Call(called) if isinstance(made := self._names.value(called), type):
+                found = made
+            case ast.List(items) | ast.Tuple(items):
+                inner_hint = _common([self._hint(one, body, open_) for one in items])
+                found = (
+                    _of(list, inner_hint) if type(node) is ast.List else _of(tuple, inner_hint, ...)
+                )
+            case ast.ListComp():
+                found = list
+        return typing.get_args(found)[0] if typing.get_origin(found) is typing.Annotated else found
+
+    def _bound(self, target: ast.AST, body: Mentions, open_: set[str]) -> Any:
+        """The annotation of the value that an assignment, a loop or a pattern gives a name."""
+        match body.parents.get(target):
+            case ast.For(_, whole):
+                return _element(self._hint(whole, body, open_), keys=True)
+            case ast.MatchClass(cls) if hasattr(self._names.value(cls), "__quorate_record__"):
+                return Seq  # Any collection in it is frozen.
+        return self._hint(body.assigned(target), body, open_)
+
+    def _member(self, owner: Any, name: str) -> Any:
+        """The annotation of an attribute, or else that of the value which it first gets."""
+        for cls in getattr(owner, "__mro__", ()):
+            if name in (written := inspect.get_annotations(cls)):
+                with contextlib.suppress(Exception):  # The front end reports it.
+                    return evaluated(written[name], vars(sys.modules[cls.__module__]), vars(cls))
+        value = value_of(owner, name) if isinstance(owner, type) else MISSING
+        value = value.value if isinstance(value, InitialValue) else value
+        if isinstance(value, ComputedDefault):
+            return self._made(ast.parse(value.text, mode="eval").body)
+        if value is not MISSING or owner is MISSING:
+            return _hint_of(value)
+        values = filter(None, map(self._code.assigned, self._code.of_attribute(name)))
+        return next(map(self._made, values), MISSING)
+
+    def _made(self, node: ast.expr) -> Any:
+        if isinstance(node, ast.DictComp | ast.ListComp):
+            cls, item = (dict, node.value) if isinstance(node, ast.DictComp) else (list, node.elt)
+            return _of(cls, self._made(item))
+        return self._hint(node, Mentions(()), set())
+
+    def pinned(
+        self, node: ast.expr, body: Sequence[ast.stmt], assigned: Collection[str], name: str
+    ) -> tuple[list[ast.stmt], ast.expr]:
+        """Statements to run now, and an expression that gives the same object at any later time.
+
+        Meanwhile some locals are `assigned`. New locals are called after `name`.
+        """
+        first: list[ast.stmt] = []
+
+        def kept(one: ast.expr, role: str) -> ast.expr:
+            if isinstance(one, ast.Constant) or (name_of(one) and name_of(one) not in assigned):
+                return one
+            local = self._names.local((origin(one), type(one), role), f"{name}_{role}")
+            self._held[local] = self._hint(one, _mentions(body), set())
+            first.append(assignment(local, one))
+            return standing_for(expression(local), one)
+
+        def place(one: Any) -> ast.expr:
+            if isinstance(one, ast.Attribute | ast.Subscript):
+                one.value = place(one.value)
+                if isinstance(one, ast.Subscript):
+                    one.slice = kept(one.slice, "key")
+            return typing.cast(ast.expr, one)
+
+        found = place(rebuilt(node)) if self._stays(node, assigned) else kept(node, "object")
+        return first, found
+
+    def _stays(self, node: ast.expr, assigned: Collection[str], key: str = "") -> bool:
+        """True for a place into which no step puts another object. `key` is looked up in it."""
+        match node:
+            case ast.Name(name):
+                return name not in assigned
+            case ast.Attribute(inner, name):
+                stores = (one for one in self._code.of_attribute(name) if _binds(one))
+                stays = self._is_plain(name, key) and all(map(self._code.constructs, stores))
+                return stays and self._stays(inner, assigned)
+            case ast.Subscript(ast.Attribute(_, name) as inner, at) if type(at) is not ast.Slice:
+                return self._is_unchanged(name, 0) and self._stays(inner, assigned, name_of(at))
+        return False
+
+    def _is_plain(self, name: str, key: str) -> bool:
+        """False for an attribute that is computed, or that a crash resets while the process waits.
+
+        The crash of its own node resets the process too.
+        """
+        value = value_of(self._spec, name)
+        lost = isinstance(value, InitialValue) and value.durability is Durability.VOLATILE
+        if lost and [key] == [one.arg for one in self._names.main.node.args.args[1:2]]:
+            losses = len(self._code.of_attribute("lose_volatile"))
+            lost = losses > 1 or not hasattr(self._spec, "crash_processes")
+        computed = (one for one in self._code.nodes if isinstance(one, ast.FunctionDef))
+        return not (self._is_opaque or lost or any(one.name == name for one in computed))
+
+    def _is_unchanged(self, name: str, depth: int) -> bool:
+        """True if no step changes in place what lies `depth` look-ups below an attribute."""
+        code = self._code
+        return not self._is_opaque and all(
+            code.only_reads(one, depth) or (not depth and self._is_new(code.assigned(one)))
+            for one in code.of_attribute(name)
+        )
+
+    def _is_new(self, node: ast.expr | None, depth: int = 0) -> bool:
+        """True for an expression whose object nothing else has."""
+        match node:
+            case ast.Await(inner):
+                return self._is_new(inner, depth)
+            case ast.IfExp(_, first, second) | ast.BoolOp(_, [first, second]):
+                return self._is_new(first, depth) and self._is_new(second, depth)
+            case ast.Subscript(_, key):
+                return isinstance(key, ast.Slice)
+            case ast.Call(ast.Attribute(ast.Name(self._own), name)):
+                return depth < 4 and self._gives_new(value_of(self._spec, name), depth + 1)
+            case ast.Call(ast.Name("choose"), [ast.List(options) | ast.Tuple(options)]):
+                return all(self._is_new(one, depth) for one in options)
+            case ast.Call(called) if (found := self._names.value(called)) is not MISSING:
+                if inspect.isfunction(found) and found.__name__ not in _COPYING:
+                    return depth < 4 and self._gives_new(found, depth + 1)
+                return getattr(found, "__name__", "") in _COPYING or _is_value(found)
+            case ast.Call(ast.Attribute(_, name)):
+                return name in _COPYING_METHODS
+        return isinstance(node, _DISPLAYS)
+
+    def _gives_new(self, function: Any, depth: int) -> bool:
+        function = getattr(function, "fget", getattr(function, "__func__", function))
+        if not inspect.isfunction(function) or inspect.isgeneratorfunction(function):
+            return False
+        try:
+            body = ParsedFunction.read(function, None).node.body
+        except MissingSourceError:
+            return False
+        returns = [one for part in body for one in within(part) if isinstance(one, ast.Return)]
+        return all(
+            self._is_new(one.value, depth)
+            or (one.value and self._is_settled(one.value, body, (), {one.value}, depth))
+            for one in returns
+        )
+
+    def is_settled(
+        self, node: ast.expr, loop: ast.For, body: Sequence[ast.stmt], calls: Collection[object]
+    ) -> bool:
+        """True if a copy that is made before a loop gives the same elements as the object.
+
+        `body` has the statements of its function, and of those whose `calls` lead there.
+        """
+        inside = {origin(part) for one in loop.body for part in ast.walk(one)}
+        nodes = (one for one in _mentions(body).nodes if isinstance(one, ast.Call))
+        arguments = {one for call in nodes if origin(call) in calls for one in call.args}
+        return self._is_settled(node, body, inside, arguments, 0)
+
+    def _is_settled(
+        self,
+        node: ast.expr,
+        body: Sequence[ast.stmt],
+        meanwhile: Collection[object],
+        exempt: Collection[ast.AST],
+        depth: int,
+    ) -> bool:
+        constant = self._names.value(node) is not MISSING  # No step may change it.
+        if constant or self._is_new(node, depth) or _is_value(self.class_of(node, body)):
+            return True
+        match node:
+            case ast.IfExp(_, first, second) | ast.BoolOp(_, [first, second]):
+                parts = first, second
+                return all(self._is_settled(one, body, meanwhile, exempt, depth) for one in parts)
+            case ast.Name(name):
+                return self._is_private(name, _mentions(body), meanwhile, exempt, depth)
+        levels = 0
+        while isinstance(node, ast.Subscript):
+            node, levels = node.value, levels + 1
+        match node:
+            case ast.Attribute(ast.Name(self._own), name):
+                if isinstance(member := value_of(self._spec, name), property):
+                    return not levels and depth < 4 and self._gives_new(member, depth + 1)
+                return self._is_unchanged(name, levels)
+            case ast.Attribute(_, name):
+                return not levels and self._is_frozen_field(name)
+        return False
+
+    def _is_private(
+        self,
+        name: str,
+        body: Mentions,
+        meanwhile: Collection[object],
+        exempt: Collection[ast.AST],
+        depth: int,
+    ) -> bool:
+        """True for a local with objects of its own, which change only outside the loop."""
+
+        def is_harmless(one: ast.AST) -> bool:
+            above = body.parents.get(one)
+            edits = isinstance(above, ast.Attribute | ast.Subscript | ast.AugAssign)
+            if edits and origin(one) not in meanwhile:
+                return True
+            if _binds(one):
+                return self._is_new(body.assigned(one), depth)
+            return one in exempt or body.only_reads(one)
+
+        found = body.of_local(name)
+        return any(map(_binds, found)) and all(map(is_harmless, found))
+
+    def _is_frozen_field(self, name: str) -> bool:
+        """True if all classes in the spec's modules that have this field keep a value in it."""
+        modules = {sys.modules.get(one.__module__) for one in spec_classes(self._spec)}
+        members = (one for module in modules if module for one in vars(module).values())
+        owners = [o for o in members if isinstance(o, type) and name in inspect.get_annotations(o)]
+        frozen = (
+            hasattr(one, "__quorate_record__") or _is_value(self._member(one, name))
+            for one in owners
+        )
+        return bool(owners) and all(frozen) and not any(map(_binds, self._code.of_attribute(name)))
+
+
+def _mentions(body: Iterable[ast.stmt]) -> Mentions:
+    return Mentions(part for one in body for part in ast.walk(one))
+
+
+def _binds(node: ast.AST) -> bool:
+    return not isinstance(getattr(node, "ctx", None), ast.Load)
+
+
+def _is_value(hint: Any) -> bool:
+    cls = typing.get_origin(hint) or hint
+    return isinstance(cls, type) and issubclass(cls, _VALUES)
+
+
+def _of(cls: type, *arguments: Any) -> Any:
+    """The annotation of a collection. The keys of a dict are unknown."""
+    return GenericAlias(cls, (MISSING,) * (cls is dict) + arguments)
+
+
+def _common(hints: list[Any]) -> Any:
+    """The annotation that all have, or `Seq` for any mixture of values."""
+    if hints and hints.count(hints[0]) == len(hints):
+        return hints[0]
+    return Seq if hints and all(map(_is_value, hints)) else MISSING
+
+
+def _element(hint: Any, *, keys: bool) -> Any:
+    """The annotation of the items of a collection; of a dict, its values or its `keys`."""
+    given = [one for one in typing.get_args(hint) if one is not ...]
+    cls = typing.get_origin(hint)
+    if not isinstance(cls, type) or not issubclass(cls, Iterable):
+        return MISSING
+    found = given[-1 + keys] if issubclass(cls, dict | Map) else _common(given)
+    return typing.get_args(found)[0] if typing.get_origin(found) is typing.Annotated else found
+
+
+def _hint_of(value: Any) -> Any:
+    """The annotation of an initial value, as far as its first element shows it."""
+    if isinstance(value, UniformMap):
+        return _of(dict, _hint_of(value.value))
+    if type(value) in (dict, list) and value:
+        first = next(iter(value.values() if isinstance(value, dict) else value))
+        return _of(type(value), _hint_of(first))
+    return MISSING if value is MISSING or hasattr(value, "__get__") else type(value)
+
+
+def operands(node: ast.expr, *, is_source: bool = True) -> Iterator[tuple[ast.expr, bool]]:
+    """The expressions inside `enumerate` and its like; True for those that a loop runs over."""
+    match node:
+        case ast.Call(ast.Attribute(inner, name), []) if is_source and name in VIEWS:
+            yield inner, True
+        case ast.Call(ast.Name(name) | ast.Attribute(attr=name), given) if (
+            is_source and name in WRAPPERS and ast.Starred not in map(type, given)
+        ):
+            for at, one in enumerate(given):
+                yield from operands(one, is_source=not at or name not in ("enumerate", "islice"))
+            yield from ((one.value, False) for one in node.keywords)
+        case _:
+            yield node, is_source

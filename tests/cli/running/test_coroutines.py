@@ -1,0 +1,130 @@
+"""The real coroutines have the last word on a spec with processes."""
+
+from pathlib import Path
+
+import pytest
+
+from quorate.checkers.specs.second_opinion.coroutines import CoroutineCrossCheck
+from quorate.language.cpython_fallback import under_cpython
+from quorate.language.process.places import Places
+from quorate.tests.cli.specs import write
+from quorate.tests.depth import when_deep
+from quorate.tests.language.process import everyday, specs, test_states
+
+HEAD = """\
+from quorate.language import *
+from quorate.models.environment import Lock
+
+
+class Example(Spec):
+"""
+SKIPPING = """\
+    listeners = ["a", "b"]
+    told: set[str] = set()
+
+    @action
+    def leave(self):
+        require("a" in self.listeners)
+        self.listeners.remove("a")
+
+    @process
+    async def publish(self):
+        for name in self.listeners:
+            await point("tell")
+            self.told.add(name)
+
+    @invariant
+    def everyone_told(self):
+        return not self.publish.ended() or set(self.listeners) <= self.told
+"""
+FAILING = """\
+    table: dict[int, int] = {}
+    closing: bool = False
+
+    @process
+    async def worker(self):
+        try:
+            self.table[0] += 1
+        finally:
+            self.closing = True
+            await point("close")
+
+    @invariant
+    def is_open(self):
+        return not self.closing
+
+    @invariant
+    def is_empty(self):
+        return not self.table
+"""
+TWICE = """\
+    workers: Nodes = parameter(2)
+    lock = Lock()
+
+    @process
+    async def worker(self, me: Node):
+        while True:
+            async with self.lock:
+                await point("read")
+            async with self.lock:
+                await point("write")
+
+    runs = weak_fairness(worker, per="me")
+    gets_lock = strong_fairness("worker_acquire", per="me")
+
+    @always_eventually
+    def writes(self, me: Node):
+        return self.worker.at("write", me)
+"""
+
+
+def checked(quorate, body, *options):
+    write(Path.cwd(), "example.py", HEAD + body)
+    return quorate("check", "example.py", "--workers", 1, *options)
+
+
+def test_a_loop_sees_the_changes_of_other_steps(quorate):
+    ran = checked(quorate, SKIPPING, "--engine", "python", "--confirm", 1)
+    assert (ran.status, "everyone_told after 3 steps" in ran.out) == (1, True), ran
+
+
+def test_a_wrong_translation_does_not_hold(quorate, monkeypatch):
+    monkeypatch.setattr(Places, "is_settled", lambda *_, **__: True)
+    ran = checked(quorate, SKIPPING, "--engine", "python", "--confirm", "all")
+    assert ran.status == 3, ran
+    assert "in the real coroutines, publish_tell ends where" in " ".join(ran.out.split())
+
+
+@pytest.mark.parametrize("engine", ["explore", *when_deep("python", "bmc")])
+def test_others_see_the_finally_of_an_uncaught_exception(quorate, engine):
+    ran = checked(quorate, FAILING, "--engine", engine, "--property", "is_open")
+    assert (ran.status, "violated: is_open after 1 step" in ran.out) == (1, True), ran
+
+
+def test_the_exception_fails_the_last_step_of_the_finally(quorate):
+    ran = checked(quorate, FAILING, "--engine", "python", "--property", "is_empty")
+    assert "KeyError in line 12" in ran.out, ran
+    assert "worker_start" in ran.out
+
+
+def test_fairness_of_a_point_covers_every_call(quorate):
+    ran = checked(quorate, TWICE, "--engine", "python", "--confirm", "all")
+    assert (ran.status, "take the same steps in all" in ran.out) == (0, True), ran
+
+
+@pytest.mark.parametrize(
+    "spec",
+    [
+        test_states.Aborts,
+        test_states.Crashes,
+        test_states.TwoStores,
+        test_states.Watches,
+        specs.Messages,
+        *when_deep(specs.Failures, specs.Searches, specs.Loops, specs.Moments, specs.Overriding),
+        *when_deep(specs.Expressions, specs.Pairs, everyday.OutboxProcess, everyday.SagaProcess),
+    ],
+)
+def test_right_translations_are_confirmed(spec):
+    machine = under_cpython(spec, {}).ir.semantics.machine
+    opinion = CoroutineCrossCheck(machine).searched(float("inf"))
+    assert (opinion.difference, opinion.whole, opinion.states > 3) == ("", True, True)
