@@ -105,8 +105,12 @@ def _is_driving(kind: type) -> bool:
 def _is_adapters(module: dict[str, Any]) -> bool:
     """True for the globals of a module that has a session or a spec, or uses the harness."""
     classes = (one for one in module.values() if issubclass(type(one), type))
-    uses = (one.__name__.startswith(__package__) for one in _imported(module))
-    return any(map(_is_driving, classes)) or any(uses)
+    return any(map(_is_driving, classes)) or uses_harness(module)
+
+
+def uses_harness(module: dict[str, Any]) -> bool:
+    """True for the globals of a module that imports from the harness."""
+    return any(one.__name__.startswith(__package__) for one in _imported(module))
 
 
 def _imports_code(module: dict[str, Any]) -> bool:

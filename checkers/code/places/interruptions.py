@@ -7,15 +7,15 @@ them in this order, and not a helper that each of them passes.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import pairwise
-from operator import itemgetter
+from itertools import pairwise, product
 
-from .ranking import Weighted
+from .dependencies import RunDependencies, Weighted
 from .statements import Execution
 
 
 def around_fault(run: Sequence[Execution]) -> Iterator[Execution]:
     """Yield the tasks that nobody awaited, the effects before the last await, and that await."""
+    flow = RunDependencies(run)
     yield from (one for one in reversed(run) if one.starts_task and not one.statement.awaits)
     for wait in [one for one in run if one.statement.awaits][-1:] or run[-1:]:
         effects = [one for one in reversed(run) if one.has_effect or one.statement.awaits]
@@ -23,58 +23,68 @@ def around_fault(run: Sequence[Execution]) -> Iterator[Execution]:
             if effect not in wait.stack:
                 first, second = _in_one_call(effect, wait)
                 # Their caller may have chosen a write that can tear.
-                yield from filter(None, (first, second, first.caller))
-        yield _handlers_await(wait, run)
+                yield from filter(None, (flow.outside(first), first, second, first.caller))
+        yield flow.outside(wait)
         yield from (one for one in reversed(run) if one.statement.is_branch)
 
 
 def around_overtaking(run: Sequence[Execution]) -> list[Execution]:
     """The executions of steps that overlapped, the most suspicious first."""
-    weighted = [(one, 0.9) for one in run if one.has_raised and not one.statement.is_jump][-1:]
-    weighted += [(one.stack[-1], 0.1) for one in reversed(run) if one.has_effect]
+    flow = RunDependencies(run)
+    symptoms = [(one, 0.9) for one in run if one.has_raised and not one.statement.is_jump][-1:]
+    symptoms += [(one, 0.6 if one.changes else 0.2) for one in reversed(run) if one.has_effect]
+    weighted = [*flow.spread(symptoms)]
     tasks: dict[int, list[int]] = {}
     for at, one in enumerate(run):
-        tasks.setdefault(one.stack[-1].visit.task, []).append(at)
+        tasks.setdefault(one.visit.task, []).append(at)
     for places in tasks.values():
         own = [run[at] for at in places]
         for number, (left, resumed) in enumerate(pairwise(places), 1):
             if between := run[left + 1 : resumed]:
-                weighted += _overtaken(own[:number], between, own[number:])
-    return [one for one, _ in sorted(weighted, key=itemgetter(1), reverse=True)]
+                weighted += _overtaken(flow, own[:number], between, own[number:])
+    return flow.best_first(weighted, lambda one: one.visit.frame)
 
 
 def _overtaken(
-    before: Sequence[Execution], between: Sequence[Execution], after: Sequence[Execution]
+    flow: RunDependencies,
+    before: Sequence[Execution],
+    between: Sequence[Execution],
+    after: Sequence[Execution],
 ) -> Weighted:
     """Yield the accesses that conflict across an await, the write after it, and the await."""
-    wait, weight = before[-1], 0.6 if any(one.changes for one in between) else 0.3
+    wait = flow.outside(before[-1])
     effects = sorted((one for one in after if one.has_effect), key=lambda one: not one.changes)
-    for own in before:
-        for other in between:
-            is_stale = own.statement.reads & other.statement.attributes
-            if is_stale or own.statement.attributes & other.statement.reads:
-                first, awaiting = _in_one_call(own, wait)
-                decides = (first if is_stale else other).statement.is_branch
-                yield from ((first, 1 + 0.2 * decides), (awaiting, 0.7))
-                yield first.stack[-1], 0.9  # a lock belongs around this line
-                yield other.stack[-1], 0.72 + 0.1 * decides
-                weight = 0.75
-    wait = _handlers_await(wait, (*before, *after))
-    for effect in [x for x in effects if wait not in x.stack][:1] or after[-1:]:
-        awaiting, write = _in_one_call(wait, effect)
-        yield from ((write, weight), (awaiting, weight * 0.95))
-        for one in (one for one in before if one.visit.frame == write.visit.frame):
-            if one.statement.is_branch or one.statement.awaits:
-                yield one, weight * 0.9
+    write = flow.outside([*effects, after[-1]][0])
+    for own, other in product((*before, *after), between):
+        if _reads_from(own, other) or _reads_from(other, own):
+            is_stale = own in before and _reads_from(own, other)
+            weight = _exposure(own, other) * (1 if is_stale else 0.75)
+            yield from _access(_in_one_call(flow.outside(own), write)[0], weight)
+            yield _in_one_call(own, write)[1], weight * 0.8
+            yield _in_one_call(own, wait)[1], weight * 0.7
+            weight = _exposure(other, own) * (0.8 if _reads_from(other, own) else 0.7)
+            yield from _access(flow.outside(other), weight)
+            if shared := wait.locks & other.locks:  # The lock has not kept them apart.
+                yield from ((one, 1.1) for one in before if one.statement.lock in shared)
+    yield from zip(_in_one_call(wait, write), (0.62, 0.65), strict=True)
 
 
-def _handlers_await(wait: Execution, run: Sequence[Execution]) -> Execution:
-    """An await or, for a function that only wraps that await, the line that called it."""
-    for one in wait.stack:
-        others = (x for x in run if x.visit.frame == one.visit.frame and x is not one)
-        if any(x.statement.is_branch or x.statement.awaits for x in others):
-            break
-    return one
+def _reads_from(reader: Execution, writer: Execution) -> bool:
+    return bool(reader.statement.reads & writer.statement.attributes)
+
+
+def _exposure(one: Execution, other: Execution) -> float:
+    """The blame of an access for a conflict with another, by the locks that the two hold."""
+    if not one.locks:
+        return 1.4 if other.locks else 1
+    return 0.9 if other.locks - one.locks else 0.6
+
+
+def _access(one: Execution, weight: float) -> Weighted:
+    """Yield an access and the calls that led to it: one may lack a lock, or start a task."""
+    yield one, weight * (1.15 if one.statement.is_branch else 1)
+    for call in one.stack[1:]:
+        yield call, weight * (1.15 if call.starts_task else 0.9 if call.caller else 1)
 
 
 def _in_one_call(first: Execution, second: Execution) -> tuple[Execution, Execution]:

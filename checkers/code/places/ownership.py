@@ -9,6 +9,7 @@ from functools import cached_property
 from types import CodeType, FunctionType, ModuleType
 
 from ....harness.event_loop.frames import is_own
+from ....harness.user_errors import uses_harness
 from ....language.cpython.reachable_code import ReachableCode
 from ..mutation.trials import implementation_modules
 
@@ -24,6 +25,7 @@ class ImplementationCode:
         harness = {one for one in (*classes, *spec.__mro__) if one in spec.__mro__ or _adapts(one)}
         self._harness = {(_file(one), one.__qualname__.partition(".")[0]) for one in harness}
         mixed = {adapter.__file__, *(file for file, _ in self._harness)}
+        mixed |= {one.__file__ for one in self._modules if uses_harness(vars(one))}
         self._excluded = mixed if self._files - mixed else set()
 
     def owns(self, code: CodeType) -> bool:

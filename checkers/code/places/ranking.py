@@ -1,30 +1,24 @@
 """Ranks the statements of a run whose last step diverges.
 
 Suspicion begins at the symptoms: a write that differs, an exception, a branch at which the step
-parts from agreeing steps with the same effect. It spreads backwards to the statements that computed
-the values or made the decisions, and weakens on the way. Statements that agreeing steps also run
-count for less. The weights only order the statements; `benchmarks/mistakes` measures a change.
+parts from agreeing steps with the same effect. It spreads backwards from there. Statements that
+agreeing steps also run count for less. The weights only order the statements; `benchmarks/mistakes`
+measures a change.
 """
 
 from __future__ import annotations
 
-import ast
-import heapq
-from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Sequence
 from dataclasses import dataclass
-from itertools import count, takewhile
-from operator import itemgetter
 
 from ....harness.lockstep.line_tracing import LineTrace, Mismatch, mismatches
 from ....language.ir.nodes import Kind
 from ....traces.partial_states import Named
+from .dependencies import RunDependencies, Weighted
 from .statements import Execution, Statement
 
-Weighted = Iterator[tuple[Execution, float]]
-
 _MOST = 3000  # executions at the end of a run
-_LEAST = 0.1  # the weight below which suspicion spreads no further
 
 
 @dataclass(frozen=True)
@@ -42,23 +36,23 @@ def ranked(
 ) -> list[Execution]:
     """The executions of a run, the most suspicious first."""
     symptoms = _Symptoms(run := run[-_MOST:], failed, agreeing)
-    weights = symptoms.spread()
-    for one, weight in symptoms.neighbours():
-        weights[one] = max(weights.get(one, 0), weight)
-    ran = Counter(x for one in symptoms.alike for x in {x.statement for x in one.executions})
-    best: dict[Statement, tuple[float, Execution]] = {}
-    for one, weight in weights.items():
-        weight *= 1 - 0.2 * ran[one.statement] / (len(symptoms.alike) + 1)
-        weight *= 0.6 if one.statement in symptoms.helpers else 1
-        weight *= 0.7 if one.statement.is_bare_jump or one.statement.is_loop else 1
-        if weight > best.get(one.statement, (0,))[0]:
-            best[one.statement] = weight, one
-    # Each further line of a step counts for less, so that other explanations get their turn.
-    taken, scores = Counter[int](), {}
-    for weight, one in sorted(best.values(), key=itemgetter(0), reverse=True):
-        scores[one] = weight * 0.9 ** taken[one.step]
-        taken[one.step] += 1
-    return sorted(scores, key=scores.__getitem__, reverse=True)
+    usual = _shares(agreeing)
+    found = *symptoms.flow.spread(symptoms.wrong_statements()), *symptoms.neighbours()
+    weighted = (
+        (x, weight * (1 - 0.25 * usual[x.statement]) * (0.7 if x.statement.is_bare_jump else 1))
+        for x, weight in found
+    )
+    return symptoms.flow.best_first(weighted, lambda one: one.step)
+
+
+def _shares(agreeing: Sequence[AgreeingStep]) -> dict[Statement, float]:
+    """For each statement, the greatest share of one action's agreeing steps that have run it."""
+    steps = Counter(one.action for one in agreeing)
+    ran = Counter((x, y.action) for y in agreeing for x in {z.statement for z in y.executions})
+    found = defaultdict[Statement, float](float)
+    for (statement, action), times in ran.items():
+        found[statement] = max(found[statement], times / (steps[action] + 1))
+    return found
 
 
 class _Symptoms:
@@ -70,15 +64,13 @@ class _Symptoms:
         self._run, self._failed, self.step = run, failed, len(failed.visits)
         self._own = [one for one in run if one.step == self.step]
         self._all = [*(x for one in agreeing for x in one.executions), *run]
-        self.alike = [x for x in agreeing if failed.label and x.action == failed.label.action]
+        alike = [x for x in agreeing if failed.label and x.action == failed.label.action]
         wanted = _effect(failed.before, failed.expected)
-        same = (one for one in self.alike if _effect(one.before, one.after) == wanted)
+        same = (one for one in alike if _effect(one.before, one.after) == wanted)
         self._paths = [_decisions(one.executions) for one in same]
         decisions = _decisions(self._own).items()
         self._confirmed = {one for key, one in decisions if any(key in x for x in self._paths)}
-        self.helpers = helpers_in(self._all)
-        agreed = (*self._all[: -len(self._own) or None],)
-        self._usual = {(x.statement, y.statement) for x in agreed for y in x.sources.values()}
+        self.flow = RunDependencies(run, self._all[: -len(self._own) or None])
         self._wrong = mismatches(failed.expected, failed.shown)
         self._due = mismatches(failed.expected, failed.before)
         self._writes = [one for one in self._own if one.changes & self._wrong]
@@ -86,37 +78,7 @@ class _Symptoms:
         self._unwritten = {one.variable for one in self._wrong if one.field not in written}
         self._raised = [one for one in self._own if one.has_raised and failed.has_failed][-1:]
 
-    def spread(self) -> dict[Execution, float]:
-        """Give each execution the greatest weight that reaches it from a symptom."""
-        weights: dict[Execution, float] = {}
-        order = count()
-        queue = sorted((-weight, next(order), one) for one, weight in self._wrong_statements())
-        while queue:
-            weight, _, one = heapq.heappop(queue)
-            if one not in weights and -weight >= _LEAST:
-                weights[one] = -weight
-                for source, share in self._sources(one):
-                    heapq.heappush(queue, (weight * share, next(order), source))
-        return weights
-
-    def _sources(self, user: Execution) -> Weighted:
-        """Yield the executions that another depends on, each with its share of the suspicion."""
-        for name, source in user.sources.items():
-            if not name.startswith("."):
-                yield source, 0.85
-                continue
-            share = 0.52 if (user.statement, source.statement) in self._usual else 0.7
-            if source.step == user.step:
-                share = 0.85
-            elif source.changes or not source.step:  # The adapter has confirmed that write.
-                share = 0.25
-            yield from ((one, share) for one in handling(source, self.helpers))
-        if user.result is not None:
-            yield user.result, 0.98
-        for at, one in enumerate(guards(self._run, user)):
-            yield one, 0.95 if user.statement.is_bare_jump and not (at or user.sources) else 0.45
-
-    def _wrong_statements(self) -> Weighted:
+    def wrong_statements(self) -> Weighted:
         """Yield the executions that went wrong, by themselves or through what they were given."""
         yield from self._partings()
         yield from ((one, 1.2) for one in self._raised)
@@ -125,8 +87,8 @@ class _Symptoms:
             yield from ((one, 1) for one in ends.values())
         for at, write in enumerate(self._writes):
             weight = (0.55 if at else 1) * (0.75 if self._unwritten else 1)
-            yield from ((one, 1.15 * weight) for one in handling(write, self.helpers))
-            for far, one in enumerate(guards(self._run, write) if self._is_extra(write) else ()):
+            yield write, 1.15 * weight
+            for far, one in enumerate(self.flow.guards(write) if self._is_extra(write) else ()):
                 yield one, weight * (0.7 if one in self._confirmed else 1.2) * 0.9**far
         if self._unwritten:
             yield from self._idle()
@@ -150,8 +112,8 @@ class _Symptoms:
         writers = (x for x in self._all if self._unwritten & {y.variable for y in x.changes})
         known = {name for one in writers for name in one.statement.attributes}
         known = known or {f".{x}{name}" for name in self._unwritten for x in ("", "_")}
-        for write in (one for one in self._own if one.statement.attributes & known):
-            yield from ((one, 1) for one in handling(write, self.helpers))
+        writes = [one for one in self._own if one.statement.attributes & known]
+        yield from ((one, 1 if one is writes[-1] else 0.8) for one in writes)
         for (branch, following), one in _decisions(self._own).items():
             if branch.skips(following):
                 yield one, 0.6 if one in self._confirmed else 0.95
@@ -163,7 +125,7 @@ class _Symptoms:
             effects = (one for one in self._own if one.has_effect)
             for one in (*effects, *self._own[-1:]):
                 weight = 0.8 if self._unwritten else 0.4
-                yield from ((x, weight) for x in handling(one, self.helpers))
+                yield from ((self.flow.deciding(one), weight), (one, 0.9 * weight))
         for wrong in [*self._raised, *filter(self._is_extra, self._writes)][:1]:  # a guard
             frames = {one.visit.frame for one in wrong.stack}
             body = (x for x in self._own if x.visit.frame in frames and not x.statement.is_block)
@@ -171,7 +133,7 @@ class _Symptoms:
         yield from self._earlier()
 
     def _earlier(self) -> Weighted:
-        """Yield the latest earlier write of what differs, and the awaits around it.
+        """Yield the latest earlier write of what differs, and the awaits around it, run or not.
 
         They should have kept the value in some place that the adapter hides, such as a disk.
         """
@@ -189,28 +151,10 @@ class _Symptoms:
             near = [x for x in earlier if x.visit.frame in frames and x.step == write.step]
             effects = [x for x in near if x.has_effect]
             stores = [x for x in near if x.statement.awaits and x not in write.stack]
-            for one in (*stores, write, *effects[:1], *effects[-1:]):
-                share = 1 if one in stores or one is write else 0.85
-                yield from ((x, weight * share) for x in handling(one, self.helpers))
-
-
-def helpers_in(found: Sequence[Execution]) -> set[Statement]:
-    """The statements of functions that decide nothing and only serve the lines that call them.
-
-    Such a function gets arguments, and either awaits or has several callers.
-    """
-    calls = {(one.visit.code, one.caller.statement) for one in found if one.caller}
-    calls = {(code, caller) for code, caller in calls if caller.passes_arguments}
-    shared = {code for code, callers in Counter(code for code, _ in calls).items() if callers > 1}
-    shared |= {x.visit.code for x in found if x.statement.awaits} & {code for code, _ in calls}
-    shared -= {one.visit.code for one in found if isinstance(one.statement.node, ast.If)}
-    return {one.statement for one in found if one.visit.code in shared}
-
-
-def handling(write: Execution, helpers: Collection[Statement]) -> list[Execution]:
-    """A statement and, while it is one of a helper, its callers."""
-    stack = write.stack
-    return stack[: 1 + sum(1 for _ in takewhile(lambda one: one.statement in helpers, stack))]
+            skipped = [x for (y, to), x in _decisions(near).items() if y.skips_await(to)]
+            shares = (skipped, 1), (stores, 0.9), ([write], 0.9), (effects[:1] + effects[-1:], 0.75)
+            for some, share in shares:
+                yield from ((self.flow.outside(one), weight * share) for one in some)
 
 
 def _fields(found: frozenset[Mismatch]) -> set[str]:
@@ -232,11 +176,3 @@ def _decisions(step: Sequence[Execution]) -> dict[tuple[Statement, Statement | N
             found.append(((one.statement, following.get(one.visit.frame)), one))
         following[one.visit.frame] = one.statement
     return dict(reversed(found))
-
-
-def guards(run: Sequence[Execution], guarded: Execution) -> Iterator[Execution]:
-    """Yield the branches that let a statement or its callers run, the nearest first."""
-    for one in (one for one in guarded.stack if one in run):
-        earlier = (x for x in run[: run.index(one)] if x.visit.frame == one.visit.frame)
-        found = {x.statement: x for x in earlier if x.statement.guards(one.statement)}
-        yield from reversed(found.values())

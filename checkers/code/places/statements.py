@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import ast
+import builtins
+import inspect
 from collections import Counter, deque
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
-from functools import cache, lru_cache
+from functools import cache, cached_property, lru_cache
 from types import MappingProxyType
 
 from ....harness.lockstep.line_tracing import ExecutedLine, LineEventKind, Mismatch
@@ -23,7 +25,7 @@ _COMPUTING = ast.BinOp, ast.Compare, ast.BoolOp, ast.Slice, ast.IfExp
 class Statement:
     """A simple statement, or the head of a compound one. Attributes are named with a leading dot.
 
-    `line` is the one of its lines that computes most.
+    `line` is the one of its lines that computes most. `blocks` are the `with`s around it.
     """
 
     node: ast.stmt
@@ -32,6 +34,8 @@ class Statement:
     reads: frozenset[str] = frozenset()
     writes: frozenset[str] = frozenset()
     awaits: bool = False
+    computes: bool = False
+    blocks: tuple[Statement, ...] = ()
 
     @property
     def is_branch(self) -> bool:
@@ -60,12 +64,18 @@ class Statement:
         calls = (one for one in _expressions(self.node) if isinstance(one, ast.Call))
         return any(one.args or one.keywords for one in calls)
 
+    @cached_property
+    def lock(self) -> str:
+        """The lock that it takes: the subject of a `with` that binds no name. Else empty."""
+        items = getattr(self.node, "items", ())
+        return ", ".join(ast.unparse(x.context_expr) for x in items if not x.optional_vars)
+
     @property
     def is_block(self) -> bool:
         """True for the head of a `with`."""
         return isinstance(self.node, ast.With | ast.AsyncWith)
 
-    @property
+    @cached_property
     def attributes(self) -> set[str]:
         """The attributes that it writes."""
         return {one for one in self.writes if one.startswith(".")}
@@ -75,6 +85,12 @@ class Statement:
         if following is not None and self.encloses(following):
             return following.is_jump or bool(getattr(self.node, "orelse", None))
         return not isinstance(getattr(self.node, "body", [None])[-1], _JUMPS)
+
+    def skips_await(self, following: Statement | None) -> bool:
+        """True for a branch whose block has an await, if that statement is not in the block."""
+        inner = (x for one in getattr(self.node, "body", ()) for x in ast.walk(one))
+        is_left_out = following is None or not self.encloses(following)
+        return is_left_out and any(isinstance(one, ast.Await) for one in inner)
 
     def encloses(self, other: Statement) -> bool:
         """True if the other is in one of its blocks."""
@@ -107,6 +123,23 @@ class Execution:
     def has_effect(self) -> bool:
         """True if it has changed the state that is shown, or written an attribute."""
         return bool(self.changes or self.statement.attributes)
+
+    @property
+    def parameters(self) -> set[str]:
+        """The parameters of its function, but for `self`."""
+        names, more, keywords = inspect.getargs(self.visit.code)
+        return {*names, *filter(None, (more, keywords))} - {"self"}
+
+    @property
+    def derives_setting(self) -> bool:
+        """True if it computes a value from parameters, as a quorum from the number of nodes."""
+        return self.statement.computes and bool(self.statement.reads & self.parameters)
+
+    @cached_property
+    def locks(self) -> set[str]:
+        """The locks that its task holds."""
+        own = (one for one in self.stack if one.visit.task == self.visit.task)
+        return {block.lock for one in own for block in one.statement.blocks} - {""}
 
     @property
     def stack(self) -> list[Execution]:
@@ -148,9 +181,9 @@ def executions(steps: Iterable[Iterable[ExecutedLine]]) -> list[Execution]:
 def _link(run: Iterable[Execution]) -> None:
     """Follow the flow of data. Attributes go by their names alone."""
     written: dict[tuple[str, int], Execution] = {}
+    opened: dict[Statement, Execution] = {}
     for one in run:
-        frame, code = one.visit.frame, one.visit.code
-        parameters = {*code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]} - {"self"}
+        frame, parameters = one.visit.frame, one.parameters
         for name in sorted(one.statement.reads):
             given = one.caller if name in parameters else None
             if source := written.get((name, 0 if name[0] == "." else frame), given):
@@ -158,6 +191,11 @@ def _link(run: Iterable[Execution]) -> None:
         written |= {(name, 0 if name[0] == "." else frame): one for name in one.statement.writes}
         if one.caller is not None and isinstance(one.statement.node, ast.Return):
             one.caller.result = one
+        if one.statement.is_block:
+            opened[one.statement] = one
+        for block in filter(opened.__contains__, one.statement.blocks):
+            if block.writes & one.statement.writes:  # as when it fills a transaction
+                opened[block].sources[f"line {one.statement.line}"] = one
 
 
 def _statements(file: str) -> dict[int, Statement]:
@@ -170,24 +208,47 @@ def _statements(file: str) -> dict[int, Statement]:
 @lru_cache(maxsize=64)
 def _by_line(file: str, tree: ast.Module) -> dict[int, Statement]:
     found: dict[int, Statement] = {}
+    heads: list[Statement] = []
     for node in ast.walk(tree):  # from the outside in
         if isinstance(node, ast.stmt) and not isinstance(node, ast.Try | ast.TryStar):
             parts = list(_expressions(node))
             computing = Counter(one.lineno for one in parts if isinstance(one, _COMPUTING))
             constants = (one.lineno for one in parts if isinstance(one, ast.Constant))
             line = max(computing, key=computing.__getitem__, default=next(constants, node.lineno))
-            holders = {one.value for one in parts if isinstance(one, ast.Attribute)}
-            called = (one.func for one in parts if isinstance(one, ast.Call))
-            holders -= {one.value for one in called if isinstance(one, ast.Attribute)}
             loads = (x for x in parts if isinstance(getattr(x, "ctx", None), ast.Load))
-            reads = {_name(one) for one in loads if isinstance(one, ast.Name) or one not in holders}
+            reads = {_name(one) for one in loads}
             reads |= {_name(node.target)} if isinstance(node, ast.AugAssign) else set()
             writes = frozenset(filter(None, map(_written, parts)))
             awaits = any(isinstance(one, ast.Await) for one in parts)
-            statement = Statement(node, file, line, frozenset(reads - {""}), writes, awaits)
+            computes = isinstance(node, ast.If | ast.AugAssign) or _computes(parts)
+            blocks = tuple(
+                x for x in heads if x.node.lineno < node.lineno <= (x.node.end_lineno or 0)
+            )
+            about = frozenset(reads - {""}), writes, awaits, computes, blocks
+            statement = Statement(node, file, line, *about)
+            heads += [statement] if statement.is_block else ()
             end = max((one.end_lineno or 0 for one in parts), default=node.lineno)
             found |= dict.fromkeys(range(node.lineno, end + 1), statement)
     return found
+
+
+def _computes(parts: Iterable[ast.expr]) -> bool:
+    """True for an operator, a built-in function or a literal other than a text or a key."""
+    for one in parts:
+        match one:
+            case ast.Constant(value) if not isinstance(value, str):
+                return True
+            case ast.Call(ast.Name(name)) if name in vars(builtins):
+                return True
+            case ast.Dict(keys=keys) if not keys or None in keys:
+                return True
+            case ast.Tuple([]) | ast.List() | ast.Set() | ast.Starred() | ast.UnaryOp():
+                return True
+            case ast.ListComp() | ast.SetComp() | ast.DictComp() | ast.GeneratorExp():
+                return True
+            case _ if isinstance(one, _COMPUTING):
+                return True
+    return False
 
 
 def _expressions(node: ast.AST) -> Iterator[ast.expr]:

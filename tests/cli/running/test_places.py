@@ -44,6 +44,7 @@ def _named(text: str) -> list[tuple[str, int]]:
             ("chain/ack_before_write", "crashes", 1),
             ("chain/view_and_log_apart", "crashes", 1),
             ("jobs/take_without_version", "overlaps", 3),
+            ("chain/write_without_lock", "overlaps", 3),
         ),
     ],
 )
@@ -94,6 +95,70 @@ def test_a_write_is_found_under_any_name_and_in_the_handler(quorate, tmp_path):
     )
     adapter = edited(ADAPTER, ("self.office.sold", "self.office.row.get('n', 0)"))
     assert _conform(quorate, tmp_path, code, adapter)[0] == "self.put(n=2)"
+
+
+STORED = """
+import asyncio
+from contextlib import asynccontextmanager
+
+
+class Database:
+    def __init__(self):
+        self.rows = {"sold": 0}
+
+    @asynccontextmanager
+    async def transaction(self):
+        writes = {}
+        yield writes
+        await asyncio.sleep(0)
+        for key, row in writes.items():
+            if row is not None:
+                self.rows[key] = row
+
+
+class Office:
+    open = True
+
+    def __init__(self, seats=1):
+        self.db = Database()
+        self.batch = min(seats, 1)
+
+    @property
+    def sold(self):
+        return self.db.rows["sold"]
+
+    def wanted(self):
+        count = self.batch * 1
+        return count
+
+    async def sell(self):
+        amount = self.wanted()
+        async with self.db.transaction() as tx:
+            tx["sold"] = amount
+"""
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong"),
+    [
+        ("count = self.batch * 1", "count = self.batch * 2"),
+        ("self.batch = min(seats, 1)", "self.batch = max(seats, 2)"),
+    ],
+)
+def test_what_computes_a_value_comes_before_what_stores_it(quorate, tmp_path, right, wrong):
+    assert wrong in _conform(quorate, tmp_path, edited(STORED, (right, wrong)))[:2]
+
+
+def test_a_helper_that_uses_the_harness_is_the_adapters(quorate, tmp_path):
+    helper = "from quorate.harness import Control\ndef note(office):\n    office.sold += 1\n"
+    write(tmp_path, "noting.py", helper)
+    calls = ("self.open = True", "note(self.office)")
+    adapter = "from noting import note\n" + edited(ADAPTER, calls)
+    code = edited(CODE, ("if self.sold < 1", "if self.sold < 2"))
+    write(tmp_path, "office.py", code)
+    against = f"{write(tmp_path, 'adapter.py', adapter)}:Adapter"
+    ran = quorate("conform", write(tmp_path, "seats.py", SPEC), "--against", against)
+    assert {Path(file).name for file, _ in _named(ran.out)} == {"office.py"}
 
 
 def test_agreeing_steps_may_come_from_an_instance_with_other_variables(quorate):
