@@ -14,6 +14,7 @@ from ..traces.trace import Trace
 
 if TYPE_CHECKING:
     from ..language.progress import ProgressAssumption
+    from ..language.values.core import State
 
 
 class Verdict(VerdictEnum):
@@ -105,6 +106,9 @@ class SecondOpinion:
     random runs or, if it is `whole`, everywhere. `failed`: both met the same failure, and stopped.
     `difference` says where they differ, and `obstacle` why the comparison could not go on.
     `unconfirmed` are the variables in which they may differ beyond the compared states.
+    `store` names a store that compiled code may get wrong, and because of which CPython decides.
+    They also agree along `shortest_runs` to the actions and branches that a search has taken,
+    which number `branches` in all.
     """
 
     states: int = 0
@@ -115,12 +119,17 @@ class SecondOpinion:
     difference: str = ""
     obstacle: str = ""
     unconfirmed: tuple[str, ...] = ()
+    store: str = ""
+    shortest_runs: int = 0
+    branches: int = 0
 
     @property
     def summary(self) -> str:
         """The reach of the opinion, in words."""
         if self.difference:
             return f"CPython decides, since compiled code differs from it: {self.difference}"
+        if self.store:
+            return f"CPython decides, since {self.store}"
         states = counted(self.states, "state")
         told = f"confirmed by CPython on {states}" if self.states else "not confirmed by CPython"
         if self.whole:
@@ -129,8 +138,12 @@ class SecondOpinion:
             return f"{told}: {self.obstacle}"
         if self.failed:
             return "confirmed by CPython up to the failure"
-        runs = f": {counted(self.depth, 'level')} and {counted(self.runs, 'random run')}"
-        return told + runs * bool(self.states)
+        parts = [counted(self.depth, "level"), counted(self.runs, "random run")]
+        if self.branches:
+            some = f"{self.shortest_runs:,} of {self.branches:,} actions and branches"
+            goals = "each action and branch" if self.shortest_runs == self.branches else some
+            parts.append(f"a shortest run to {goals}")
+        return told + f": {', '.join(parts[:-1])} and {parts[-1]}" * bool(self.states)
 
     @property
     def sharing(self) -> str:
@@ -140,9 +153,10 @@ class SecondOpinion:
         return f"a store into {', '.join(self.unconfirmed)} {doubt}{sizes}"
 
     def lines(self) -> list[str]:
-        """The opinion in words; the first line alone if there is nothing to doubt."""
+        """The opinion in words; the first line alone if no store is in question."""
         stores = self.sharing + ": see --confirm all" * (not self.whole)
-        return [self.summary, *[stores] * bool(self.unconfirmed)]
+        cause = [self.store] * bool(self.store and self.difference)
+        return [self.summary, *cause, *[stores] * bool(self.unconfirmed)]
 
     def doubts(self) -> list[Omission]:
         """The reasons why compiled code may still differ from CPython."""
@@ -205,6 +219,13 @@ class RandomSearchCoverage:
     branches: int
     missed: tuple[str, ...]
     warnings: tuple[str, ...] = ()
+
+
+class ShortestRun(NamedTuple):
+    """Some states in a row, and the action that is taken in each, the last one included."""
+
+    states: tuple[State, ...]
+    actions: tuple[str, ...]
 
 
 class SymmetryObstacle(NamedTuple):
@@ -275,6 +296,8 @@ class CheckResult:
         advice. `open_for` names the properties of which `reason` says why they are undecided.
     18. `would_help` names changes to the command or the spec that may finish a failed proof.
     19. `coroutines` is the opinion of the real coroutines on a spec with processes.
+    20. `shortest_runs` lead to each action and branch that was taken, if they were asked for. None
+        stands for one that there was no time for.
     """
 
     engine: str
@@ -325,6 +348,7 @@ class CheckResult:
     open_for: tuple[str, ...] = ()
     would_help: tuple[str, ...] = ()
     coroutines: CoroutineOpinion | None = None
+    shortest_runs: tuple[ShortestRun | None, ...] = field(default=(), compare=False, repr=False)
 
     @property
     def interrupted(self) -> bool:

@@ -33,7 +33,7 @@ from .ir.capacity import (
     has_built_strings,
     is_growable,
 )
-from .ir.nodes import Apply, Op, SpecIR
+from .ir.nodes import Apply, Op, SpecIR, TrapKind
 from .ir.walk import find
 from .mistakes import require_no_mistakes, with_causes
 from .outline import SLOWER, SpecOutline, semantics_of
@@ -59,7 +59,12 @@ class _TranslationSource:
     shape: SpecSchema
     properties: _Properties
     again: Callable[[CapacityTable], Instance]
-    followed: bool
+    request: _InstantiateArgs
+
+    @property
+    def followed(self) -> bool:
+        """See `instantiate`."""
+        return self.request.followed
 
 
 @dataclass(frozen=True)
@@ -202,6 +207,13 @@ class Instance:
             origin = replace(self._origin, ir=ir, again=lambda table: again(table).edited(edit))
         return replace(self, ir=ir, _reference=None, _origin=origin)
 
+    def watched(self, kind: TrapKind | None = TrapKind.LIMIT) -> Instance:
+        """The instance in which a step ends in this trap if it has run one of `shape.unsafe`."""
+        if self._origin is None or self._origin.request.watched is kind:
+            return self
+        request = replace(self._origin.request, watched=kind)
+        return request.translated(CapacityTable(self.capacities))
+
     def unfolded(self, sizes: Iterable[str]) -> SpecIR:
         """The IR with every use of these sizes still in it: `terms > 200` has not become False.
 
@@ -251,6 +263,7 @@ class _InstantiateArgs:
     properties: Mapping[str, Callable[..., Any]]
     followed: bool
     sources: SourceCache
+    watched: TrapKind | None = None
 
     def translated(self, capacities: CapacityTable) -> Instance:
         try:
@@ -267,7 +280,7 @@ def _translated(request: _InstantiateArgs, capacities: CapacityTable) -> Instanc
         known = flaws_of(spec)
         check_flaws(spec, known, flaws)
         given = {**request.parameters, **dict.fromkeys(flaws, True)}
-        shape = shape_of(spec, given, capacities)
+        shape = replace(shape_of(spec, given, capacities), watched=request.watched)
     if expansion_of(shape.spec).tables and (shared := shared_locals(shape.spec, compiled=True)):
         raise SpecErrors(shared)
     found = _properties(shape, request.properties)
@@ -293,7 +306,7 @@ def _translated(request: _InstantiateArgs, capacities: CapacityTable) -> Instanc
         shape.universe,
         shape.assumptions,
         ReferenceSemantics(IREvaluator(ir, shape.universe), machine),
-        _TranslationSource(ir, shape, found, request.translated, followed),
+        _TranslationSource(ir, shape, found, request.translated, request),
     )
 
 

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from ...checkers.result import PYTHON, CheckResult, SymmetryObstacle
 from ...language.instance import Instance
-from ...language.ir.nodes import PropertyKind
+from ...language.ir.nodes import PropertyKind, TrapKind
 from ...support.errors import UsageError
 from ...support.suggestions import unknown
 from ..catalog.manifest import DEADLOCK
@@ -56,6 +56,7 @@ class CheckLimits:
     checkpoint: Path | None = None
     checkpoint_every: float | None = None
     resume: Path | None = None
+    shortest_runs: float = 0
 
     def given(self, *names: str) -> dict[str, object]:
         """The values of those of these fields that are set, by the names of their options."""
@@ -121,6 +122,11 @@ class _EngineInputs:
         """The properties that the command names, without `assertions`: those are always checked."""
         return tuple(n for n in self.settings.given.properties if n in self.model.properties)
 
+    @property
+    def watched(self) -> TrapKind | None:
+        """The trap of the instance's unsafe stores, which other builds of it need too."""
+        return self.instance.shape.watched if self.instance.shape else None
+
 
 _Engine = Callable[[_EngineInputs], CheckResult]
 
@@ -147,6 +153,7 @@ def _explore(job: _EngineInputs) -> CheckResult:
             resume=job.limits.resume,
             cluster=job.limits.cluster,
             actors=job.limits.actors,
+            shortest_runs=job.limits.shortest_runs,
             progress=lambda figures: job.progress.show(figures, advice),
         )
 
@@ -245,7 +252,7 @@ def _for_each_seed(job: _EngineInputs, search: _Engine) -> CheckResult:
     first = limits.seed or 0
     searches = MultiSeedSearch(
         range(first, first + (limits.seeds or 1)),
-        partial(_with_seed, search, job.model, job.settings, limits),
+        partial(_with_seed, search, job.model, job.settings, limits, job.watched),
         lambda seed, seconds: search(
             replace(job, limits=replace(limits, seed=seed, time_limit=seconds))
         ),
@@ -256,9 +263,14 @@ def _for_each_seed(job: _EngineInputs, search: _Engine) -> CheckResult:
 
 
 def _with_seed(
-    search: _Engine, model: Model, settings: CheckSettings, limits: CheckLimits, seed: int
+    search: _Engine,
+    model: Model,
+    settings: CheckSettings,
+    limits: CheckLimits,
+    watched: TrapKind | None,
+    seed: int,
 ) -> CheckResult:
-    instance = build(model, settings.parameters, settings.flaws)
+    instance = build(model, settings.parameters, settings.flaws).watched(watched)
     limits = replace(limits, seed=seed)
     with ProgressDisplay(quiet=True) as progress:
         return search(_EngineInputs(model, instance, settings, limits, progress))
@@ -306,7 +318,9 @@ def _prove(job: _EngineInputs) -> CheckResult:
         names = tuple(claims)  # for the advice to give them a ranking
     return prove(
         job.instance,
-        lambda sizes: build(model, {**settings.parameters, **sizes}, settings.flaws),
+        lambda sizes: build(model, {**settings.parameters, **sizes}, settings.flaws).watched(
+            job.watched
+        ),
         properties=names,
         time_limit=job.limits.time_limit,
         progress=job.progress.say,

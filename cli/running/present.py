@@ -85,9 +85,13 @@ def _evidence(report: CheckReport, *, sparse: bool) -> Iterator[Line]:
         yield Text(result.not_compiled, style="yellow")
     doubted = (one.subject for one in report.omissions if one.is_doubt)
     if opinion is not None and opinion.summary not in doubted:
-        is_confirmed = opinion.states and not (opinion.difference or opinion.obstacle)
+        is_confirmed = opinion.states and not (
+            opinion.difference or opinion.obstacle or opinion.store
+        )
         if not (sparse and is_confirmed):
             yield Text(opinion.summary, style="" if is_confirmed else "yellow")
+        if opinion.difference and opinion.store:
+            yield Text(opinion.store, style="yellow")
     if not sparse:
         if (real := result.coroutines) and real.states and not real.difference:
             yield Text(real.summary)

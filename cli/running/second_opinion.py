@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import math
 import os
+from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
@@ -10,9 +13,10 @@ import typer
 
 from ...checkers.errors import InternalDisagreement
 from ...checkers.result import PYTHON, CheckResult, PropertyVerdict, SecondOpinion, Verdict
-from ...checkers.specs.second_opinion.aliasing import may_differ
+from ...checkers.specs.second_opinion.aliasing import may_differ, store_that_ran
 from ...checkers.specs.second_opinion.background import BackgroundCrossCheck
 from ...language.base.diagnostics import Code, SpecErrors
+from ...language.base.kinds import TrapKind
 from ...language.instance import Instance
 from ...language.outline import SLOWER
 from ...support.errors import UsageError
@@ -23,6 +27,7 @@ from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings
 from ..terminal.options import parse_confirm
 from ..terminal.stages import doing
+from ..terminal.status import say
 from .engines import EXPLORE, OF_STORES, PROVE, CheckLimits, answer
 from .instances import runnable, under_python
 
@@ -30,6 +35,8 @@ _BEYOND = 5
 """Times the budget of a second opinion that CPython gets where compiled code has no room."""
 _UNASKED = 60.0
 """Seconds of the plain engine in place of an engine that does not have to visit all states."""
+
+_Run = Callable[[Instance], CheckResult]
 
 
 def budget(given: float | None = None) -> float:
@@ -63,10 +70,16 @@ def decided(
         return instance, answer(PYTHON, model, instance, settings, limits, quiet=quiet)
     if limits.against is not None:  # The verdict is about code.
         return instance, answer(engine, model, instance, settings, limits, quiet=quiet)
-    result, allowed = None, budget(limits.confirm)
+    result, store, allowed = None, "", budget(limits.confirm)
+
+    def run(one: Instance, within: CheckLimits = limits) -> CheckResult:
+        within = replace(within, shortest_runs=allowed if allowed < math.inf else 0)
+        return answer(engine, model, one, settings, within, quiet=quiet)
+
     with BackgroundCrossCheck(instance, python, settings.properties, allowed) as asking:
         try:
-            result = answer(engine, model, instance, settings, limits, quiet=quiet)
+            watching = _proved if engine == PROVE else _watching
+            result, store = watching(instance, run) if allowed else (run(instance), "")
         except SpecErrors as errors:  # Some limits show only in native code.
             if engine != EXPLORE or errors.diagnostics[0].code is not Code.SIZE:
                 raise
@@ -75,12 +88,21 @@ def decided(
             if not (opinion := asking.opinion()).difference:
                 raise
         else:
-            if result.interrupted:
+            if result.interrupted and not store:
                 return instance, result
+            if store and not quiet:
+                say(f"note: CPython decides, since {store}")
             with doing("asking CPython for a second opinion"):
-                opinion = asking.opinion(result)
+                opinion = asking.opinion(None if store else result)
+    if store and opinion.whole and engine != PROVE:  # Copies make no difference in any state.
+        in_memory = replace(limits, checkpoint=None, checkpoint_every=None, resume=None)
+        result, store = run(instance, in_memory), ""
+    if store:
+        result, opinion = None, replace(opinion, store=store, obstacle="", unconfirmed=())
+    elif allowed and result is not None and (engine != PROVE or result.verdict is Verdict.HOLDS):
+        opinion = replace(opinion, unconfirmed=())
     if result is not None and not opinion.difference:
-        result = replace(result, second_opinion=opinion)
+        result = replace(result, second_opinion=opinion, shortest_runs=())
         seconds = _BEYOND * allowed
         if not (engine == EXPLORE and result.at_capacity and seconds):
             return instance, result
@@ -94,11 +116,57 @@ def decided(
     other, own = decided(PYTHON, model, python(), settings, limits, quiet=quiet)
     if result is not None and result.verdict is own.verdict is Verdict.ERROR:
         return instance, replace(result, second_opinion=SecondOpinion(opinion.states, failed=True))
-    if engine == PROVE and own.verdict is Verdict.HOLDS:
-        unproved = dict.fromkeys(own.properties, PropertyVerdict.INCONCLUSIVE)
-        reason = "nothing is proved, which needs the spec compiled; it holds in this size"
-        own = replace(own, verdict=Verdict.INCONCLUSIVE, reason=reason, properties=unproved)
-    return other, replace(own, second_opinion=opinion)
+    return other, replace(_unproved(own) if engine == PROVE else own, second_opinion=opinion)
+
+
+def _unproved(own: CheckResult) -> CheckResult:
+    """CPython's result for one size, in place of a proof for all."""
+    if own.verdict is not Verdict.HOLDS:
+        return own
+    unproved = dict.fromkeys(own.properties, PropertyVerdict.INCONCLUSIVE)
+    reason = "nothing is proved, which needs the spec compiled; it holds in this size"
+    return replace(own, verdict=Verdict.INCONCLUSIVE, reason=reason, properties=unproved)
+
+
+def _watching(instance: Instance, run: _Run) -> tuple[CheckResult, str]:
+    """An engine's result, and the unsafe store that has ended its search, if one has."""
+    if not may_differ(instance):
+        return run(instance), ""
+    watched = instance.watched()
+    result = run(watched)
+    instance.take_capacities(watched.capacities)
+    return result, store_that_ran(watched, result)
+
+
+def _proved(instance: Instance, run: _Run) -> tuple[CheckResult, str]:
+    """The prover's result, and an unsafe store unless it also proves that none runs in any size."""
+    result = run(instance)  # It finds the stores that this size rules out, too.
+    own = [one for one in (instance.shape.unsafe if instance.shape else ()) if not one.refinement]
+    if not own or result.verdict is not Verdict.HOLDS:
+        return result, ""
+    with suppress(UsageError, SpecErrors):
+        second = run(instance.watched(TrapKind.ASSERT)).ended()
+        if second.verdict is Verdict.HOLDS:
+            return result, ""
+    return result, str(own[0])
+
+
+def _compared(instance: Instance, python: Callable[[], Instance]) -> SecondOpinion:
+    """The second opinion outside a check. A short search tells if an unsafe store runs."""
+    from ...checkers.specs.explorer import explore
+
+    with BackgroundCrossCheck(instance, python, (), budget()) as asking:
+        opinion = asking.opinion()
+        if not (opinion.unconfirmed and budget()):
+            return opinion
+        search = partial(explore, properties=(), workers=1, time_limit=_BEYOND * budget())
+        result, store = _watching(instance, search)
+        if result.ended().verdict is Verdict.HOLDS:
+            abstract = tuple(one for one in opinion.unconfirmed if "." in one)
+            return replace(opinion, unconfirmed=abstract)
+        runs = [one.trace for one in result.violations if one.trace and store]
+        difference = asking.beyond(runs[0]).difference if runs else ""
+        return replace(opinion, store=store, difference=difference)
 
 
 def require_same(model: Model, instance: Instance) -> tuple[Omission, ...]:
@@ -106,8 +174,7 @@ def require_same(model: Model, instance: Instance) -> tuple[Omission, ...]:
     if not may_differ(instance):
         return ()
     python = partial(under_python, model, stored(instance.parameters), instance.flaws)
-    with BackgroundCrossCheck(instance, python, (), budget()) as asking:
-        opinion = asking.opinion()
+    opinion = _compared(instance, python)
     if opinion.difference:
         needs = "this command needs the spec compiled, and compiled code differs from CPython"
         raise UsageError(f"{needs}: {opinion.difference}")
@@ -137,13 +204,14 @@ def confirmed(
     if not instance.compiled:
         return instance, SecondOpinion()
     python = partial(under_python, model, settings.parameters, settings.flaws)
-    with BackgroundCrossCheck(instance, python, (), budget()) as asking:
-        opinion = asking.opinion()
-    return python() if opinion.difference else instance, opinion
+    opinion = _compared(instance, python)
+    if opinion.difference or opinion.store:
+        return python(), replace(opinion, obstacle="", unconfirmed=())
+    return instance, opinion
 
 
 def remarks_on(instance: Instance, opinion: SecondOpinion) -> list[str]:
     """The lines that say why an instance from `confirmed_instance` is not compiled."""
-    if opinion.difference:
+    if opinion.difference or opinion.store:
         return [opinion.summary]
     return [] if instance.compiled else [instance.not_compiled]

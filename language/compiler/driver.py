@@ -28,7 +28,7 @@ from ..syntax.source import SourceCache
 from ..syntax.wrappers import is_helper
 from .analysis.ordering import OrderTracker
 from .build.visitor import DeclarationBuilder
-from .checks import class_uses, identity
+from .checks import class_uses, identity, unsafe_stores
 from .checks.class_uses import CollectionUses
 from .core.builder import Builder
 from .core.context import CompileUnit, InliningOverflow, OrderRiskLoops, Retranslate, SkipStatement
@@ -53,6 +53,10 @@ class UnitBeingCompiled:
     result: Any
     doubts: OrderRiskLoops = dataclasses.field(default_factory=OrderRiskLoops)
     encoded: bool = False
+
+
+def _find_sharing(work: UnitBeingCompiled) -> None:
+    unsafe_stores.find_sharing(work.body, work.translated)
 
 
 def _encode_ordered_dicts(work: UnitBeingCompiled) -> None:
@@ -100,6 +104,7 @@ class CompilerPass(NamedTuple):
 
 
 PASSES = (
+    CompilerPass(_find_sharing),
     CompilerPass(_encode_ordered_dicts),
     CompilerPass(_judge_set_loops),
     CompilerPass(_note_key_orders, despite_errors=True),
@@ -121,6 +126,7 @@ class PassManager:
         self.sources = sources
         self.sink = sink
         self.ledger = identity.AliasingReport(shape)
+        self.stores = unsafe_stores.UnsafeStoreReport(shape)
         self.needs = key_orders.DictsNeedingOrder(shape)
         plain = sorted({*dir(shape.spec)} - {*dir(Spec), *(one.name for one in shape.methods)})
         self.helpers = tuple(name for name in plain if is_helper(getattr(shape.spec, name, None)))
@@ -142,7 +148,9 @@ class PassManager:
         self.sink.extend(sink)
         if sink.all():
             return None
-        self.ledger.note(DeclarationBuilder(self.shape, self.sources, sink, unit, unit.place))
+        body = DeclarationBuilder(self.shape, self.sources, sink, unit, unit.place)
+        self.ledger.note(body)
+        self.stores.note(body, result)
         self.ruled_out = frozenset(unit.ruled_out)
         return result
 

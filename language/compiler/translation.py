@@ -76,7 +76,7 @@ def build_ir(
     )
     builder.needs.learn(sink)
     builder.ledger.judge(sink)
-    return with_abstract_claims(made)
+    return with_abstract_claims(builder.stores.judged(made))
 
 
 def _restricted(found: Property, actions: set[str]) -> Property:
@@ -96,6 +96,9 @@ def _refinement(builder: units.UnitTranslator, method: DeclaredMethod) -> Refine
             body.fail(Code.DECLARATION, f"{abstract_class.__name__}: {error}", body.node)
         claims = progress_of(abstract_class) if fairness_of(builder.shape.spec) else {}
         abstract = build_ir(abstract_shape, claims, builder.sources, sink)
+        for one in abstract_shape.unsafe:
+            variable = f"{abstract.name}.{one.variable}"
+            builder.shape.unsafe[one._replace(variable=variable, refinement=method.name)] = None
         for name, enumeration in abstract_shape.resolver.enums.items() if claims else ():
             builder.shape.resolver.enums.setdefault(name, enumeration)  # for their parameters
         values = mapping(abstract_shape)

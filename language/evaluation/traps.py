@@ -35,6 +35,9 @@ UNBOUND = "value of "
 CALLS = " calls of "
 """Stands between the limit and the helper in the label of a check on recursion."""
 
+UNSAFE = "an unsafe store: "
+"""Starts the label of the check that no store has run which compiled code may get wrong."""
+
 TIE = "a tie in "
 """Starts the label of a check that the order of a set makes no difference."""
 
@@ -184,6 +187,8 @@ def unbound(name: str, line: int | None = None) -> Trap:
 def failed_check(kind: TrapKind, label: str, line: int | None) -> Trap:
     """The trap of a CHECK, whose label is the source of a claim or the limit of a loop."""
     where = "" if line is None else f" in line {line}"
+    if label.startswith(UNSAFE):
+        return Trap(kind, label, label, line)
     if kind is TrapKind.ASSERT:
         return Trap(kind, label, f"`{label}`{where}", line)
     if CALLS in label:

@@ -68,7 +68,7 @@ _SEQUENCES: dict[Any, str] = {
     list: "list",
     deque: "deque",
     tuple: "tuple",
-    abc.Sequence: "",
+    abc.Sequence: "list",
 }
 
 
@@ -147,7 +147,8 @@ class TypeResolver(TypeTables):
             return dataclasses.replace(found, spelled=_SETS[origin])
         if origin in _SEQUENCES:
             listed = self.list_of(self._element(annotation))
-            return dataclasses.replace(listed, spelled=_SEQUENCES[origin])
+            is_hint = unbounded and origin is abc.Sequence  # It fits a list and a tuple alike.
+            return dataclasses.replace(listed, spelled="" if is_hint else _SEQUENCES[origin])
         if origin is Bag:
             advice = "write Annotated[Bag[...], at_most(3, copies=2)]"
             raise AnnotationError("a Bag needs a bound", advice)

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping
 from enum import Enum
 from typing import Any
 
+from ...support.files import from_here
 from ..declare.assumptions import Assumption, AssumptionError, require_assumptions
 from ..declare.binding import bind, integers_of, node_sets
 from ..declare.computed import ComputedDefault, holds_nodes, strings_in, uniform
@@ -32,7 +33,7 @@ from ..declare.members import (
 )
 from ..declare.records import field_default
 from ..ir.capacity import UNLIMITED, CapacityTable, NodeOrder
-from ..ir.nodes import Durability
+from ..ir.nodes import Durability, SourceSpan, TrapKind
 from ..ir.types import Type
 from ..runtime.collections import Nodes
 from ..values.core import Node
@@ -54,6 +55,24 @@ class VariableSchema:
     unset: bool = False  # `initial` is a placeholder, which @start replaces before any read
 
 
+class UnsafeStore(typing.NamedTuple):
+    """A store after which compiled code may differ from CPython: it shares or converts an object.
+
+    It may be the `initial` value of its variable, or belong to the abstract spec of a `refinement`.
+    """
+
+    variable: str
+    span: SourceSpan | None
+    what: str
+    advice: str
+    initial: bool = False
+    refinement: str = ""
+
+    def __str__(self) -> str:
+        place = from_here(f"{self.span.file}:{self.span.line}") if self.span else "a store"
+        return f"{place} {self.what}; for compiled speed, {self.advice}"
+
+
 @dataclasses.dataclass(frozen=True)
 class SpecSchema:
     """A spec class with its parameters bound."""
@@ -70,8 +89,11 @@ class SpecSchema:
     while_limits: dict[tuple[str, int], int] = dataclasses.field(
         default_factory=dict, compare=False
     )
-    # The stores that give a list, tuple or deque the other class that a variable declares.
+    # The stores that give a value the other class that a variable declares.
     converted: set[str] = dataclasses.field(default_factory=set, compare=False)
+    # Noted by the front end in order, also when it translates with `unfolded` sizes.
+    unsafe: dict[UnsafeStore, None] = dataclasses.field(default_factory=dict, compare=False)
+    watched: TrapKind | None = None  # the trap that ends a step in which one of those has run
 
     @property
     def assumptions(self) -> tuple[Assumption, ...]:

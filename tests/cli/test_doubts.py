@@ -42,7 +42,7 @@ class Shelf(Spec):
     @request
     def add(self) -> None:
         require(len(self.items) < 2)
-        self.items = [*self.items, 1]
+        self.items.append(1)
 
     @request
     def save(self) -> None:
@@ -51,7 +51,7 @@ class Shelf(Spec):
     @request
     def overflow(self) -> None:
         require(len(self.items) > 2)
-        self.items = []
+        self.items = self.saved
 
     @invariant
     def saved_is_older(self) -> bool:

@@ -45,19 +45,20 @@ def explore(
     resume: str | PathLike[str] | None = None,
     cluster: str | None = None,
     actors: int | None = None,
+    shortest_runs: float = 0,
 ) -> CheckResult:
     """Check properties in every reachable state, breadth first.
 
     `properties` names properties and refinements of the instance (None: all). With `symmetry`,
-    states that differ only in the numbering of interchangeable nodes count as one; it is off
-    unless asked for, so that counts are those of other tools. Nodes that the spec may tell apart
-    are not renamed, and `CheckResult.unreduced` says why. The limits are in states, levels and
-    seconds; a search that reaches one is inconclusive, unless it had found something. They are
-    seconds of the search, looked at before each level and a few times a second: a search that
-    was over by then answers, however long it took. `deadlock` asks for states without a step,
-    even beyond a `within`. `progress` is called a few times a second. `witness_traces` asks for a
-    run to each witness, not only its length. `once` says that this spec will not be checked again:
-    no time goes into code for the next check.
+    states that differ only in the numbering of interchangeable nodes count as one; it is off unless
+    asked for, so that counts are those of other tools. Nodes that the spec may tell apart are not
+    renamed, and `CheckResult.unreduced` says why. The limits are in states, levels and seconds; a
+    search that reaches one is inconclusive, unless it had found something. They are seconds of the
+    search, looked at before each level and a few times a second: a search that was over by then
+    answers, however long it took. `deadlock` asks for states without a step, even beyond a
+    `within`. `progress` is called a few times a second. `witness_traces` asks for a run to each
+    witness, not only its length. `once` says that this spec will not be checked again: no time goes
+    into code for the next check. `shortest_runs` are seconds for `CheckResult.shortest_runs`.
 
     Without `workers`, a large search takes all cores. `max_memory` is in bytes of the engine's own
     data, by default most of what the process may use; near it, levels go to disk. Closed levels are
@@ -66,10 +67,9 @@ def explore(
     whose `actors` the states are divided. None of these changes a count or a counterexample.
 
     With `partial_order`, steps that no shortest run to a finding needs are skipped. If a property
-    forbids that, all are taken and `CheckResult.unskipped` says why.
-
-    The search finishes the level on which it finds something, and reports all that is violated
-    there, each with a shortest counterexample that the reference semantics has confirmed.
+    forbids that, all are taken and `CheckResult.unskipped` says why. The search finishes the level
+    on which it finds something, and reports all that is violated there, each with a shortest
+    counterexample that the reference semantics has confirmed.
 
     Raises UsageError for names and numbers that are not allowed, AsymmetricSpec for a spec that
     always depends on the order of such nodes, InternalDisagreement where the engine contradicts
@@ -79,8 +79,8 @@ def explore(
     from .check import ExplorerOptions, check
 
     limits = SearchLimits(max_states, max_depth, time_limit, max_memory)
-    switches = deadlock, witness_traces, once
-    options = ExplorerOptions(workers, limits, *switches, progress, partial_order)
+    switches = deadlock, witness_traces, once, progress, partial_order
+    options = ExplorerOptions(workers, limits, *switches, shortest_runs=shortest_runs)
     options.validate()
     with ExitStack() as stack:
         if checkpoint or resume or checkpoint_every or cluster or actors is not None:

@@ -12,7 +12,7 @@ from ....language.ir.capacity import OutOfCapacity, is_open
 from ....language.ir.nodes import Fairness, For, PropertyKind
 from ....support.errors import UsageError
 from ....support.limits import Deadline
-from ...result import CheckResult
+from ...result import CheckResult, ShortestRun
 from ..capacity import retries_with_capacity
 from .bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits, SearchProgress
 from .compiled import CompiledCheck, restricted_to
@@ -33,6 +33,7 @@ if TYPE_CHECKING:
 
 DEEPEST = 1_000_000
 """The default depth limit if a variable has no bounds: a lone counter would fill the memory."""
+_FOR_RUNS = 0.1  # of the seconds of a search: the time for `shortest_runs`, besides the given one
 
 
 @dataclass(frozen=True)
@@ -48,6 +49,7 @@ class ExplorerOptions:
     partial_order: bool = False
     checkpoint: Checkpoint | None = None
     team: ShardHosts | None = None
+    shortest_runs: float = 0
 
     def validate(self) -> None:
         """Raise UsageError for numbers that make no sense."""
@@ -142,11 +144,14 @@ class ExplorationAttempt:
 
     def run(self) -> CheckResult:
         """Search, evaluate, report."""
+        runs: tuple[ShortestRun | None, ...] = ()
         try:
             reason = self.search.run()
             self.judge.judge(reason)
             if reason is not SearchEnd.FOUND:
                 self.growth.measure(complete=reason is SearchEnd.COMPLETE)
+            if reason is SearchEnd.COMPLETE and self.options.shortest_runs:
+                runs = self._shortest_runs()
             if reason is not SearchEnd.INTERRUPTED:
                 self.upgrade.settle()
         except OutOfCapacity as short:
@@ -160,7 +165,13 @@ class ExplorationAttempt:
         finally:
             self.upgrade.close()
             self.search.close()
-        return self._result(reason)
+        return replace(self._result(reason), shortest_runs=runs)
+
+    def _shortest_runs(self) -> tuple[ShortestRun | None, ...]:
+        from .queries.shortest_runs import ShortestRunFinder
+
+        seconds = self.options.shortest_runs + _FOR_RUNS * self.search.figures.seconds
+        return ShortestRunFinder(self.compiled, self.search).runs(Deadline(seconds))
 
     def _result(self, reason: SearchEnd) -> CheckResult:
         verdicts, checkpoint = self.judge.verdicts, self.options.checkpoint

@@ -1,24 +1,21 @@
 """Compiled code departs from Python in two ways: it copies what it stores, and converts it.
 
-`may_differ` says by the types alone if a spec could notice. `cause_of` finds the store that did.
+The compiler lists the stores for which that may matter, and `store_that_ran` says if an engine has
+met one. `cause_of` finds the store behind a difference.
 """
 
 from __future__ import annotations
 
 import sys
-from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
-from ....language.declare.computed import parts_of
-from ....language.declare.members import assigned
+from ....language.evaluation.traps import UNSAFE
 from ....language.instance import Instance
-from ....language.ir import types
-from ....language.ir.unions import is_mixed
-from ....language.schema.shape import computed_attributes
 from ....language.values.labels import Label
 from ....support.files import from_here
+from ...result import CheckResult
 
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
     from ....language.cpython.machine import SpecMachine
@@ -26,65 +23,23 @@ if TYPE_CHECKING:  # A check that holds may never need the plain engine.
 
 
 def may_differ(instance: Instance) -> list[str]:
-    """The variables in which a store may share a mutable object, or change its class.
+    """The variables with a store that may share a mutable object, or change its class."""
+    unsafe = instance.shape.unsafe if instance.shape else ()
+    names = dict.fromkeys(one.variable for one in unsafe)
+    own = [one.name for one in instance.ir.variables if one.name in names]
+    return list(dict.fromkeys([*own, *names]))
 
-    That takes a place for one of Python's own collections or mutable records: inside a variable,
-    or a variable itself that some code assigns, or that is an abstract spec's.
+
+def store_that_ran(instance: Instance, result: CheckResult) -> str:
+    """The unsafe store that has ended a check of a watched instance; empty if none has.
+
+    The stores of an abstract spec are not watched: they count if its refinement was checked.
     """
-    if instance.shape is None:
-        return []
-    kinds = {one.name: one.type for one in instance.ir.variables}
-    found = {name for name, kind in kinds.items() if any(map(_is_object, _inner(kind)))}
-    if whole := {name for name, kind in kinds.items() if _is_object(kind)} - found:
-        from ....language.cpython.reachable_code import ReachableCode
-
-        reach = ReachableCode(instance.shape.spec, ())
-        stored = {name for code in reach.codes() for name in assigned(code)}
-        starts = [one.initial for one in instance.shape.variables.values()]
-        counts = Counter(id(part) for part in parts_of(starts))
-        stored |= {name for name in whole if counts[id(instance.shape.variables[name].initial)] > 1}
-        stored |= {one.name for one in computed_attributes(instance.shape.spec)}
-        found |= whole if {"setattr", "__dict__", "vars"} & reach.names else whole & stored
-    abstract = (
-        f"{one.abstract.name}.{variable.name}"
-        for one in instance.ir.refinements
-        for variable in one.abstract.variables
-        if _is_object(variable.type) or any(map(_is_object, _inner(variable.type)))
-    )
-    return [*(name for name in kinds if name in found), *abstract]
-
-
-def _is_object(kind: types.Type) -> bool:
-    """True for a type whose values may be, or hold, a collection or mutable record of Python's."""
-    match kind:
-        case types.OptionType(inner):
-            return _is_object(inner)
-        case types.UnionType(variants):
-            return is_mixed(kind) or any(map(_is_object, variants))
-        case types.DictType():
-            return True
-        case types.RecordType(name, fields, spelled):
-            python = spelled or name == "tuple"
-            mutable = spelled in ("mutable", "TypedDict")
-            return mutable or bool(python and any(_is_object(f) for _, f in fields))
-        case types.SetType(spelled=spelled) | types.SeqType(spelled=spelled):
-            return bool(spelled)
-    return False
-
-
-def _inner(kind: types.Type) -> Iterator[types.Type]:
-    """The types of the places inside a value that can be shared. Keys and set elements cannot."""
-    match kind:
-        case types.OptionType(inner):
-            yield from _inner(inner)
-        case types.UnionType(variants):
-            yield from (part for one in variants for part in _inner(one))
-        case types.DictType(value=inner):
-            yield inner
-        case types.SeqType(inner, spelled=spelled) if spelled:
-            yield inner
-        case types.RecordType(_, fields) if _is_object(kind):
-            yield from (one for _, one in fields)
+    for violation in result.violations:
+        if UNSAFE in violation.message:
+            return violation.message.partition(UNSAFE)[2]
+    unsafe = instance.shape.unsafe if instance.shape else ()
+    return next((str(one) for one in unsafe if one.refinement in result.properties), "")
 
 
 def cause_of(

@@ -13,7 +13,7 @@ from ....support.errors import UsageError
 from ....support.limits import Limit
 from ....support.processes import BackgroundTask, ProcessDied
 from ....traces.trace import Trace, stored
-from ...result import CheckResult, SecondOpinion, Verdict
+from ...result import CheckResult, SecondOpinion, ShortestRun, Verdict
 from .aliasing import may_differ
 
 if TYPE_CHECKING:
@@ -94,7 +94,26 @@ class BackgroundCrossCheck:
         """Compare along the runs of some traces."""
         return self._awaited(self._begun(lambda one: one.followed(traces, max(self._seconds, 1))))
 
+    def beyond(self, trace: Trace) -> SecondOpinion:
+        """Compare along the run of a trace, and search on from its end."""
+        return self._awaited(self._begun(lambda one: one.continued(trace, self._seconds)))
+
+    def _with_runs(self, found: SecondOpinion, runs: Sequence[ShortestRun | None]) -> SecondOpinion:
+        """Add the comparison along the runs that are longer than the levels of an opinion."""
+        known = [one for one in runs if one]
+        deep = [one for one in known if len(one.states) > found.depth]
+        more = SecondOpinion()
+        if deep:
+            more = self._awaited(self._begun(lambda one: one.retraced(deep, max(self._seconds, 1))))
+        followed = len(known) - len(deep) + more.shortest_runs
+        found = replace(found, difference=more.difference, obstacle=more.obstacle)
+        return replace(found, failed=more.failed, shortest_runs=followed, branches=len(runs))
+
     def _of_result(self, found: SecondOpinion, result: CheckResult) -> SecondOpinion:
+        if result.shortest_runs and not (found.whole or found.failed or found.obstacle):
+            found = self._with_runs(found, result.shortest_runs)
+            if found.difference:
+                return found
         exact = result.engine == "explore" and result.verdict is Verdict.HOLDS
         if exact and found.failed:
             return replace(found, difference="a claim fails under CPython, and not in the search")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import random
 import time
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -24,7 +25,7 @@ from ....language.values.labels import Label, Trap, Trapped
 from ....support.limits import LimitReached
 from ....traces.formatting import show_briefly, step_text
 from ....traces.trace import Trace
-from ...result import SecondOpinion
+from ...result import SecondOpinion, ShortestRun
 from .aliasing import cause_of
 from .compiled import MemoizedEvaluator, Numbers
 from .steps import (
@@ -66,6 +67,16 @@ class CompilerCrossCheck:
         """Compare level by level for some processor time. When it runs short, take random runs."""
         return self._opinion(partial(self._search, time.thread_time(), seconds))
 
+    def continued(self, trace: Trace, seconds: float) -> SecondOpinion:
+        """Compare along the run of a trace, and then level by level from its end."""
+        end = time.thread_time() + max(seconds, 1)
+
+        def work() -> None:
+            after = self._follow(trace, end)
+            self._search(time.thread_time(), seconds, after)
+
+        return replace(self._opinion(work), whole=False)
+
     def walked(self, steps: int) -> SecondOpinion:
         """Compare along random runs, for a number of steps."""
         left = iter(range(steps, 0, -1))
@@ -75,6 +86,28 @@ class CompilerCrossCheck:
         """Compare along the runs of some traces of the compiled spec, for some processor time."""
         end = time.thread_time() + seconds
         return self._opinion(lambda: list(map(partial(self._follow, end=end), traces)))
+
+    def retraced(self, runs: Sequence[ShortestRun], seconds: float) -> SecondOpinion:
+        """Compare the actions that some runs take, for some processor time."""
+        end = time.thread_time() + seconds
+        done: list[ShortestRun] = []
+
+        def work() -> None:
+            starts, after = self._starts(), dict[tuple[Snapshot, str], list[StatePair]]()
+            for run in runs:
+                visits = starts
+                for state, action in zip(run.states, run.actions, strict=True):
+                    if time.thread_time() > end:
+                        return
+                    numbers = self._compiled.numbered(state)
+                    here = {(one.snapshot, action): one for one in visits if one.state == numbers}
+                    after |= {
+                        k: self._expand(one, action) for k, one in here.items() if k not in after
+                    }
+                    visits = [one for key in here for one in after[key]]
+                done.append(run)
+
+        return replace(self._opinion(work), shortest_runs=len(done))
 
     def _opinion(self, work: Callable[[], object]) -> SecondOpinion:
         difference = obstacle = ""
@@ -104,8 +137,8 @@ class CompilerCrossCheck:
         allowed = filter(self._judge, self._comparer.starts())
         return list({one.snapshot: one for one in allowed}.values())
 
-    def _search(self, begun: float, seconds: float) -> None:
-        level = starts = self._starts()
+    def _search(self, begun: float, seconds: float, given: list[StatePair] | None = None) -> None:
+        level = starts = self._starts() if given is None else given
         while not (self._failed or self._comparer.ended):
             if not level:
                 self._whole = True
@@ -130,8 +163,8 @@ class CompilerCrossCheck:
                     by_action.setdefault(one.label.action, []).append(one)
             options, length = list(by_action.values()), length + 1
 
-    def _follow(self, trace: Trace, end: float) -> None:
-        """A lasso is followed twice around its loop."""
+    def _follow(self, trace: Trace, end: float) -> list[StatePair]:
+        """Return the states one step after a trace. A lasso is followed twice around its loop."""
         again = trace.states[(trace.loop or 0) + 1 :] * trace.is_lasso
         visits = self._starts()
         for state in map(self._compiled.numbered, trace.states + again):
@@ -139,11 +172,12 @@ class CompilerCrossCheck:
                 raise CrossCheckUnavailable("there was no time for all of the counterexample")
             here = {one.snapshot: one for one in visits if one.state == state}
             visits = [one for visit in here.values() for one in self._expand(visit)]
+        return visits
 
-    def _expand(self, visit: StatePair, *, new: bool = False) -> list[StatePair]:
+    def _expand(self, visit: StatePair, only: str = "", *, new: bool = False) -> list[StatePair]:
         """Compare the steps out of a state. Return those inside the constraint, or the new ones."""
         self._at, found = visit, []
-        for one in self._comparer.successors(visit):
+        for one in self._comparer.successors(visit, only):
             self._at, seen = one, one.snapshot in self._allowed
             if self._fair and one.state == visit.state and one.snapshot != visit.snapshot:
                 what = (

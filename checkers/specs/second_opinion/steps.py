@@ -76,12 +76,12 @@ class StepCrossChecker:
         ]
         return self._matched(own, theirs, None, _START, self.machine.initial_states)
 
-    def successors(self, visit: StatePair) -> list[StatePair]:
-        """The states after each step."""
+    def successors(self, visit: StatePair, only: str = "") -> list[StatePair]:
+        """The states after each step, or `only` after those of one action."""
         found, machine = [], self.machine
-        for name, rule in machine.rules.actions.items():
+        for name in [only] if only else machine.rules.actions:
             cuts: list[PrunedStep] = []
-            steps = machine.steps(visit.snapshot, [rule], cuts)
+            steps = machine.steps(visit.snapshot, [machine.rules.actions[name]], cuts)
             is_compiled = name in self._actions
             theirs, cut = (
                 self.compiled.successors(name, visit.state) if is_compiled else ([], False)

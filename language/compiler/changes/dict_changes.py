@@ -96,8 +96,10 @@ def updated(
         body.unit[AliasTable].facts[local.name] = frozenset()
     template = f"for _key, _value in O.items(): D[_key] {sign}= _value"
     loop = written(template, node, D=receiver, O=symbols.named(body, local, node))
+    doubling = list(body.unit[sharing.CopyingAssignments].doubling)
     out += body.block([loop], None)[0]
-    if symbols.in_state(body, receiver):
+    if symbols.in_state(body, receiver):  # One store of all items stands for those of the loop.
+        body.unit[sharing.CopyingAssignments].doubling = doubling
         at = (*symbols.position(body, receiver), RESIZES)
         sharing.note_store(body, at, whole.type, other, node)
     return out, None

@@ -140,6 +140,8 @@ def assign(body: Builder, where: nodes.Path, value: nodes.Expr, node: ast.expr) 
     at = changed(body, where, node, in_place=bool(where.steps))
     if not stays:
         sharing.note_store(body, at, where.type, value, node)
+    else:
+        class_uses.note_classes(body, at, where.type, value, node)
     return nodes.Assign(where, stored, body.span(node))
 
 
@@ -149,8 +151,9 @@ def changed(body: Builder, where: nodes.Path, node: ast.AST, *, in_place: bool) 
     forget_variable(body, where.var)
     body.narrowed.update(kept)
     at = body.unit[AliasTable].writing
-    if at[:1] != (where.var,):
+    if unsure := at[:1] != (where.var,):
         at = (where.var, RESIZES) if in_place else (where.var,)
+    sharing.note_changed(body, where, at, unsure=unsure and in_place)
     body.unit[AliasTable].changes.append((at, (*body.site, body.span(node))))
     shallow = at is body.unit[AliasTable].writing and len(at) == len(where.steps) + 2
     aliases.note_change(body.unit, at, body.span(node), shallow=shallow)

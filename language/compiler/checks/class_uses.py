@@ -18,6 +18,7 @@ from ...ir.types import DictType, MapType, SeqType, SetType, Type, is_mutable, p
 from ...ir.unions import is_tagged
 from ...ir.walk import inner_types
 from ...schema.hashability import ADVICE, freezes
+from ...schema.shape import UnsafeStore
 from ...schema.tables import SpecFeature
 from ...syntax.scopes import parents_in
 from ..analysis import class_flow
@@ -26,6 +27,7 @@ from ..analysis.class_flow import (
     EACH,
     EITHER_SET,
     KEY,
+    OWN,
     SCALARS,
     BoxedClass,
     ClassFlowAnalysis,
@@ -55,6 +57,8 @@ class CollectionUses:
         self.boxes_mutable: SourceSpan | None = None
         # Hashes a whole tuple that may hold a collection.
         self.hashes_tagged: SourceSpan | None = None
+        # The stores of a value whose class is not the declared one.
+        self.recast: list[UnsafeStore] = []
 
 
 def judge(unit: CompileUnit, root: object) -> None:
@@ -273,11 +277,11 @@ def stored(body: Builder, value: Expr, node: ast.AST) -> None:
 
 def recast(body: Builder, at: Position, kind: Type, value: Expr, node: ast.AST) -> None:
     """Note a store in a variable. Only an annotation asks for a copy of another class."""
-    if not _has(kind, (SeqType, SetType)):
-        return
+    note_classes(body, at, kind, value, node)
     name, in_place = str(at[0]), at[-1] in (GROWS, RESIZES)
-    inferred = name in body.shape.unannotated
-    if inferred and _has_range(body, name, node):
+    if not _has(kind, (SeqType, SetType)) or name not in body.shape.unannotated:
+        return
+    if _has_range(body, name, node):
         message = f"{name} would hold a list in place of a range, which Python tells apart"
         body.fail(Code.TYPE, message, node, f"write `list(range(...))` wherever {name} is set")
 
@@ -285,18 +289,53 @@ def recast(body: Builder, at: Position, kind: Type, value: Expr, node: ast.AST) 
         new = frozenset(one for one in flow.of(value) if one[0] or not in_place)
         for one, other in _meeting(class_flow.declared(kind), new):
             if one != other and any({one, other} <= group for group in _CONVERTIBLE):
-                if not inferred:
-                    line = body.span(node).line
-                    told = [f"line {line} stores a {other} as a {one}"] * (one in _SEQUENCES)
-                    body.shape.converted.update(told)
-                    continue
                 message = f"this puts a {other} where {name} holds a {one}"
                 advice = f"write `{one}(...)`, or give {name} a {other} from the start"
                 body.fail(Code.TYPE, message, node, advice)
 
-    plain = not in_place and any(one in _SEQUENCES for _, one in class_flow.declared(kind))
-    if inferred or plain:
-        body.unit[CollectionUses].checks.append(use)
+    body.unit[CollectionUses].checks.append(use)
+
+
+def note_classes(body: Builder, at: Position, kind: Type, value: Expr, node: ast.AST) -> None:
+    """Note a store whose value may have another class than its place declares."""
+    declared, name = class_flow.declared(kind), str(at[0])
+    if body.unit.dead or not (has_python_classes(declared) and keeps_objects(body, name)):
+        return
+    ranges = {((), "range")} if isinstance(node, ast.expr) and is_range(body, node) else set()
+
+    def use(flow: ClassFlowAnalysis) -> None:
+        new = (one for one in flow.of(value) | ranges if one[0] or at[-1] not in (GROWS, RESIZES))
+        for wanted, given in conversions(declared, frozenset(new)):
+            span, what = body.span(node), f"stores a {given} as a {wanted}"
+            advice = f"store a {wanted}, or declare a {given} in {name}"
+            body.unit[CollectionUses].recast.append(UnsafeStore(name, span, what, advice))
+            body.shape.converted.add(f"line {span.line} {what}")
+
+    body.unit[CollectionUses].checks.append(use)
+
+
+def has_python_classes(declared: Facts) -> bool:
+    """True if a place keeps the object that it is given. `Set`, `Seq` and `Map` take a copy."""
+    return bool(class_flow.outermost(declared) - {OWN})
+
+
+def keeps_objects(body: Builder, variable: str) -> bool:
+    """The same for a variable, and so for the places inside it."""
+    return has_python_classes(class_flow.declared(body.shape.variables[variable].type))
+
+
+def conversions(declared: Facts, given: Facts) -> Iterator[tuple[str, str]]:
+    """The declared class and the given one, for each part of a value where they differ."""
+    for at, cls in sorted(given, key=str):
+        along = [(here, _spelling(one)) for here, one in declared if len(here) <= len(at)]
+        along = [(here, one) for here, one in along if all(map(class_flow.meets, here, at))]
+        wanted = {one for here, one in along if len(here) == len(at)}
+        names, name = {one for _, one in wanted}, _spelling(cls)[1]
+        names |= {"set"} if (False, "frozenset") in wanted else set()  # see `EITHER_SET`
+        names |= {"dict"} if "TypedDict" in names else {"TypedDict"} if "dict" in names else set()
+        copied = name == OWN or any(one == OWN for _, (_, one) in along)
+        if names and name not in names and not copied:
+            yield min(one for _, one in wanted), name
 
 
 def _has_range(body: Builder, name: str, stored: ast.AST) -> bool:

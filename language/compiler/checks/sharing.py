@@ -13,12 +13,14 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
 from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Expr, Key, Local, Op, Path, SourceSpan, Var
 from ...ir.types import (
     DictType,
     MapType,
+    NodeType,
     OptionType,
     RecordType,
     SeqType,
@@ -29,6 +31,7 @@ from ...ir.types import (
     per_object,
 )
 from ...ir.walk import bare
+from ...schema.hashability import freezes
 from ...syntax.scopes import parents_in
 from ..analysis import aliases, loop_elements
 from ..core.alias_facts import (
@@ -60,6 +63,20 @@ Forms = frozenset[str]
 _ELSEWHERE: Position = (UNKNOWN,)  # a constant, or another key of a place that is listed
 
 
+class StoreSite(NamedTuple):
+    """A store of objects of some forms. `kinds` are the types of its place and of its value.
+
+    `text` is the value as it is written, if that is known. `foreign`: a constant may hold them.
+    """
+
+    variable: str
+    span: SourceSpan
+    forms: Forms
+    kinds: tuple[Type, ...]
+    text: str
+    foreign: bool
+
+
 class CopyingAssignments:
     """The stores of one round that have copied an object."""
 
@@ -70,6 +87,10 @@ class CopyingAssignments:
         self.homes: dict[CopiedObjects, dict[Position, int]] = {}
         # The new and old forms of the values that were rebuilt.
         self.conversions: set[tuple[Forms, Forms]] = set()
+        # The stores that gave the objects of a token a further place.
+        self.doubling: list[tuple[CopiedObjects, StoreSite]] = []
+        # The types of the objects in the state that are changed in place.
+        self.changed: list[Type] = []
 
 
 class ClassesOfConstants:
@@ -153,6 +174,19 @@ def _kinds_at(body: Builder, at: Position) -> list[Type]:
     return kinds
 
 
+def kinds_along(body: Builder, at: Position) -> list[Type]:
+    """The types of the objects on the way to a position, and at it."""
+    return [kind for end in range(len(at)) for kind in _kinds_at(body, at[: end + 1])]
+
+
+def note_changed(body: Builder, where: Path, at: Position, *, unsure: bool) -> None:
+    """Record the types that a store changes in place. If `unsure`, `at` may be too short."""
+    keys = [one.key if isinstance(one, Key) and one.record else None for one in where.steps]
+    path = (where.var, *(str(getattr(key, "value", ITEM)) for key in keys))
+    inside = kinds_along(body, path if unsure else path[:-1])
+    body.unit[CopyingAssignments].changed += [*kinds_along(body, at[:-1]), *inside]
+
+
 def forms_changed(body: Builder, at: Position) -> Forms:
     """The forms of the object that a change at a position is made in."""
     kinds = _kinds_at(body, at[:-1]) if len(at) > 1 else []
@@ -191,6 +225,22 @@ def _is_one_object(unit: CompileUnit, roots: Facts, forms: Forms) -> bool:
     return all(kind and own_forms(kind) & forms for kind in kinds)
 
 
+def _is_library(unit: CompileUnit, value: Expr | None) -> bool:
+    """True for a set of nodes, or a declared `Set`, `Seq` or `Map`: CPython copies it too."""
+    if value is None or aliases.mark_of(unit, value) is not None:
+        return False
+    value = bare(value)
+    frozen = isinstance(value, Apply) and value.op is Op.FIELD and freezes(value.args[0].type)
+    declared = frozen or isinstance(path_of(value)[0], Var) or _is_nodes(value)
+    collection = isinstance(value.type, SetType | SeqType | MapType)
+    return declared and collection and not getattr(value.type, "spelled", "")
+
+
+def _is_nodes(value: Expr) -> bool:
+    is_domain = isinstance(value, Apply) and value.op is Op.DOMAIN
+    return is_domain and isinstance(getattr(value.type, "element", None), NodeType)
+
+
 class _StateWrite:
     """One store into the state. `old` is the place whose contents it replaces, if that is sure."""
 
@@ -200,6 +250,8 @@ class _StateWrite:
         self.before = dict(body.unit[AliasTable].places)
         self.parts = 0
         self.stored: Expr | None = None
+        self.kinds: tuple[Type, ...] = ()
+        self.text = ""
 
     def value(self, at: Position, kind: Type, value: Expr) -> None:
         unit, self.stored = self.unit, None
@@ -245,6 +297,7 @@ class _StateWrite:
             for place in [place for place in places if place[0] == root] or [(root,)]
         }
         table, stores = unit[AliasTable], unit[CopyingAssignments]
+        earlier = dict(table.places)
         for token in _tokens(unit, forms):
             if token in roots or _overlap(table.places[token], sources):
                 moved = here == self.old and here in sources and token in self.before
@@ -265,6 +318,11 @@ class _StateWrite:
             turn.note_store(token, at, self.stored)
         _give(unit, token, roots - {UNKNOWN})
         table.places[token] = table.places.get(token, frozenset()) | sources | {here}
+        site = StoreSite(str(at[0]), self.site[-1], forms, self.kinds, self.text, UNKNOWN in roots)
+        harmless = unit.dead or _is_library(unit, self.stored)
+        for one, homes in () if harmless else table.places.items():
+            held = one == token or one in roots or homes != earlier.get(one)
+            stores.doubling += [(one, site)] * (held and len(homes) > 1)
         for local in map(local_of, roots):
             kind = unit.types.get(local)
             if local in table.facts and kind and own_forms(kind) & forms:
@@ -308,6 +366,9 @@ def note_store(body: Builder, at: Position, kind: Type, value: Expr, node: ast.A
         return
     unit, in_place = body.unit, at[-1] in (GROWS, RESIZES)
     store = _StateWrite(body, node, () if in_place or ITEM in at else at)
+    store.kinds = kind, value.type
+    if isinstance(node, ast.expr) and not in_place and unit.translated.get(node) is not None:
+        store.text = body.in_source(ast.unparse(node)) if _is_read(node) else ""
     for token in _tokens(unit, forms_in(kind)) if store.old else ():
         if gone := {one for one in unit[AliasTable].places[token] if _is_within(one, store.old)}:
             unit[AliasTable].places[token] -= gone
@@ -318,12 +379,17 @@ def note_store(body: Builder, at: Position, kind: Type, value: Expr, node: ast.A
         store.value(at[:-1] if in_place else at, kind, value)
 
 
+def _is_read(node: ast.expr) -> bool:
+    return not isinstance(getattr(node, "ctx", None), ast.Store)
+
+
 def note_chained(body: Builder, places: list[Position], node: ast.AST) -> None:
     """Record `self.a = self.b = []`, where the display is translated once for each target."""
     store = _StateWrite(body, node, ())
     for at in places if len(places) > 1 else ():
         if in_variable(at):
             for kind in _kinds_at(body, at):
+                store.kinds = (kind,)
                 store.objects(at, forms_in(kind, declared=True), frozenset({UNKNOWN}))
 
 

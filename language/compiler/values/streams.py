@@ -93,7 +93,8 @@ def listed(body: Builder, node: ast.expr, expected: Type | None = None) -> Expr:
     match made:
         case (Binder(name, _, source, None),), Local(name=same) if name == same:
             _, origin = body.unit[CollectionOrigins].known.get(id(made.value), (None, None))
-            if isinstance(source.type, SeqType) and not isinstance(origin, str):  # as of `tuple(x)`
+            is_copy = isinstance(origin, str) or aliases.mark_of(body.unit, made.value) is not None
+            if isinstance(source.type, SeqType) and not is_copy:  # as of `tuple(x)` or `x.copy()`
                 return source
             if isinstance(source.type, BagType) and not isinstance(node, ast.ListComp):
                 advice = "its distinct elements are `Set(...)`"

@@ -8,9 +8,11 @@ from pathlib import Path
 
 import pytest
 
+from quorate.checkers.result import SecondOpinion
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.second_opinion import comparison
 from quorate.checkers.specs.second_opinion.background import BackgroundCrossCheck
+from quorate.cli.running import instances, second_opinion
 from quorate.language import instantiate
 from quorate.language.cpython.views import ObjectViewFactory
 from quorate.language.cpython_fallback import under_cpython
@@ -146,7 +148,7 @@ step go(): require(self.n < {}); self.n += 1
 @refines(Same)
 def same(self): return Same(xs=[0] if self.n == 1 else [0, 0] if self.n else [], ys=[0] if self.n else [])"""
     harmless = check(body.format(1), "--confirm", "none", before=abstract)
-    assert (harmless.status, "another class: Same.xs, Same.ys" in harmless.out) == (0, True)
+    assert (harmless.status, "another class: Same.ys" in harmless.out) == (0, True)
     found = check(body.format(2), "--json", "-", before=abstract).json
     assert "in Same, after go" in found["second_opinion"]["difference"]
     assert [one["length"] for one in found["violations"]] == [3]
@@ -190,13 +192,18 @@ def test_a_command_that_needs_compiled_code_refuses_where_it_differs(
 def test_a_search_of_one_size_is_no_proof(check):
     body = """x: set[Node] = set()
 y: set[Node] = set()
-step snap(a: Node, b: Node): require({}); self.y = self.x
+step snap(a: Node, b: Node):
+    if {}: self.y = self.x
 step put(a: Node): self.x.add(a)
 claim: all(one in self.x for one in self.y)"""
     ran = check(body.format("True"), "--engine", "prove")
     assert (ran.status, "nothing is proved" in ran.out) == (3, True)
     with_three = "any(c != a and c != b for c in self.nodes) and a != b"
-    assert "may share in other sizes" in check(body.format(with_three), "--engine", "prove").out
+    for guard in (with_three, "len(self.nodes) > 2"):
+        ran = check(body.format(guard), "--engine", "prove")
+        assert (ran.status, "one object in y" in " ".join(ran.out.split())) == (3, True)
+    ran = check(body.format("a in self.y and a not in self.x"), "--engine", "prove")
+    assert (ran.status, "doubt" in ran.out) == (0, False)
 
 
 def test_values_without_a_form_in_traces_are_compared_and_shown(check, quorate):
@@ -315,8 +322,8 @@ def test_a_sequence_from_a_set_keeps_its_hash_when_it_grows(check):
 
 
 def test_initial_values_that_share_an_object_are_a_doubt(check):
-    body = "a: list[int] = []\nb: list[int] = a\nclaim: self.a == self.b"
-    assert "another class: a, b" in check(body, "--confirm", "none").out
+    body = "a: list[int] = []\nb: list[int] = a\nstep go(): self.a.clear()\nclaim: self.a == self.b"
+    assert "another class: b" in check(body, "--confirm", "none").out
 
 
 @pytest.mark.parametrize("engine", ["explore", "python"])
@@ -382,3 +389,95 @@ def still(self): return Still(**{"n": self.n})"""
 def test_a_keyword_of_another_function_is_not_compiled(check, call):
     ran = check(f"xs: list[int] = [1]\nn: int = 0\nstep go(): self.n = {call}", "--confirm", "none")
     assert (ran.status, "TypeError" in ran.out) == (2, True)
+
+
+LATE = """
+left: int = 6
+busy: dict[Node, bool] = each(False)
+a: list[int] = []
+b: list[int] = []
+step work(n: Node): self.busy[n] = not self.busy[n]
+step wait(): require(self.left > 0); self.left -= 1
+step put(): require(self.left < 0 and not self.a); self.a.append(1)
+step snap(): require(self.left == 0); self.left = -1; self.b = {}
+claim: not self.b
+"""
+BRIEFLY = "--confirm", "1e-9"
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        (),
+        ("--symmetry", "--partial-order"),
+        ("--engine", "bmc"),
+        ("--engine", "induction"),
+        ("--engine", "stateful", "--seeds", 2),
+        ("--engine", "simulate"),
+    ],
+    ids=lambda words: " ".join(map(str, words)),
+)
+def test_python_decides_if_a_sharing_store_runs_beyond_the_second_opinion(check, words):
+    ran = check(LATE.format("self.a"), *BRIEFLY, *words)
+    assert (ran.status, "claim after 8 steps" in ran.out) == (1, True)
+    for told in (ran.out, ran.err):
+        told = " ".join(told.split())
+        assert "jobs.py:23 may leave one object in b" in told
+        assert "`list(self.a)`" in told
+
+
+def test_a_limit_after_a_sharing_store_is_inconclusive(check):
+    assert check(LATE.format("self.a"), *BRIEFLY, "--max-depth", 7).status == 3
+
+
+def test_a_search_that_is_resumed_still_watches_its_stores(check):
+    body = LATE.format("self.a")
+    assert check(body, *BRIEFLY, "--max-depth", 3, "--checkpoint", "saved").status == 3
+    assert check(body, *BRIEFLY, "--resume", "saved").status == 1
+
+
+@pytest.mark.parametrize("stored", ["list(self.a)", "self.a; require(self.b)"])
+def test_there_is_no_doubt_if_no_sharing_store_has_run(check, stored):
+    ran = check(LATE.format(stored), *BRIEFLY, "--json", "-")
+    assert (ran.status, ran.json["engine"]) == (0, "explore")
+    assert ran.json["second_opinion"]["unconfirmed"] == []
+
+
+def test_a_small_instance_keeps_its_engine_if_sharing_makes_no_difference(check):
+    body = LATE.format("self.a").replace("self.left < 0 and", "self.left > 0 and")
+    found = check(body.replace("not self.b\n", "len(self.b) < 2\n"), "--json", "-").json
+    assert (found["verdict"], found["engine"]) == ("holds", "explore")
+
+
+def test_other_commands_look_beyond_a_late_store(check, quorate, monkeypatch):
+    check(LATE.format("self.a"), "--confirm", "none")
+    monkeypatch.setattr(comparison.CompilerCrossCheck, "searched", lambda *_: SecondOpinion())
+    ran = quorate("export", "jobs.py", "--to", "tla", "--out", "tla", "--set", "nodes=2")
+    assert (ran.status, "leaves one object in a and b" in ran.err) == (2, True)
+
+
+@pytest.mark.parametrize("words", [(), ("--symmetry",)], ids=["plain", "symmetry"])
+def test_the_shortest_run_to_each_branch_is_followed(check, monkeypatch, words):
+    body = """
+    left: int = 9
+    busy: dict[Node, bool] = each(False)
+    step work(n: Node): self.busy[n] = not self.busy[n]
+    @action
+    def wait(self, n: Node):
+        require(self.left > 0 and self.busy[n])
+        if self.left == 1: self.left = LAST
+        else: self.left -= 1
+    claim: self.left >= 0
+    """
+    monkeypatch.setattr(comparison.CompilerCrossCheck, "searched", lambda *_: SecondOpinion(1))
+    words = *words, "--confirm", 60, "--json", "-"
+    found = check(body, *words, before="LAST = 0").json["second_opinion"]
+    assert (found["shortest_runs"], found["branches"], found["difference"]) == (4, 4, "")
+
+    def with_other_constant(model, *given, **options):
+        monkeypatch.setattr(sys.modules[model.spec.__module__], "LAST", -1)
+        return instances.under_python(model, *given, **options)
+
+    monkeypatch.setattr(second_opinion, "under_python", with_other_constant)
+    found = check(body, *words, before="LAST = 0").json
+    assert "left is -1 under CPython" in found["second_opinion"]["difference"]

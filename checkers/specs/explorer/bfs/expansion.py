@@ -38,7 +38,7 @@ class StateExpander:
     """Takes all steps of compiled code out of states. `trapped`: one of them had no next state.
 
     `left_out` counts the steps that each bound of the model has left out so far.
-    `cuts` has the same for each state of the last call.
+    `cuts` has the same for each state of the last call, and then the counts of the branches.
     """
 
     def __init__(self, native: NativeSpec) -> None:

@@ -178,6 +178,8 @@ class BreadthFirstSearch:
         self.findings: list[SearchHit] = []
         self.witnesses: dict[int, SearchHit] = {}
         self.step_witnesses: dict[int, SearchHit] = {}
+        # By counter of `expand`: so many first states are known not to count in it.
+        self.uncounted: dict[int, int] = {}
         self._progress = progress
         self._faster = faster
         self._checkpoint = checkpoint
@@ -253,6 +255,9 @@ class BreadthFirstSearch:
             outcome = self.space.advance(self._quantum, self._levels_left(), self.limits.max_states)
         finally:
             self.figures.depth = len(self.space.levels)
+        if self.figures.depth < _DEEP:
+            expanded, counts = sum(self.space.levels[:-1]), self.space.counters().coverage
+            self.uncounted |= {number: expanded for number, one in enumerate(counts) if not one}
         if outcome in (ExpandStatus.DONE, ExpandStatus.LEVEL):
             # Where no state was found, no level has begun: steps lead to states that were known.
             self._gather_findings(self.figures.depth + int(outcome is ExpandStatus.DONE))

@@ -6,7 +6,8 @@ between calls, so any number of threads may call them at once):
     expand(state*, out*, limit, coverage*, trap*) -> successors written in canonical order, or -1
         where `limit` is too small; a trap ends it and its number is in *trap. `coverage` has the
         `counters` of the spec, to which the steps by each action are added, and behind these the
-        steps that each bound of the model left out. With `LOGGED` in the limit, a log follows them
+        steps that each bound of the model left out, and the runs of each arm of an `If`. With
+        `LOGGED` in the limit, a log follows them
     expand_by_<i>: the same for the actions of `subsets[i]`
     expand_only_<i>: the same for action i, if an always-possible property may take it
     conditions_<i>(state*, trap*) -> the marks of a state for batch i (`lowering/claims.py`)
@@ -50,6 +51,7 @@ from ..lowering import marks
 from ..lowering.context import TrapTable
 from ..lowering.functions import SpecFunctionEmitter, excuses, state_properties, step_properties
 from ..lowering.llvm_builder import LlvmModule
+from ..lowering.statements import conditionals
 from ..states.codec import StateCodec
 from ..states.layout import StateLayout
 from .background import SubprocessCall
@@ -95,11 +97,16 @@ class NativeSpec:
         """The bounds of the model, in the order of their counters."""
         return bounds(self.spec)
 
+    @functools.cached_property
+    def branches(self) -> tuple[str, ...]:
+        """The action of each arm of an `If`, in the order of their counters."""
+        return tuple(name for name, _ in conditionals(self.spec) for _ in range(2))
+
     @property
     def counters(self) -> int:
-        """The words that `expand` counts in: for actions, for bounds, then marks; at least one."""
+        """The words that `expand` counts in: for actions, bounds, branches, marks; at least one."""
         marked = marks.WORDS * marks.starts(self.spec)[-1] if self.source.marked else 0
-        return max(1, len(self.spec.actions) + len(self.bounds) + marked)
+        return max(1, len(self.spec.actions) + len(self.bounds) + len(self.branches) + marked)
 
     @property
     def layout(self) -> StateCodec:

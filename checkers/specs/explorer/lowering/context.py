@@ -60,8 +60,9 @@ class LoweringContext:
     `variables` and `after` locate the state variables. A local is a value (parameter, bound
     variable) or a location (`Bind` and `Choose` targets, which change). `on_trap` is the block that
     handles the trap numbered in `trap_slot`. `left_out` has a counter for each bound of the model,
-    if they are counted. With `goes_on`, a step that traps is skipped and later steps are still
-    taken. A trap that may only be a lack of room goes to `on_overflow` instead, if there is one.
+    if they are counted, and `arms` the first of two for each `If` of an action, by its `id`. With
+    `goes_on`, a step that traps is skipped and later steps are still taken. A trap that may only be
+    a lack of room goes to `on_overflow` instead, if there is one.
     """
 
     fn: LlvmFunction
@@ -73,6 +74,7 @@ class LoweringContext:
     after: dict[str, MemoryLocation] = field(default_factory=dict)
     locals: dict[str, LlvmValue | MemoryLocation] = field(default_factory=dict)
     left_out: Mapping[str, Pointer] = field(default_factory=dict)
+    arms: Mapping[int, Pointer] = field(default_factory=dict)
     on_cut: Callable[[str], None] = lambda _: None  # writes code for a step that a bound ends
     goes_on: bool = False
     on_overflow: str = ""

@@ -24,6 +24,7 @@ from .....language.ir.nodes import (
     Action,
     Apply,
     Expr,
+    If,
     Op,
     Parameter,
     Property,
@@ -67,7 +68,7 @@ from .llvm_builder import LlvmFunction, LlvmModule, Pointer, Word, signed
 from .masks import SetFilterMaskBuilder
 from .restriction import variants
 from .safety import cannot_trap
-from .statements import LlvmStateSlots, StatementEmitter, write_guard
+from .statements import LlvmStateSlots, StatementEmitter, conditionals, write_guard
 from .symmetry import SymmetryEmitter
 
 STOPPED = -1
@@ -107,11 +108,13 @@ class SpecFunctionEmitter:
     """True if a trap skips only its own step, unless more room might have avoided it."""
     tables: SetFilterMaskBuilder = field(init=False)
     bounds: tuple[str, ...] = field(init=False)
+    ifs: list[tuple[str, If]] = field(init=False)
     roles: list[FairActionRole] = field(init=False)
 
     def __post_init__(self) -> None:
         self.spec = fused(self.spec)
         self.bounds = bounds(self.spec)
+        self.ifs = conditionals(self.spec)
         self.tables = SetFilterMaskBuilder(self.spec)
         self.roles = roles(self.spec)
 
@@ -168,11 +171,17 @@ class SpecFunctionEmitter:
             beyond: fn.offset("%taken", first + self.bounds.index(beyond))
             for beyond in dict.fromkeys(bounds_of(action.body))
         }
+        cx.arms = {
+            id(stmt): fn.offset("%taken", first + len(self.bounds) + 2 * at)
+            for at, (name, stmt) in enumerate(self.ifs)
+            if name == action.name
+        }
+        behind = first + len(self.bounds) + 2 * len(self.ifs)
 
         def at_binding(after: str) -> None:
             cx.step_ends_at(after)
             if self.roles:
-                place = fn.offset("%taken", first + len(self.bounds))
+                place = fn.offset("%taken", behind)
                 log = FairnessLogEmitter(cx, self.roles, action, place, successors.full)
                 successors.log = log
                 cx.on_cut = lambda beyond: log(-1 - self.bounds.index(beyond), 1)
@@ -180,7 +189,7 @@ class SpecFunctionEmitter:
                 write_guard(cx, one, after)
             working.take(fn, "%state")
             if self.marked:
-                at = first + len(self.bounds) + marks.WORDS * marks.starts(self.spec)[number]
+                at = behind + marks.WORDS * marks.starts(self.spec)[number]
                 successors.mark = marks.mark_of(fn, fn.offset("%taken", at), action, cx.locals)
             cx.variables = working.places(given)
             emit = partial(successors.emit, working, "%state")

@@ -13,7 +13,7 @@ from functools import partial
 
 from .....language.ir import nodes
 from .....language.ir.types import BagType, MapType, SetType
-from .....language.ir.walk import has_choice
+from .....language.ir.walk import has_choice, statements_of
 from ..states.layout import BitLayout, LayoutError, StateLayout, layout_of
 from . import collections, sequences
 from .access import LlvmValue, MemoryLocation, clear, item_place, length_of, put, read, write
@@ -131,6 +131,12 @@ def _runs(words: list[int]) -> list[tuple[int, int]]:
     return runs
 
 
+def conditionals(spec: nodes.SpecIR) -> list[tuple[str, nodes.If]]:
+    """The `If`s whose two arms `expand` counts, each with the name of its action."""
+    every = ((one.name, stmt) for one in spec.actions for stmt in statements_of(one.body))
+    return [(name, stmt) for name, stmt in every if isinstance(stmt, nodes.If)]
+
+
 def write_guard(cx: LoweringContext, stmt: nodes.Require, following: str) -> None:
     """Go on where the condition holds, else to `following`; what a bound leaves out is counted."""
     fn = cx.fn
@@ -180,11 +186,20 @@ class StatementEmitter:
                 self._mutate(stmt)
             case nodes.Bind():
                 bind(self.cx, stmt)
-            case nodes.If(test, yes, no):
-                arms = (partial(self._all, arm, following) for arm in (yes, no))
-                branches(self.cx, test, *arms)
+            case nodes.If(test):
+                branches(self.cx, test, *(partial(self._arm, stmt, n, following) for n in (0, 1)))
             case nodes.For(binder, inner):
                 for_each(self.cx, binder, lambda: self._all(inner, following))
+
+    def _arm(self, stmt: nodes.If, number: int, following: str) -> None:
+        self._count(stmt, number)
+        self._all(stmt.orelse if number else stmt.then, following)
+
+    def _count(self, stmt: nodes.If, arm: int) -> None:
+        fn = self.cx.fn
+        if (first := self.cx.arms.get(id(stmt))) is not None:
+            counter = fn.offset(first, arm)
+            fn.store(counter, fn.add(fn.load(counter), 1))
 
     def _all(self, body: tuple[nodes.Stmt, ...], following: str) -> None:
         for stmt in body:
@@ -252,8 +267,10 @@ class StatementEmitter:
             first, second = fn.block(), fn.block()
             jump_if(self.cx, stmt.condition, first, second)
             fn.at(first)
+            self._count(stmt, 0)
             self.run(stmt.then, following, join)
             fn.at(second)
+            self._count(stmt, 1)
             self.run(stmt.orelse, following, join)
 
         self._joined(arms, then)

@@ -52,7 +52,7 @@ class StubbornSetExpansion:
 
     def _write(self, fn: LlvmFunction) -> None:
         native, cells = self._native, self._rules.cells
-        first = len(native.spec.actions) + len(native.bounds)
+        first = len(native.spec.actions) + len(native.bounds) + len(native.branches)
         skipped = fn.offset("%coverage", native.counters)
         again = fn.offset(skipped, 1)  # the counters of the second expansion
         seen = fn.offset(again, native.counters)

@@ -7,15 +7,18 @@ import copy
 
 from ....declare.computed import parts_of
 from ....declare.records import spelling
-from ....ir.nodes import Expr
+from ....ir.nodes import Apply, Expr, Op
 from ....ir.types import Type
+from ....ir.walk import inner_types
 from ...analysis import aliases
 from ...core import symbols
-from ...core.alias_facts import DEQUE, FROZEN, UNKNOWN, in_variable
+from ...core.alias_facts import DEQUE, FROZEN, UNKNOWN
 from ...core.builder import Builder
-from ...core.typing_rules import COLLECTIONS, is_table
+from ...core.typing_rules import COLLECTIONS, is_table, without_none
 from ...dispatch.tables import FUNCTIONS
 from ...values import arguments
+
+_ARRANGING = Op.RECORD, Op.SEQ, Op.TAKE, Op.DROP, Op.COERCE
 
 
 @FUNCTIONS.entry(copy.copy, copy.deepcopy)
@@ -31,11 +34,18 @@ def _copied(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     # A deep copy keeps the sharing among its own parts. The state has none.
     if (table := symbols.constant_named(body, source)) is not None and not _repeats_object(table):
         return aliases.marked(body, value, node, kept)
-    path = aliases.path_of(body.unit, value)
-    inner = aliases.roots_in(facts - aliases.itself(getattr(value, "name", "")))
-    if inner and (path is None or any(not in_variable(at) for at in aliases.positions(path))):
-        kept |= {UNKNOWN}
-    return aliases.marked(body, value, node, kept)
+    return aliases.marked(body, value, node, kept | {UNKNOWN} if _may_repeat(body, value) else kept)
+
+
+def _may_repeat(body: Builder, value: Expr) -> bool:
+    """True if a value may hold a mutable object in two places."""
+    unit, own = body.unit, aliases.itself(getattr(value, "name", ""))
+    if not aliases.roots_in(aliases.facts_of(unit, value) - own) or aliases.state_path(body, value):
+        return False
+    if isinstance(value, Apply) and value.op in _ARRANGING and aliases.mark_of(unit, value) is None:
+        held = [one for one in value.args if aliases.roots_in(aliases.facts_of(unit, one))]
+        return len(held) != 1 or _may_repeat(body, held[0])
+    return any(map(aliases.holds_live, inner_types(without_none(value.type))))
 
 
 def _repeats_object(value: object) -> bool:

@@ -65,7 +65,8 @@ class Calls:
 
     def left_out(self) -> list[int]:
         """Steps beyond each bound of the model, since somebody set `coverage` to 0."""
-        return [int(steps) for steps in self.coverage[len(self.native.spec.actions) :]]
+        behind = self.coverage[len(self.native.spec.actions) :]
+        return [int(steps) for steps in behind[: len(self.native.bounds)]]
 
     def bits(self, name: str, state: State, after: State | None = None) -> int | Trap:
         """`predicates`, `steps` or `constraint`; a trap instead, if there is one."""

@@ -1,0 +1,240 @@
+"""Finds the stores that move objects: the step takes them out of their only place.
+
+`sharing.py` does not tell keys apart, so to it `self.sent[n] = self.buffer[n]` shares a list even
+if `self.buffer[n] = []` follows. This walk over the IR follows exact places. A store is a move if
+the next change of each place that it reads replaces that place, and no other store takes from it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from typing import NamedTuple
+
+from ...ir import nodes
+from ...ir.nodes import Apply, Assign, Bind, Binder, Change, Expr, Mutate, Op, SourceSpan
+from ...ir.walk import bare, children, inner_types, locals_read, state_read
+from ..analysis import aliases
+from ..core.alias_facts import AliasTable
+from ..core.context import CompileUnit
+
+Keys = tuple[object, ...]
+_EMPTIED = {Change.POP_FIRST: (0,), Change.POP_LAST: (-1,)}
+
+
+class _Slice(NamedTuple):
+    """A last key, which stands for some elements of a collection; by default, for all."""
+
+    start: object = None
+    stop: object = None
+
+
+class _Source(NamedTuple):
+    """The origin of some objects. Sources with different owners have no object in common.
+
+    The owner is a variable, or the statement that has made the objects or taken them out of one.
+    `keys` lead to their place in the variable; None if that is no longer known.
+    """
+
+    owner: str | int
+    keys: Keys | None = None
+    removed: bool = False  # a `pop` is about to take them out
+
+
+Sources = frozenset[_Source]
+_NONE: Sources = frozenset()
+_UNKNOWN: Sources = frozenset({_Source("")})
+
+
+def _key(expr: Expr) -> object:
+    expr = bare(expr)
+    return expr.value if isinstance(expr, nodes.Const) else expr
+
+
+def _flat(keys: Keys | None) -> Keys:
+    return tuple(tuple(one) if isinstance(one, _Slice) else one for one in keys or ())
+
+
+def _precedes(one: object, other: object) -> bool:
+    """True if an index or a slice certainly ends before another begins."""
+    end, gap = (one.stop, 0) if isinstance(one, _Slice) else (one, 1)
+    start = other.start if isinstance(other, _Slice) else other
+    if type(end) is int and type(start) is int:
+        return (end < 0) == (start < 0) and end + gap <= start
+    if isinstance(start, Apply) and start.op is Op.ADD and _key(start.args[1]) == 1:
+        return _key(start.args[0]) == end and getattr(start.args[0].type, "low", -1) >= 0
+    return False
+
+
+def _are_apart(keys: Keys | None, others: Keys | None) -> bool:
+    """True for paths that part at two fields, two constant strings, or an index and a slice."""
+    for one, other in zip(keys or (), others or (), strict=False):
+        if one != other:
+            names = type(one) is type(other) is str
+            sliced = _Slice in (type(one), type(other))
+            return names or (sliced and (_precedes(one, other) or _precedes(other, one)))
+    return False
+
+
+def _may_meet(source: _Source, others: Iterable[_Source]) -> bool:
+    return any(
+        one.owner == source.owner and not _are_apart(one.keys, source.keys) for one in others
+    )
+
+
+def _together(parts: Iterable[Sources]) -> Sources:
+    """The sources of a value with several parts, two of which may hold the same object."""
+    found = _NONE
+    for part in parts:
+        found |= part | (_UNKNOWN if any(_may_meet(one, found) for one in part) else _NONE)
+    return found
+
+
+class _MoveAnalysis:
+    """`held` pairs each local, and each store so far, with the sources of its objects."""
+
+    def __init__(self, unit: CompileUnit) -> None:
+        self._unit = unit
+        self.held: set[tuple[str | SourceSpan | None, _Source]] = set()
+        self.shared: set[str | SourceSpan | None] = set()
+
+    def run(self, body: Iterable[nodes.Stmt]) -> None:
+        """Follow the objects through some statements."""
+        for stmt in body:
+            match stmt:
+                case Bind(name, _, value):
+                    self._bind(name, value, id(stmt))
+                case nodes.Choose(binder):
+                    self._set(binder.name, self._sources(binder))
+                case Assign() | Mutate():
+                    self._store(stmt)
+                case nodes.If(_, then, orelse):
+                    before = set(self.held)
+                    self.run(then)
+                    after, self.held = self.held, before
+                    self.run(orelse)
+                    self.held |= after
+                case nodes.For():
+                    self._loop(stmt)
+
+    def _loop(self, loop: nodes.For) -> None:
+        self._set(f"in {loop.binder.name}", self._sources(loop.binder))
+        before = None
+        while before != self.held:
+            before = set(self.held)
+            self._set(loop.binder.name, self._of_local(f"in {loop.binder.name}"))
+            self.run(loop.body)
+            self.held |= before
+
+    def _rewrite(self, change: Callable[[_Source], _Source]) -> None:
+        self.held = {(holder, change(one)) for holder, one in self.held}
+
+    def _new_owner(self, number: int) -> _Source:
+        """The source for a statement. That of its earlier runs in a loop gets another owner."""
+        self._rewrite(lambda one: _Source(-number) if one.owner == number else one)
+        return _Source(number)
+
+    def _forget_keys(self, name: str, read: Callable[[object], frozenset[str]]) -> None:
+        self._rewrite(lambda one: _Source(one.owner) if name in read(_flat(one.keys)) else one)
+
+    def _set(self, name: str, sources: Sources) -> None:
+        self.held = {one for one in self.held if one[0] != name} | {(name, s) for s in sources}
+        self._forget_keys(name, locals_read)
+
+    def _bind(self, name: str, value: Expr, number: int) -> None:
+        own = {self._new_owner(number)} if aliases.holds_live(value.type) else set()
+        removed = name in self._unit[AliasTable].removed
+        sources = (one._replace(removed=removed) for one in self._sources(value))
+        self._set(name, frozenset([*own, *sources]))
+
+    def _store(self, stmt: Assign | Mutate) -> None:
+        freed = self._new_owner(id(stmt))
+        values = (stmt.value,) if isinstance(stmt, Assign) else stmt.args
+        sources = _together(map(self._sources, values))
+        rivals = {
+            at for at, one in self.held if _may_meet(one, sources) and not isinstance(at, str)
+        }
+        self.shared |= rivals and {*rivals, stmt.span}
+        self.held |= {(stmt.span, one) for one in sources}
+        place = stmt.place
+        keys = tuple(_key(s.key if isinstance(s, nodes.Key) else s.index) for s in place.steps)
+
+        def after(one: _Source) -> _Source:
+            if one.owner != place.var or one.keys is None or _are_apart(one.keys, keys):
+                return one
+            if isinstance(stmt, Assign):
+                gone = one.keys[: len(keys)] == keys
+            elif stmt.change is Change.CLEAR:
+                gone = one.keys[: len(keys)] == keys != one.keys
+            else:
+                end = _EMPTIED.get(stmt.change)
+                gone = end is not None and one.keys[: len(keys) + 1] == keys + end
+            return _Source(freed.owner, one.keys) if gone or one.removed else _Source(one.owner)
+
+        self._rewrite(after)
+        self._forget_keys(place.var, state_read)
+
+    def _of_local(self, name: str) -> Sources:
+        return frozenset(one._replace(removed=False) for at, one in self.held if at == name)
+
+    def _place(self, expr: Expr) -> _Source | None:
+        match bare(expr):
+            case nodes.Var(_, name):
+                return _Source(name, ())
+            case Apply(_, Op.NARROW, (inner,)):
+                return self._place(inner)
+            case Apply(_, Op.GET | Op.AT | Op.FIELD, (inner, *keys), name):
+                if outer := self._place(inner):
+                    step = _key(keys[0]) if keys else name
+                    return _Source(outer.owner, (*(outer.keys or ()), step))
+        return None
+
+    def _elements(self, expr: Expr, part: _Slice | None = None) -> Sources:
+        if not any(map(aliases.holds_live, inner_types(expr.type))):
+            return _NONE
+        if (place := self._place(expr)) is None:
+            return self._sources(expr)
+        return frozenset({_Source(place.owner, (*(place.keys or ()), part or _Slice()))})
+
+    def _sources(self, expr: Expr | Binder) -> Sources:
+        if not aliases.holds_live(expr.type):
+            return _NONE
+        if isinstance(expr, Binder):
+            return self._sources(expr.source) | _UNKNOWN
+        mark = aliases.mark_of(self._unit, expr)
+        if mark is not None and not aliases.roots_in(mark):
+            return _NONE
+        if place := self._place(expr):
+            is_copy = mark is not None and aliases.is_new(self._unit, expr)
+            return self._elements(expr) if is_copy else frozenset({place})
+        match expr:
+            case nodes.Const():
+                return _NONE
+            case nodes.Local(_, name):
+                return self._of_local(name) or _UNKNOWN
+            case nodes.Do(_, body, result):
+                self.run(body)
+                return self._sources(result)
+            case Apply(_, Op.COERCE | Op.NARROW | Op.GET | Op.AT | Op.FIELD, (inner, *_)):
+                return self._sources(inner)
+            case Apply(_, Op.IF, (_, then, orelse)):
+                return self._sources(then) | self._sources(orelse)
+            case Apply(_, Op.RECORD | Op.SEQ | Op.SET, args):
+                return _together(map(self._sources, args))
+            case Apply(_, Op.TAKE, (whole, stop)):
+                return self._elements(whole, _Slice(None, _key(stop)))
+            case Apply(_, Op.DROP, (whole, start)):
+                return self._elements(whole, _Slice(_key(start), None))
+            case Apply(_, Op.CONCAT, args):
+                return _together(map(self._elements, args))
+        return _UNKNOWN.union(*map(self._sources, children(expr)))
+
+
+def not_moving(unit: CompileUnit, body: Iterable[nodes.Stmt]) -> set[SourceSpan | None]:
+    """The places of the stores in a step whose objects may also stay somewhere else.
+
+    Constants look like new values here: the caller has to tell them apart.
+    """
+    analysis = _MoveAnalysis(unit)
+    analysis.run(body)
+    staying = {at for at, one in analysis.held if isinstance(one.owner, str)}
+    return {at for at in staying | analysis.shared if not isinstance(at, str)}

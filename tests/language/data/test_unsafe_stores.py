@@ -1,0 +1,185 @@
+"""The compiler lists the stores that may share or convert an object, and no others."""
+
+import random
+
+import pytest
+
+from quorate.language import instantiate
+from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.evaluation.traps import UNSAFE
+from quorate.language.ir.capacity import OutOfCapacity
+from quorate.language.values.labels import Trap
+from quorate.tests.checkers.specs.cpython.specs import source
+from quorate.tests.depth import by_depth
+from quorate.tests.generated.sources import loaded
+
+BEFORE = """
+from typing import Any, Sequence
+@dataclass
+class Job:
+    tries: int = 0
+@dataclass
+class Box:
+    items: list[int] = field(default_factory=list)
+@dataclass(frozen=True)
+class Message:
+    items: list[int]
+@record
+class Frozen:
+    items: Seq[int]
+DEFAULT = [1]
+"""
+GO = "\nstep go(n: Node, m: Node): "
+LISTS = "a: list[int] = []\nb: list[int] = []\nstep change(): self.a.append(1)"
+KEYED = """a: dict[Node, list[int]] = each([])
+b: dict[Node, list[int]] = each([])
+c: list[list[int]] = []
+step change(n: Node): self.a[n].append(1)"""
+JOBS = "q: list[Job] = []\nr: list[Job] = []\nj: Job = Job()\nstep change(): self.q[0].tries += 1"
+SETS = "a: set[Node] = set()\nf: frozenset[Node] = frozenset()\nstep change(): self.a.clear()"
+SHARES = "a: list[int] = []\nb: list[int] = []\nstep share(): self.b = self.a"
+
+
+def steps(declarations, *bodies):
+    return [declarations + GO + one for one in bodies]
+
+
+UNSAFE_SPECS = [
+    *steps(LISTS, "self.b = self.a", "self.b = DEFAULT", "self.a = self.b = []"),
+    *steps(LISTS, "x = []; self.a = x; self.b = x", "self.b = choose([self.a, []])"),
+    *steps(LISTS + "\nm: list[Message] = []", "self.m.append(Message(self.a))"),
+    *steps(LISTS + "\nm: Any = 0", "self.m = self.a"),
+    *steps(LISTS + "\nm: Sequence[int] = []", "self.m = self.a"),
+    *steps(LISTS + "\nm: Map[Node, list[int]] = each([])", "self.a = self.m[n]"),
+    *steps(KEYED, "self.b[n] = self.a[n]; self.a[m] = []", "self.b = dict(self.a)"),
+    *steps(KEYED, "self.b.update(self.a)", "self.c = [[]] * 2", "self.c.insert(0, self.a[n])"),
+    *steps(KEYED, "x = self.a[n]; self.a[n] = []; self.b[n] = x; self.b[m] = x"),
+    *steps(KEYED, "self.b[n] = self.a[n]; n = m; self.a[n] = []"),
+    *steps(KEYED, "self.c = copy.deepcopy([self.a[n], self.a[n]])"),
+    *steps(JOBS, "self.r = self.q[1:]", "self.j = self.q[-1]; self.q.pop(0)"),
+    *steps(JOBS, "self.q = self.q[:-1] + self.q[0:]", "self.j = self.q[1]; self.q = self.q[1:]"),
+    *steps(SHARES, "self.a += [1]", "x = self.a; x[0] = 1", "x = self.a; self.a = []; x.append(1)"),
+    *steps("a: list[int] = []", "self.a = (1,)", "self.a = deque([1])"),
+    *steps("a: tuple[int, ...] = ()", "self.a = sorted(self.a)"),
+    *steps("a: list[list[int]] = []", "self.a.append((1,))"),
+    *steps("a: Box = Box()", "self.a = Box((1,))"),
+    *steps(SETS, "self.a = self.f", "self.f = {n}"),
+    *steps("a: list[int] = []\nb: list[int] = a", "self.a.append(1)"),
+    *steps("a: dict[Node, list[Job]] = each([Job()] * 2)", "self.a[n][0].tries = 1"),
+    "a: list[int] = ()",
+    "a: dict[Node, set[int]] = each(frozenset())",
+]
+HARMLESS_SPECS = [
+    *steps(LISTS, "self.b = list(self.a)", "self.b = [*self.a[-2:], 1]", "self.b += (1,)"),
+    *steps(LISTS, "self.a, self.b = self.b, self.a", "x = self.a; self.a = []; self.b = x"),
+    *steps(LISTS + "\nu: list[Node] = []\nv: list[Node] = []", "self.u = self.v"),
+    *steps(LISTS + "\nm: list[Message] = []", "x = self.m.pop(0); self.a = x.items"),
+    *steps(LISTS + "\nm: set[Frozen] = set()", "self.a = choose(self.m).items"),
+    *steps(LISTS + "\nm: Map[Node, list[int]] = each([])", "self.m[n] = self.a"),
+    *steps(SHARES, "self.a = self.a + [1]", "x = list(self.a); x.append(1); self.a = x"),
+    *steps(KEYED, "self.b[n] = self.a[n]; self.a[n] = []", "self.b[n] = self.a.pop(n)"),
+    *steps(KEYED, "self.b[n], self.a[n] = self.a[n], []", "self.b.update({n: []})"),
+    *steps(KEYED, "\n    for k in self.nodes: self.b[k] = self.a[k]; self.a[k] = []"),
+    *steps(KEYED, "self.c = copy.deepcopy(self.c[:1])", "self.c = self.c[:1] + self.c[2:]"),
+    *steps(JOBS, "self.j = self.q[0]; self.q = self.q[1:]", "self.j = self.q[0]; del self.q[0]"),
+    *steps(JOBS, "self.r.extend(self.q); self.q.clear()", "self.r = [*self.r, Job()]"),
+    *steps(JOBS, "i = choose(range(len(self.q))); self.q = self.q[:i] + self.q[i + 1 :]"),
+    *steps(JOBS, "self.r = [copy.copy(x) for x in self.q]"),
+    *steps(SETS, "self.a = set()", "self.a = self.nodes", "self.f |= {n}", "self.a |= self.f"),
+    *steps("a: dict[Node, list[Job]] = each([])", "self.a[n] = list(self.a[m]) + [Job()]"),
+]
+
+
+def unsafe(body):
+    with loaded(source(body, BEFORE)) as spec:
+        return list(instantiate(spec, {"nodes": 2}).shape.unsafe)
+
+
+@pytest.mark.parametrize("body", UNSAFE_SPECS)
+def test_a_store_that_may_share_or_convert_is_listed(body):
+    assert unsafe(body)
+
+
+@pytest.mark.parametrize("body", HARMLESS_SPECS)
+def test_a_harmless_store_is_not_listed(body):
+    assert unsafe(body) == []
+
+
+@pytest.mark.parametrize(
+    ("declarations", "target", "value"),
+    [
+        (LISTS, "self.b", "self.a"),
+        (JOBS, "self.r", "self.q[1:]"),
+        (JOBS, "self.j", "self.q[0]"),
+        (KEYED, "self.b", "self.a"),
+        (LISTS + "\nm: Message = Message([])", "self.m", "Message(self.a)"),
+    ],
+)
+def test_the_advised_copy_makes_a_store_harmless(declarations, target, value):
+    (store,) = unsafe(f"{declarations}{GO}{target} = {value}")
+    advised = store.advice.split("`")[1]
+    assert value in advised
+    assert unsafe(f"{declarations}{GO}{target} = {advised}") == []
+
+
+HEAD = """a: dict[Node, list[int]] = each([])
+b: list[int] = []
+c: list[list[int]] = [[], []]
+box: Box = Box()
+step change(): self.b.append(1)
+@action
+def go(self, n: Node, m: Node):
+    x = [1]
+"""
+PLACES = "self.a[n]", "self.a[m]", "self.b", "self.c[0]", "self.c[-1]", "self.box.items", "x"
+STATEMENTS = [
+    *["{P} = {Q}", "{P} = []", "{P} = {Q}; {Q} = []", "{P}, {Q} = {Q}, []"] * 2,
+    *("x = {Q}", "{P} = list({Q})", "{P}, {Q} = {Q}, {P}", "{P} = self.c.pop()", "n = m"),
+    *("self.c.append({Q})", "self.c = self.c[1:]", "self.c = self.c[:1] + self.c[-1:]"),
+    *("self.c = [{P}, {Q}]", "self.box = Box({Q})", "self.c.clear()", "del self.c[0]"),
+    *("{P} = self.a.pop(m)", "self.c.pop(0)", "self.c.insert(0, {Q})"),
+]
+
+
+def random_step(seed):
+    chance, lines = random.Random(seed), []
+    for _ in range(chance.randint(1, 3)):
+        first, second = chance.sample(PLACES, 2)
+        head = chance.choice(["", "", "", "", "if n == m: ", "for n in sorted(self.nodes): "])
+        lines.append(f"    {head}{chance.choice(STATEMENTS).format(P=first, Q=second)}")
+    return HEAD + "\n".join(lines)
+
+
+def shares_in_python(text, n, m):
+    """Run the step on a plain object, and look for one list in two places."""
+    scope = {}
+    exec(text, scope)
+    live = type("Plain", (), {"nodes": [0, 1], "b": [], "c": [[], []], "a": {0: [], 1: []}})()
+    live.box = scope["Box"]()
+    try:
+        scope["go"](live, n, m)
+    except (IndexError, KeyError):
+        return False
+    lists = [*live.a.values(), live.b, *live.c, live.box.items]
+    return len(set(map(id, lists))) < len(lists)
+
+
+def test_a_step_that_leaves_a_list_in_two_places_traps():
+    trapped = clean = 0
+    for body in map(random_step, range(by_depth(40, 1500))):
+        with loaded(source(body, BEFORE)) as spec:
+            try:
+                watched = instantiate(spec, {"nodes": 2}).watched().evaluator()
+                successors = watched.successors(watched.initial_states()[0])
+            except (SpecErrors, OutOfCapacity):
+                continue
+        plain = "from dataclasses import *\nNode = int\n" + BEFORE.partition("@record")[0]
+        plain += body.partition("@action\n")[2]
+        for step in successors:
+            if step.label.action == "go":
+                nodes = (node.index for _, node in step.label.parameters)
+                traps = isinstance(step.target, Trap)
+                assert traps or not shares_in_python(plain, *nodes), body
+                trapped += traps and UNSAFE in step.target.message
+                clean += not traps
+    assert min(trapped, clean) > 10
