@@ -113,6 +113,7 @@ def conform(value: Any, kind: Any, *, portable: bool = False, loose: bool = Fals
     raise ValueError(f"expected {_name(kind)}, got {brief(value)}")
 
 
+@cache
 def hints(kind: Any) -> Mapping[str, Any]:
     """The annotations of the fields that a dataclass is made from."""
     known = get_type_hints(kind)
