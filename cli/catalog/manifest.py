@@ -428,7 +428,7 @@ def load(path: Path) -> Manifest:
     return _manifest(path, toml.text_of(path, ManifestError))
 
 
-@functools.lru_cache(maxsize=128)
+@functools.lru_cache(maxsize=512)  # a manifest may be asked for under several paths
 def _manifest(path: Path, text: str) -> Manifest:
     """Parse a manifest. Cached, because each replayed trace looks manifests up."""
     whole = toml.parse(path, text, ManifestError)
