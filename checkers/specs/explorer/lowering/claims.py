@@ -26,7 +26,10 @@ def batches(spec: SpecIR) -> list[Batch]:
     possible = [one for one in spec.properties if one.kind is PropertyKind.ALWAYS_POSSIBLE]
     found = []
     for claims in (possible, [one for one in spec.properties if one.kind.of_runs]):
-        every = [(one, case) for one in claims for case in cases(one, Universe.of(spec))]
+        if not claims:
+            continue
+        universe = Universe.of(spec)
+        every = [(one, case) for one in claims for case in cases(one, universe)]
         found += [every[start : start + f.BATCH] for start in range(0, len(every), f.BATCH)]
     return found
 

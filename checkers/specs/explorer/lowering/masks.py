@@ -11,6 +11,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from itertools import product
 from typing import Any
 
@@ -47,9 +48,13 @@ class SetFilterMaskBuilder:
     """Makes masks for one spec."""
 
     def __init__(self, spec: SpecIR) -> None:
-        self._universe = Universe.of(spec)
+        self._spec = spec
         self._values: dict[Type, list[Value]] = {}
         self._rows: dict[tuple[Type, int, Expr], tuple[int, ...] | None] = {}
+
+    @cached_property
+    def _universe(self) -> Universe:
+        return Universe.of(self._spec)
 
     def masks(
         self, name: str, kind: Type, conditions: Sequence[Expr]
