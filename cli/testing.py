@@ -22,6 +22,8 @@ from ..reports.judged import JobResult
 from ..support.errors import UsageError
 from ..support.omissions import INTERRUPTION, Omission, OmissionKind, sentences, within
 from ..support.results import Status
+from ..traces.claims.explanation import explain_violation
+from ..traces.display.changes import why_lines
 from ..traces.display.render import diagram_text
 from ..traces.trace import Setting
 from .catalog.layers import select_layer
@@ -148,6 +150,8 @@ def _violation(report: CheckReport, violation: Violation) -> Iterator[str]:
     yield violation.message
     yield from (f"assumes: {one}" for one in report.result.assumed.get(violation.property, ()))
     if violation.trace is not None:
+        if why := explain_violation(violation.trace, report.instance):
+            yield from (one.plain for one in why_lines(why))
         yield diagram_text(violation.trace)
     if violation.property in report.saved:
         yield f"trace: {report.saved[violation.property]}"

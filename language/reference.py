@@ -94,6 +94,11 @@ class ReferenceSemantics:
             return self._restored(self._model, state)
         return self._snapshots.get(state)
 
+    def snapshot_like(self, state: State) -> Snapshot | None:
+        """The snapshot of a state, or one with its values if no known run leads there."""
+        ends = (one.target for one in self._starts or () if not isinstance(one.target, Trap))
+        return self._snapshot(state) or next((self._restored(end, state) for end in ends), None)
+
     @cached_property
     def _model(self) -> Snapshot | None:
         """An initial snapshot, if values show all there is: no order of keys, and no identity."""

@@ -121,10 +121,11 @@ class ModelAssumption:
 
 @dataclass(frozen=True)
 class SpecGlossary:
-    """The author's words on the actions and variables of a spec; some have none."""
+    """The author's words on the actions, variables and messages of a spec; some have none."""
 
     steps: Mapping[str, str] = field(default_factory=dict)
     variables: Mapping[str, str] = field(default_factory=dict)
+    messages: Mapping[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)

@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+import builtins
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
 
 from ..harness.judgement import ReplayVerdict
 from ..harness.replay import IMPLEMENTATION, PARTED, ReplayResult
+from ..language.instance import Instance
 from ..language.ir.nodes import SpecIR
 from ..language.semantics import Semantics
 from ..language.values.core import FrozenBag, Node, Value
 from ..language.values.frozen_dicts import OrderedItems
 from ..language.values.labels import Label
 from ..language.values.universe import Universe
+from ..traces.claims.explanation import EXPLAINED, Explanation, explain, explain_violation
 from ..traces.claims.properties import PropertyOnTrace, property_values
 from ..traces.differences import FieldDiff
+from ..traces.display.changes import marked_first
 from ..traces.display.events import SYSTEM, DiagramEvent, events_of, lanes, message_text, sent_in
 from ..traces.display.glossary import ANY_STEP
 from ..traces.formatting import move_text, show, sorted_values, step_text
@@ -58,7 +62,7 @@ class TraceRow:
     `changes` are by variable and, in a map, by key; those of the first state have no left side.
     `truth` has a character for each property of the counterexample. `sent` is the step that sent
     the message which is received or lost here, where a state shows it. `move` tells the course of
-    a process's step, and `message` labels its arrow.
+    a process's step, and `message` labels its arrow. `why` explains each claim that is false here.
     """
 
     number: int
@@ -69,6 +73,7 @@ class TraceRow:
     sent: int | None = None
     move: str = ""
     message: str = ""
+    why: tuple[Explanation, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -93,6 +98,11 @@ class CounterexampleView:
     loop: int | None = None
     reasons: tuple[str, ...] = ()
 
+    @builtins.property
+    def why(self) -> Explanation | None:
+        """The values that make its claim false at the end."""
+        return next((one for one in self.steps[-1].why if one.claim == self.property), None)
+
 
 def counterexample(
     trace: Trace,
@@ -101,14 +111,20 @@ def counterexample(
     universe: Universe,
     replays: Mapping[str, ReplayResult],
     readings: Mapping[str, ReplayVerdict] | None = None,
+    *,
+    instance: Instance | None = None,
 ) -> CounterexampleView:
-    """Prepare a trace for display. `replays` and `readings` are keyed by lane title."""
+    """Prepare a trace for display. `replays` and `readings` are keyed by lane title.
+
+    With its `instance`, the rows say why a claim is false.
+    """
     labels = list(trace.labels)
     if trace.meta.trap is not None:
         labels.append(trace.meta.trap.label)
     sent, found = sent_in(trace, labels), events_of(trace)
     properties = property_values(trace, semantics, ir, universe)
     nodes = dict.fromkeys(one for at in range(len(trace)) for one in _nodes(trace.named(at)))
+    rows = _steps(trace, labels, found, sent, properties)
     return CounterexampleView(
         property=trace.meta.property,
         kind=trace.meta.property_kind,
@@ -118,7 +134,7 @@ def counterexample(
         processes=tuple(lanes(found)) or (trace.meta.roles.get(ANY_STEP, SYSTEM),),
         nodes=tuple(nodes),
         properties=properties,
-        steps=tuple(_steps(trace, labels, found, sent, properties)),
+        steps=tuple(_explained(rows, trace, properties, instance) if instance else rows),
         lanes=tuple(_lane(name, one, (readings or {}).get(name)) for name, one in replays.items()),
         trapped="" if trace.meta.trap is None else trace.meta.trap.trap.message,
         loop=trace.loop,
@@ -144,6 +160,23 @@ def _steps(
         message = message_text(label, event) if event.source else ""
         text = step_text(label)
         yield TraceRow(number, text, event, changes, truth, sent[number - 1], told, message)
+
+
+def _explained(
+    rows: Iterable[TraceRow],
+    trace: Trace,
+    properties: Sequence[PropertyOnTrace],
+    instance: Instance,
+) -> Iterator[TraceRow]:
+    """The rows with their reasons. The trace's claim, and the changes that break it, are first."""
+    last = explain_violation(trace, instance)
+    claims = sorted(properties, key=lambda one: one.name != trace.meta.property)
+    for row in rows:
+        at = row.number
+        false = (one for one in claims if row.truth and one.values[at] is False)
+        found = (explain(one.name, trace, at, instance) for one in false if one.kind in EXPLAINED)
+        changes = tuple(marked_first(row.changes, last)) if at else row.changes
+        yield replace(row, changes=changes, why=tuple(filter(None, found)))
 
 
 def _is_map(value: Value) -> bool:

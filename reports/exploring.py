@@ -64,8 +64,8 @@ def frame() -> tuple[str, str]:
 
 def run_part(navigator: StateNavigator, trace: Trace, glossary: SpecGlossary) -> str:
     """The steps of a path, as the stepper reads them."""
-    universe = navigator.instance.universe
-    shown = counterexample(trace, navigator.semantics, navigator.ir, universe, {})
+    instance, semantics = navigator.instance, navigator.semantics
+    shown = counterexample(trace, semantics, navigator.ir, instance.universe, {}, instance=instance)
     return template("walk.html").render(shown=shown, usual="", glossary=glossary)
 
 

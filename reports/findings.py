@@ -112,7 +112,7 @@ def _surprising(judged: JobResult) -> Iterator[ReportedFinding]:
     for violation in unexpected:
         name, length = violation.property, violation.length
         text = violation.message + (f" ({counted(length - 1, 'step')})" if length else "")
-        text = "\n".join([text, *judged.premises.get(name, ())])
+        text = "\n".join([text, *violation.why, *judged.premises.get(name, ())])
         finding = ReportedFinding(judged, name, f"{text}\n{details}", _place(judged, name))
         yield _shown_by(name, finding)
     if not unexpected:

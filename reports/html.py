@@ -15,6 +15,7 @@ from markupsafe import Markup
 
 from ..support.omissions import doubt_lines
 from ..support.plurals import counted
+from ..traces.claims.explanation import Explanation
 from ..traces.differences import FieldDiff
 from .charts import SvgChart, by_depth, by_size
 from .contents import ProtocolReport, ReportContents, ReportedInstance, states
@@ -97,6 +98,7 @@ def _environment() -> Environment:
         dependency_rows=dependency_rows,
         method_text=method_text,
         fallen=_fallen,
+        new_reasons=_new_reasons,
         sort=_sort,
         truth=_truth,
         properties=_properties,
@@ -185,6 +187,12 @@ def _fallen(shown: CounterexampleView, number: int) -> Iterator[str]:
         item = shown.properties[index]
         if value == FALSE != before[index : index + 1] and item.kind in BREAKABLE:
             yield item.name
+
+
+def _new_reasons(shown: CounterexampleView, number: int) -> list[Explanation]:
+    """The reasons for the claims that are false in a row, unless the row before has the same."""
+    before = shown.steps[number - 1].why if number else ()
+    return [one for one in shown.steps[number].why if one not in before]
 
 
 def _properties(shown: CounterexampleView) -> str:

@@ -31,7 +31,8 @@ _EMPTY = {
 class ReportedProblem:
     """A sentence, with the address of its evidence on the page and the line that it is about.
 
-    Of several problems with the same `claim`, only the first is told.
+    Of several problems with the same `claim`, only the first is told. `why` are the lines about
+    the values that make it false.
     """
 
     weight: str
@@ -40,6 +41,7 @@ class ReportedProblem:
     place: SourceLine | None = None
     has_run: bool = False
     claim: str = ""
+    why: tuple[str, ...] = ()
 
 
 def problems(protocols: Sequence[ProtocolReport]) -> list[ReportedProblem]:
@@ -150,7 +152,7 @@ def _violation(
     has_run = case.shown is not None and case.shown.property == name
     text = f"The design{flawed} {told} (in the configuration {case.judged.instance})."
     same = name if weight == WRONG else ""
-    return ReportedProblem(weight, text, link, place, has_run, claim=same)
+    return ReportedProblem(weight, text, link, place, has_run, claim=same, why=violation.why)
 
 
 def _mistake(case: ReportedInstance) -> str:

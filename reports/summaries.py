@@ -35,7 +35,10 @@ class RunInputs:
 
 @dataclass(frozen=True)
 class ViolationSummary:
-    """A violation with the `length` in states, the `loop` and the file of its trace."""
+    """A violation with the `length` in states, the `loop` and the file of its trace.
+
+    `why` are the lines about the values that make the claim false.
+    """
 
     property: str
     kind: str
@@ -43,14 +46,15 @@ class ViolationSummary:
     loop: int | None
     trace: str | None
     message: str
+    why: tuple[str, ...] = ()
 
     @classmethod
-    def of(cls, violation: Violation, saved: Mapping[str, Path]) -> Self:
+    def of(cls, violation: Violation, saved: Mapping[str, Path], why: tuple[str, ...] = ()) -> Self:
         """Summarise a violation; `saved` has the files of traces by property."""
         trace, path = violation.trace, saved.get(violation.property)
         length, loop = (None, None) if trace is None else (len(trace), trace.loop)
         file = None if path is None else str(path)
-        return cls(violation.property, violation.kind, length, loop, file, violation.message)
+        return cls(violation.property, violation.kind, length, loop, file, violation.message, why)
 
 
 @dataclass(frozen=True)

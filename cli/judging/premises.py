@@ -280,5 +280,6 @@ class _AssumptionChecks:
             return replace(premise, told=f"{where}, there is no answer: {why}.")
         meta = replace(violation.trace.meta, roles=roles_of(self.model.spec))
         trace = replace(violation.trace, meta=meta)
-        shown = counterexample(trace, instance.evaluator(), instance.ir, instance.universe, {})
+        spec = instance.evaluator(), instance.ir, instance.universe
+        shown = counterexample(trace, *spec, {}, instance=instance)
         return replace(premise, told=where, breaks=violation.property, shown=shown)

@@ -39,7 +39,13 @@ from ...reports.summaries import ConformanceSummary
 from ...support.errors import UsageError
 from ...support.omissions import OmissionKind, sentences
 from ...support.plurals import counted
-from ...traces.display.glossary import attribute_meanings, step_kinds, step_meanings, summary
+from ...traces.display.glossary import (
+    attribute_meanings,
+    record_meanings,
+    step_kinds,
+    step_meanings,
+    summary,
+)
 from ...traces.itf.document import ItfDocument
 from ..catalog.flaws import source_of, split_identifier
 from ..catalog.locations import relative
@@ -142,7 +148,7 @@ def glossary_of(model: Model, instance: Instance) -> SpecGlossary:
         meanings |= {process.variable(one): f"a local of {process.name}" for one in process.locals}
         meanings[process.variable()] = f"the point at which {process.name} waits"
     variables = {one.name: meanings.get(one.name, "") for one in instance.ir.variables}
-    return SpecGlossary(steps, variables)
+    return SpecGlossary(steps, variables, record_meanings(instance.universe.records.values()))
 
 
 def _source(function: Callable[..., Any]) -> str:
@@ -249,9 +255,8 @@ def _shown(trace: Path | ItfDocument, implementation: str | None) -> Counterexam
             readings[title] = of_correct(about, correct, accepted=replay.accepted(loaded))
     replays = {title: one.along(loaded.trace) for title, one in replays.items()}
     instance = loaded.instance
-    shown = counterexample(
-        loaded.trace, instance.evaluator(), instance.ir, instance.universe, replays, readings
-    )
+    spec = instance.evaluator(), instance.ir, instance.universe
+    shown = counterexample(loaded.trace, *spec, replays, readings, instance=instance)
     return replace(shown, implementation=implementation or "")
 
 

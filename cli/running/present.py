@@ -22,6 +22,7 @@ from ...support.memory import size
 from ...support.omissions import limits_among, sentences
 from ...support.plurals import counted
 from ...support.results import CommandResult
+from ...traces.claims.explanation import explain_violation
 from ...traces.claims.verification import variables_read
 from ...traces.display.diagram import sketch
 from ...traces.display.fitting import Line
@@ -234,8 +235,10 @@ def _first_failure(report: CheckReport, failures: tuple[Violation, ...]) -> Iter
             yield f"with {', '.join(assignments(trace.meta.parameters))}"
         read = variables_read(first.property, report.instance.ir)
         focus = read or (trace.variables if first.kind == "deadlock" or not trace.labels else ())
-        focus = () if first.kind == "inductive" else focus  # its first state is shown in full
-        yield partial(sketch, trace, focus=focus, printed=_printed(report, trace))
+        why = explain_violation(trace, report.instance)
+        if why or first.kind == "inductive":  # the first state of that is shown in full
+            focus = ()
+        yield partial(sketch, trace, focus=focus, printed=_printed(report, trace), why=why)
         yield from [trace.meta.note] * (trace.meta.note not in first.message)
         yield from (f"assumes: {one}" for one in result.assumed.get(first.property, ()))
     yield ""
@@ -360,7 +363,8 @@ def _counterexample(report: CheckReport, violation: Violation) -> Iterator[Line]
         yield Text(f"\n{violation.property}: {violation.message}", style="bold red")
         return
     yield ""
-    yield from trace_lines(trace, window().width, printed=_printed(report, trace))
+    why = explain_violation(trace, report.instance)
+    yield from trace_lines(trace, window().width, printed=_printed(report, trace), why=why)
     if not trace.claim:
         yield Text(f"\n{violation.message}", style="bold red")
     yield ""

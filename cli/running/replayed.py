@@ -16,6 +16,7 @@ from ...reports.summaries import ReplaySummary
 from ...support.omissions import sentences, within
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status, gravest
+from ...traces.claims.explanation import explain_violation
 from ...traces.display.changes import contrast
 from ...traces.display.diagram import sketch
 from ...traces.display.fitting import Line, clipped
@@ -160,7 +161,9 @@ def _cause(replayed: FinishedReplay) -> Iterator[str]:
 def _steps(replayed: FinishedReplay) -> Iterator[ScreenSection]:
     """The trace, with what the spec printed as far as it followed."""
     loaded, last = replayed.loaded, replayed.result.step + 1
-    if loaded.trace.labels or loaded.trace.meta.trap:
+    why = explain_violation(loaded.trace, loaded.instance)
+    if loaded.trace.labels or loaded.trace.meta.trap or why:
         output = {at: x for at, x in printed(loaded.trace, loaded.instance).items() if at <= last}
-        yield Text("\nthe steps, with their changes in the trace", style="dim")
-        yield partial(sketch, loaded.trace, printed=output)
+        told = "the violation and the steps" if why else "the steps, with their changes"
+        yield Text(f"\n{told} in the trace", style="dim")
+        yield partial(sketch, loaded.trace, printed=output, why=why)

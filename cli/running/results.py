@@ -19,6 +19,8 @@ from ...reports.json_objects import Json, check_json
 from ...reports.summaries import CheckSummary, RunInputs, ViolationSummary
 from ...support.omissions import Omission, OmissionKind, as_limits
 from ...support.version import VERSION
+from ...traces.claims.explanation import explain_violation
+from ...traces.display.changes import why_lines
 from ...traces.display.glossary import roles_of
 from ...traces.trace import Setting, Trace
 from ..catalog.locations import located
@@ -56,9 +58,14 @@ class CheckReport:
             dataclasses.replace(inputs, workers=self.limits.workers),
             dataclasses.replace(result, violations=(), unproved=(), witness_traces={}),
             self.omissions,
-            tuple(ViolationSummary.of(one, self.saved) for one in result.violations),
-            tuple(ViolationSummary.of(one, self.saved) for one in result.unproved),
+            tuple(map(self._summarised, result.violations)),
+            tuple(map(self._summarised, result.unproved)),
         )
+
+    def _summarised(self, violation: Violation) -> ViolationSummary:
+        why = violation.trace and explain_violation(violation.trace, self.instance)
+        lines = tuple(one.plain for one in why_lines(why)) if why else ()
+        return ViolationSummary.of(violation, self.saved, lines)
 
     def document(self) -> Json:
         """The JSON object of the check."""

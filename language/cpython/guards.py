@@ -60,7 +60,8 @@ def mutating_names(functions: Iterable[FunctionType]) -> frozenset[str]:
     return frozenset(found)
 
 
-def _may_change(node: ast.AST, names: frozenset[str]) -> bool:
+def may_change(node: ast.AST, names: frozenset[str]) -> bool:
+    """True if some code stores into an object, or uses one of the `mutating_names`."""
     return any(
         isinstance(one, ast.AugAssign | ast.With)
         or (isinstance(one, ast.Attribute | ast.Subscript) and not isinstance(one.ctx, ast.Load))
@@ -79,7 +80,7 @@ def guarded_values(
     parameter, and none of the `changes` before. `known` are the values of the other parameters.
     Raises GuardError.
     """
-    body = _body(function.__code__) if depth < _DEEPEST else []
+    body = body_of(function.__code__) if depth < _DEEPEST else []
     return _of_block(_ParameterGuardFinder(function, name, changes, depth), body, dict(known))
 
 
@@ -104,9 +105,9 @@ def _of_block(
                     return found
         branches = [_of_block(at, one, dict(known)) for one in _branches(statement)]
         test: Any = getattr(statement, "test", None) or getattr(statement, "subject", statement)
-        if branches and None not in branches and not _may_change(test, changes):
+        if branches and None not in branches and not may_change(test, changes):
             return [value for one in branches for value in one or ()]
-        if _may_change(statement, changes):
+        if may_change(statement, changes):
             return None
         for node in ast.walk(statement):
             stored = isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store)
@@ -132,7 +133,7 @@ def _of_call(at: _ParameterGuardFinder, call: ast.Call, known: dict[str, Any]) -
         called = value(call.func)
     except Exception:  # noqa: BLE001 - then it is no guard that can be read
         return None
-    if any(_may_change(one, changes) for one in call.args):
+    if any(may_change(one, changes) for one in call.args):
         return None
     if called is require and call.args:
         for many, node in _sources(call.args[0], name):
@@ -175,7 +176,8 @@ def _compiled(node: ast.expr) -> CodeType:
 
 
 @lru_cache(maxsize=1024)
-def _body(code: CodeType) -> list[ast.stmt]:
+def body_of(code: CodeType) -> list[ast.stmt]:
+    """The statements of a function; none if its source is not known."""
     try:
         with warnings.catch_warnings(action="ignore"):  # The import has shown them.
             tree = ast.parse(read_source(code.co_filename))

@@ -5,6 +5,10 @@ function drawState(trace, number, article) {
   const step = trace.steps[number];
   const title = number === 0 ? "Initial state" : step.text;
   const parts = [make("h5", {}, make("span", { class: "number" }, String(number)), " ", make("code", {}, ...breakable(title)))];
+  const broken = trace.properties.filter((one, index) => one.breakable && step.truth[index] === "-").map((one) => one.name);
+  const reasons = reasonsAt(trace, number, broken);
+  const others = broken.filter((name) => name !== reasons[0]?.dataset.claim);
+  if (reasons.length) parts.push(reasons[0].cloneNode(true));
   if (trace.actions.get(step.action)) parts.push(make("p", { class: "meaning" }, trace.actions.get(step.action)));
   if (step.move) parts.push(make("p", {}, step.move));
   const parting = [...article.querySelectorAll(":scope > .parting")].filter((one) => Number(one.dataset.step) === number);
@@ -13,14 +17,32 @@ function drawState(trace, number, article) {
     const why = article.querySelector(".trapped");
     return [...parts, make("p", { class: "trapped" }, why ? why.textContent : "There is no next state.")];
   }
-  const broken = trace.properties.filter((one, index) => one.breakable && step.truth[index] === "-");
-  if (broken.length) parts.push(make("p", { class: "trapped" }, `✗ Violated here: ${broken.map((one) => one.name).join(", ")}`));
+  if (others.length) parts.push(make("p", { class: "trapped" }, `✗ ${reasons.length ? "Also violated" : "Violated"} here: ${others.join(", ")}`));
   if (trace.loop !== null && number === trace.steps.length - 1) {
     const end = trace.loop === number ? "Nothing more happens, for ever." : `This is state ${trace.loop} again: the loop repeats for ever.`;
     parts.push(make("p", { class: "trapped" }, end));
   }
-  parts.push(stateTable(trace, stateAt(trace, number)));
-  return [...parts, truthList(trace, number)];
+  parts.push(stateTable(trace, withMarks(stateAt(trace, number), reasons[0])));
+  return [...parts, ...reasons.slice(1).map((box) => box.cloneNode(true)), truthList(trace, number)];
+}
+
+/** A state in which the cells, or their elements, that a box of reasons names are marked and first. */
+function withMarks(state, box) {
+  const marks = [...(box?.querySelectorAll("p") ?? [])].map((line) => [line.firstChild.textContent, line.dataset.elements?.split("\n")]);
+  const within = (inner, outer) => inner === outer || inner.startsWith(`${outer}[`) || inner.startsWith(`${outer}.`);
+  for (const [name, cells] of state) {
+    for (const [key, cell] of cells) {
+      const field = key === "" ? name : `${name}[${key}]`;
+      for (const [marked, elements] of marks) {
+        if (elements && marked === field) cell.marked = (text) => elements.includes(text.replace(/^\d+ x /, ""));
+        else if (elements && within(field, marked)) cell.marked ??= elements.includes(key) ? () => true : undefined;
+        else if (within(field, marked)) cell.marked = () => true;
+        else if (within(marked, field)) cell.marked ??= (text) => !cell.isSet || marks.some(([one]) => within(one, `${field}[${text.split(": ")[0]}]`));
+      }
+    }
+  }
+  const rank = ([name]) => !marks.some(([marked]) => within(marked, name));
+  return new Map([...state].sort((one, other) => rank(one) - rank(other)));
 }
 
 /** Text that may break after brackets and inside names: those of actions and messages are long. */
@@ -51,7 +73,7 @@ function stateTable(trace, state) {
     const body = table.lastChild.lastChild;
     if (columns) body.append(row(name, keys.map((key) => cells.get(key))));
     else if (!keys.length) body.append(row(name, [{ isSet: true, values: [], removed: [], added: [] }]));
-    else body.append(...keys.map((key) => row(key === "" ? name : `${name}[${key}]`, [cells.get(key)])));
+    else body.append(...keys.sort((one, other) => !cells.get(one).marked - !cells.get(other).marked).map((key) => row(key === "" ? name : `${name}[${key}]`, [cells.get(key)])));
     const meaning = trace.variables.get(name);
     if (meaning && meaning === trace.variables.get(names[index + 1])) continue;
     if (meaning) body.append(make("tr", {}, make("td", { class: "meaning", colspan: columns ? keys.length + 1 : 2 }, meaning)));
@@ -65,12 +87,15 @@ function naturally(one, other) {
 }
 
 function drawCell(cell) {
-  const node = make("td", { class: cell.changed ? "changed" : null });
-  const line = (tag, text) => make(tag, { title: { ins: "new", del: "gone" }[tag] }, text.replaceAll(": ", ":\u00a0"));
+  const node = make("td", { class: [cell.changed && "changed", cell.marked && "marked"].filter(Boolean).join(" ") || null });
+  const line = (tag, text) => {
+    const shown = text.replaceAll(": ", ":\u00a0");
+    return make(tag, { title: { ins: "new", del: "gone" }[tag] }, tag !== "del" && cell.marked?.(text) ? make("mark", {}, shown) : shown);
+  };
   if (cell.isSet) {
     const added = new Set(cell.added);
     for (const text of cell.removed) node.append(line("del", text));
-    const ordered = [...cell.values].sort(naturally);
+    const ordered = [...cell.values].sort((one, other) => !cell.marked?.(one) - !cell.marked?.(other) || naturally(one, other));
     for (const text of ordered) node.append(line(added.has(text) ? "ins" : "span", text));
     if (!cell.values.length) node.append(make("span", { class: "none" }, "empty"));
   } else {

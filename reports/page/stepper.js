@@ -75,7 +75,6 @@ class Stepper {
       const name = `${this.trace.lanes[index]}: ${{ same: "same state", parts: "diverges here", none: "not taken" }[mark]}`;
       return make("span", { class: `lane ${mark}`, title: name, role: "img", "aria-label": name }, SYMBOLS[mark]);
     });
-    const [meaning] = (this.trace.actions.get(step.action) ?? "").split(/(?<=\.) (?=[A-Z])/);
     const notes = this.falls(step).map((name) => `✗ ${name} violated`);
     if (step.number >= firstRepeated(this.trace)) notes.push(this.circles ? "∞ repeats for ever" : "∞ nothing more happens");
     const what = make(
@@ -83,12 +82,24 @@ class Stepper {
       { class: "what" },
       // The arrow has the message.
       make("code", {}, ...breakable(step.message && step.message !== step.action ? step.action : step.text)),
-      ...[meaning, step.move].filter(Boolean).map((text) => make("small", {}, text)),
+      step.move ? make("small", {}, step.move) : null,
       ...notes.map((text) => make("b", { class: "bad" }, text)),
-      make("span", { class: "written" }, ...step.written.cloneNode(true).children),
+      this.changes(step),
     );
     const number = make("span", { class: "number" }, String(step.number));
     return make("li", {}, make("a", { href: this.link(step.number) }, number, strip, what, make("span", { class: "marks" }, ...lanes)));
+  }
+
+  /** The changes of a step. Only paper has the first state, and the message that the arrow shows. */
+  changes(step) {
+    const lines = [...step.written.cloneNode(true).children];
+    for (const line of step.source ? lines : []) {
+      if (lines.length === 1 || line.querySelector("mark")) continue;
+      const taken = [...line.querySelectorAll(".s > del")].filter((one) => step.text.includes(`(${one.textContent})`));
+      for (const one of taken.length === line.children.length - 1 ? [line] : taken) one.classList.add("evident");
+    }
+    const nothing = !lines.length && step.truth !== "" ? make("small", {}, "changes nothing") : null;
+    return make("span", { class: step.number ? "written" : "written evident" }, ...lines, nothing);
   }
 
   /** The properties that are violated there and were not before. */

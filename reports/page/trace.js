@@ -33,6 +33,7 @@ function readTrace(article) {
     id: article.id,
     variables: readGlossary(article, "variables"),
     actions: readGlossary(article, "steps"),
+    claim: table.dataset.claim,
     loop: "loop" in table.dataset ? Number(table.dataset.loop) : null,
     processes: words("processes"),
     nodes: words("nodes"),
@@ -68,6 +69,7 @@ function readStep(row, number) {
     message: row.dataset.m ?? "",
     written: row.cells[2],
     move: row.cells[1].querySelector("small.move")?.textContent ?? "",
+    why: [...row.cells[1].querySelectorAll(".why")],
     kind: kind || "",
     target: target || "",
     source: source || "",
@@ -95,6 +97,13 @@ function readChange(line) {
 /** A value without a mark, as in the first state, where nothing is new; of a collection, none. */
 function unmarked(line) {
   return line.className.includes("s") ? [] : [line.lastChild.textContent.trim()];
+}
+
+/** The boxes that say why claims are false at a step. A row has only those that have changed. */
+function reasonsAt(trace, number, names) {
+  const boxes = trace.steps.slice(0, number + 1).flatMap((step) => step.why);
+  const latest = names.map((name) => boxes.findLast((box) => box.dataset.claim === name)).filter(Boolean);
+  return latest.sort((one, other) => (other.dataset.claim === trace.claim) - (one.dataset.claim === trace.claim));
 }
 
 /** A state: variable -> key ("" where it is no map) -> cell, with what the last step changed. */

@@ -73,6 +73,7 @@ def commit() -> ProtocolReport:
         instance.universe,
         {FLAWED: flawed, CORRECT: correct},
         readings,
+        instance=instance,
     )
     judged = job_result("commit", "C07", Verdict.VIOLATED, {"AC1": "violated"}, violates="AC1")
     flaw = FlawDescription("C07", "yes_not_forced", "YES is sent too early", "")

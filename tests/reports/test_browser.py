@@ -111,6 +111,35 @@ def test_the_stepper_steps(page: Any, address: str) -> None:
     assert shown(page).startswith("6 ")
 
 
+def test_a_violation_opens_with_the_values_that_cause_it(page: Any, address: str) -> None:
+    page.goto(f"{address}{STEP}6")
+    marked = ["decisions[participant1]", "coordinator_decisions"]
+    for place in ("[id='commit/C07'] > dl .why", ".state h5 + .why"):
+        assert "false for participant1 because" in page.locator(f"{place} > b").inner_text()
+        assert page.locator(f"{place} mark").all_inner_texts() == marked
+    names = page.locator(".variables tbody th").all_inner_texts()
+    assert names[:2] == ["decisions", "coordinator_decisions"]
+    assert page.locator(".variables mark").all_inner_texts() == ["ABORT", "COMMIT"]
+    page.keyboard.press("ArrowLeft")
+    assert page.locator(".state .why, .state mark").count() == 0
+
+
+def test_a_row_says_what_changed(page: Any, address: str) -> None:
+    page.goto(f"{address}{STEP}2")
+    rows = page.locator(".rows li:visible .what")
+    assert "UNCERTAIN" in rows.nth(2).inner_text()
+    assert "forces a yes record" not in rows.nth(2).inner_text()
+    assert "VoteRequest" not in rows.nth(2).inner_text()  # The arrow has it.
+    assert rows.nth(6).locator(".written b").first.inner_text() == "decisions[participant1]"
+
+
+def test_the_design_stands_before_its_results(page: Any, address: str) -> None:
+    page.goto(f"{address}#commit")
+    headings = page.locator("#commit :is(h3, h4):visible").all_inner_texts()
+    assert headings[:4] == ["The design", "State", "Steps", "Messages and other records"]
+    assert "VoteReply(sender, vote)" in page.locator("#commit [data-of=messages]").inner_text()
+
+
 def test_the_code_stands_beside_the_spec(page: Any, address: str) -> None:
     page.goto(f"{address}{STEP}2")
     rows = page.locator(".rows li:visible")
@@ -223,6 +252,8 @@ def test_a_spec_is_explored_by_keyboard_and_reloads(page: Any, tmp_path: Any) ->
         page.keyboard.type("holds[client1] and holds[client2]\n")
         expect(page.locator("#told")).to_have_text("The shortest way there takes 1 step.")
         expect(state).to_have_text("2 take(client2)")
+        expect(page.locator(".state .why")).to_contain_text("false for client1, client2 because")
+        expect(page.locator(".variables mark")).to_have_text(["True", "True"])
         page.keyboard.press("s")
         page.keyboard.type("both\n")
         expect(page.locator("#told")).to_contain_text("Saved as")

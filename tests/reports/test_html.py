@@ -70,7 +70,7 @@ def test_the_steps_are_a_table_that_needs_no_script(page: str) -> None:
     article = article[article.rindex("<table", 0, article.index("</article>")) :]
     article = article[: article.index("</article>")]
     assert article.count("<tr") == 4
-    assert "<b>holds[client1]</b> <del>False</del><ins>True</ins>" in article
+    assert "<b><mark>holds[client1]</mark></b> <del>False</del><ins>True</ins>" in article
     assert "✗ exclusive violated" in article
     assert article.count("≠ diverges") == 1
 

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from rich.text import Text
 
 from ...language.values.tuples import Row
+from ..claims.explanation import Explanation
 from ..differences import FieldDiff, state_differences
 from ..formatting import show
 from ..trace import Trace
@@ -16,6 +17,26 @@ from ..trace import Trace
 OLD, NEW, STEP, FAINT, BAD = "red", "green", "bold cyan", "dim", "bold red"
 
 _COPIES = re.compile(r"(\d+) x (.*)", re.DOTALL)
+
+
+def why_lines(why: Explanation, most: int | None = None) -> Iterator[Text]:
+    """The values that make a claim false, or the first `most` of them."""
+    shown = why.values[: None if most is None or len(why.values) <= most + 1 else most]
+    width = max((len(one.field) for one in shown), default=0)
+    yield Text(why.heading, style=BAD)
+    yield from (Text.assemble("  ", (one.field.ljust(width), BAD), "  ", one.text) for one in shown)
+    if rest := len(why.values) - len(shown):
+        yield Text(f"  and {rest} more values", style=FAINT)
+
+
+def marked_first(found: Iterable[FieldDiff], why: Explanation | None) -> list[FieldDiff]:
+    """Some changes, of which those to the values that make a claim false come first."""
+    return sorted(found, key=lambda one: not (why and why.marks(one.field)))
+
+
+def field_text(field: str, why: Explanation | None, width: int = 0) -> Text:
+    """The name of a field, which stands out if it makes a claim false."""
+    return Text.assemble((field.ljust(width), BAD if why and why.marks(field) else ""), " ")
 
 
 def changes_of(trace: Trace, step: int) -> tuple[FieldDiff, ...]:

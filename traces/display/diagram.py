@@ -15,9 +15,10 @@ from rich.text import Text
 from ...language.ir.nodes import Kind
 from ...language.values.labels import Label
 from ...support.plurals import counted
+from ..claims.explanation import Explanation
 from ..formatting import move_text, record_name, show, show_briefly
 from ..trace import Trace
-from .changes import BAD, FAINT, STEP, change_texts, changes_of
+from .changes import BAD, FAINT, STEP, change_texts, changes_of, field_text, marked_first, why_lines
 from .events import DiagramEvent, Participants, events_of, lanes, message_of, message_text
 from .fitting import TextSizeLimit, all_wrapped, clipped, first_that_fits, wrapped
 from .glossary import OF_THE_NETWORK
@@ -199,8 +200,9 @@ def sketch(
     focus: Collection[str] = (),
     printed: Mapping[int, list[str]] | None = None,
     fails: bool = False,
+    why: Explanation | None = None,
 ) -> list[Text]:
-    """A trace within a window: its steps, their changes, and the last values of `focus`.
+    """A trace within a window: `why` it fails, its steps, their changes, and `focus` at its end.
 
     Where room is short, the messages that arrows show are left out first, then the last values.
     Then each step is cut to one line, and at last steps go. No other change is hidden in silence.
@@ -214,16 +216,19 @@ def sketch(
         found += [Text(f"> {line}") for line in (printed or {}).get(number, ())]
         if ended is not None and number > last:
             return [*found, Text(ended[1], style=BAD)] if form is not DetailLevel.CLIPPED else found
-        for one in changes_of(trace, number):
+        for one in marked_first(changes_of(trace, number), why):
             sent = carried.get(re.split(r"[\[.]", one.field)[0], ())
             is_mail = one.elements and all(x.startswith(sent) for x in one.left + one.right)
-            if form is DetailLevel.FULL or not is_mail:
-                found += [Text(f"{one.field} ") + text for text in change_texts(one)]
+            if form is DetailLevel.FULL or not is_mail or (why and why.marks(one.field)):
+                found += [field_text(one.field, why) + text for text in change_texts(one)]
         return found
 
     def drawn(
         form: DetailLevel, shown: Collection[str], gaps: Mapping[int, range]
     ) -> Iterator[Text]:
+        if why is not None:
+            yield from _reasons(why, window, form)
+            yield from [Text()] * bool(last)
         yield from (Text(f"     > {line}") for line in (printed or {}).get(0, ()))
         if trace.meta.property_kind == "inductive":
             yield from _state(trace, 0, _ANYWHERE, trace.variables, window.width)
@@ -250,6 +255,13 @@ def sketch(
             yield drawn(DetailLevel.CLIPPED, focus, gaps_of(trace, around, 1))
 
     return first_that_fits(forms(), window)
+
+
+def _reasons(why: Explanation, window: TextSizeLimit, form: DetailLevel) -> Iterator[Text]:
+    """The values that make a claim false. Where room is short, they take a third of the lines."""
+    if not (window.strict and form is DetailLevel.CLIPPED):
+        return why_lines(why)
+    return (clipped(one, window.width) for one in why_lines(why, max(window.height // 3, 2)))
 
 
 def _carried(trace: Trace) -> dict[str, tuple[str, ...]]:

@@ -11,13 +11,15 @@ import sys
 import textwrap
 import tokenize
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Annotated, Any, get_args, get_origin
 
 from ...language.base.kinds import Kind
 from ...language.declare.declarations import is_spec_itself, mark_of
 from ...language.declare.parts import NamedMixin
 from ...language.values.core import Node, singular
+from ...language.values.mutable_records import original_class
+from ...language.values.tuples import field_names, is_record_class
 
 ANY_STEP = ""
 """The key of the role that takes all steps which have no role of their own."""
@@ -180,12 +182,25 @@ def _remark(comment: str) -> str:
 def _of_type(node: ast.stmt, names: Mapping[str, Any]) -> str:
     annotation = getattr(node, "annotation", None)
     for name in reversed(re.findall(r"\w+", ast.unparse(annotation)) if annotation else ()):
-        kind = names.get(name)
-        ours = getattr(kind, "__module__", "").startswith(_LIBRARIES)
-        text = vars(kind).get("__doc__") if isinstance(kind, type) and not ours else None
-        if text and not text.startswith((f"{name}(", "An enumeration")):  # those are generated
-            return summary(text)
+        if _is_authors(kind := names.get(name)) and (text := _of_class(kind)):
+            return text
     return ""
+
+
+def _is_authors(kind: object) -> bool:
+    return isinstance(kind, type) and not kind.__module__.startswith(_LIBRARIES)
+
+
+def _of_class(kind: Any) -> str:
+    text = vars(kind).get("__doc__") or ""
+    is_generated = text.startswith((f"{kind.__name__}(", "An enumeration"))
+    return "" if is_generated else summary(text)
+
+
+def record_meanings(records: Iterable[type]) -> dict[str, str]:
+    """The docstring of each message or other record of the author, by its name with its fields."""
+    own = (one for one in map(original_class, records) if _is_authors(one) and is_record_class(one))
+    return {f"{one.__name__}({', '.join(field_names(one))})": _of_class(one) for one in own}
 
 
 def summary(docstring: str) -> str:

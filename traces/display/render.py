@@ -13,9 +13,20 @@ from rich.text import Text
 from ...language.ir.nodes import Kind
 from ...support.escaping import plain
 from ...support.plurals import counted
+from ..claims.explanation import Explanation
 from ..formatting import move_text, show, show_briefly, step_text
 from ..trace import Trace
-from .changes import BAD, FAINT, OLD, STEP, change_texts, changes_of
+from .changes import (
+    BAD,
+    FAINT,
+    OLD,
+    STEP,
+    change_texts,
+    changes_of,
+    field_text,
+    marked_first,
+    why_lines,
+)
 from .diagram import SequenceDiagram, failure, for_ever, left_out, usual_gaps
 from .events import Participants
 
@@ -73,10 +84,12 @@ def trace_lines(
     participants: Participants | None = None,
     full: bool = False,
     printed: Mapping[int, list[str]] | None = None,
+    why: Explanation | None = None,
 ) -> Iterator[Text]:
-    """The lines that `render` prints, with a diagram of at most this width."""
+    """The lines that `render` prints, with a diagram of at most this width, and `why` it fails."""
     yield from _header(trace)
-    yield from _steps(trace, full, printed or {})
+    yield from why_lines(why) if why else ()
+    yield from _steps(trace, full, printed or {}, why)
     yield from _diagram(trace, width, participants, full)
 
 
@@ -120,7 +133,9 @@ def _header(trace: Trace) -> Iterator[Text]:
         yield Text(meta.note)
 
 
-def _steps(trace: Trace, full: bool, printed: Mapping[int, list[str]]) -> Iterator[Text]:
+def _steps(
+    trace: Trace, full: bool, printed: Mapping[int, list[str]], why: Explanation | None
+) -> Iterator[Text]:
     def output(step: int) -> Iterator[Text]:
         return (Text(f"     > {line}") for line in printed.get(step, ()))
 
@@ -145,7 +160,7 @@ def _steps(trace: Trace, full: bool, printed: Mapping[int, list[str]]) -> Iterat
         yield Text.assemble((f"{index:>3}  ", FAINT), (step_text(label), STEP), _kind(label.kind))
         yield from _move(trace, index)
         yield from output(index)
-        yield from _changes(trace, index, full)
+        yield from _changes(trace, index, full, why)
     if ended := failure(trace):
         yield Text.assemble((f"{len(trace):>3}  ", FAINT), (step_text(ended[0]), BAD))
         yield from _move(trace, len(trace))
@@ -163,13 +178,14 @@ def _move(trace: Trace, index: int) -> Iterator[Text]:
         yield Text(f"     {move_text(move)}")
 
 
-def _changes(trace: Trace, index: int, full: bool) -> Iterator[Text]:
+def _changes(trace: Trace, index: int, full: bool, why: Explanation | None) -> Iterator[Text]:
     before, after = trace.named(index - 1), trace.named(index)
-    found = changes_of(trace, index)
+    found = marked_first(changes_of(trace, index), why)
     width = max((len(one.field) for one in found), default=0)
     for one in found:
         for position, text in enumerate(change_texts(one)):
-            yield Text(f"       {'' if position else one.field:<{width}}  ") + text
+            field = field_text("" if position else one.field, why, width)
+            yield Text.assemble("       ", field, " ", text)
     if not found and trace.move(index) is None:
         yield Text("       nothing changed", style=FAINT)
     if full:
