@@ -113,9 +113,13 @@ def conform(value: Any, kind: Any, *, portable: bool = False, loose: bool = Fals
     raise ValueError(f"expected {_name(kind)}, got {brief(value)}")
 
 
-@cache
 def hints(kind: Any) -> Mapping[str, Any]:
     """The annotations of the fields that a dataclass is made from."""
+    return _hints(kind)  # to mypy, a generic class is not a key of a cache
+
+
+@cache
+def _hints(kind: Any) -> Mapping[str, Any]:
     known = get_type_hints(kind)
     return {one.name: known[one.name] for one in fields(kind) if one.init}
 
