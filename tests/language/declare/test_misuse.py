@@ -21,6 +21,7 @@ from quorate.language import (
     record,
     refines,
     require,
+    within,
 )
 from quorate.language.ir.types import RecordType, SetType
 from quorate.language.values.labels import Trap
@@ -92,6 +93,7 @@ MISUSES: list[Callable[[], object]] = [
     lambda: always_possible(function),  # type: ignore[arg-type]
     lambda: always_possible("deliver"),
     lambda: refines(Plain),
+    lambda: within(function),
     twice,
     lambda: record(type("Derived", (Ping,), {})),
     lambda: record(type("Hooked", (), {"__post_init__": function})),
