@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -161,8 +161,10 @@ class _Campaign:
         """Run the stages, up to an interrupt, and add them up."""
         about = self.adapter, self.options, ComparedVariableCounts()
         self.testers = [TransitionTester(one, *about) for one in instances]
+        is_scheduled = self.adapter.control is Control.SCHEDULED  # Intercepting anew takes time.
         try:
-            self._run()
+            with strict_awaiting(self.adapter) if is_scheduled else nullcontext():
+                self._run()
         except KeyboardInterrupt:
             self.reasons.append(str(INTERRUPTION))
         with strict_awaiting(self.adapter):
@@ -252,8 +254,7 @@ class _Campaign:
         options = self.options
         for instance, runs in self.agreed[len(self.beyond) :]:
             tester = OverlapTester(instance, self.adapter, options.flaws)
-            with strict_awaiting(self.adapter):
-                states = tester.states_along(runs, options.seed, options.workers, self.deadline)
+            states = tester.states_along(runs, options.seed, options.workers, self.deadline)
             self.beyond.append(_Ground(self._nearest(instance), instance, states))
         return self.beyond
 
@@ -330,9 +331,8 @@ class _Campaign:
 
         for (about, instance, states), parts in self._divided(grounds()):
             tester = CrashTester(instance, self.adapter, self.options.flaws)
-            with self._searching("crashes inside steps", deadline, parts) as (own, options):
-                most = max(left // parts, 1)
-                found, group = tester.searched(states, most, own.remaining, **options)
+            own, options = self._allowance("crashes inside steps", deadline, parts)
+            found, group = tester.searched(states, max(left // parts, 1), own.remaining, **options)
             left -= min(max(found.crashes, found.cancellations), left // parts)
             self.tears += found.crashes
             self.cancellations += found.cancellations
@@ -360,9 +360,8 @@ class _Campaign:
 
         for (about, instance, states), parts in self._divided(grounds()):
             tester = OverlapTester(instance, self.adapter, self.options.flaws)
-            with self._searching("overlapping steps", deadline, parts) as (own, options):
-                most = max(left // parts, 1)
-                found, group = tester.searched(states, most, own.remaining, **options)
+            own, options = self._allowance("overlapping steps", deadline, parts)
+            found, group = tester.searched(states, max(left // parts, 1), own.remaining, **options)
             left -= found.search.schedules
             self.overlaps.append(found)
             if group is not None:
@@ -376,10 +375,9 @@ class _Campaign:
             if not (self.finding or str(INTERRUPTION) in self.reasons):
                 yield ground, len(grounds) - at
 
-    @contextmanager
-    def _searching(
+    def _allowance(
         self, what: str, deadline: Deadline, parts: int
-    ) -> Iterator[tuple[Deadline, dict[str, Any]]]:
+    ) -> tuple[Deadline, dict[str, Any]]:
         """Give a search on the scheduled loop its part of the time, and its options."""
         options, seconds = self.options, deadline.remaining / parts
         if seconds == math.inf:
@@ -389,8 +387,7 @@ class _Campaign:
             options.progress(f"{what}: {runs}")
 
         given = {"seed": options.seed, "workers": options.workers, "progress": progress}
-        with strict_awaiting(self.adapter):
-            yield Deadline(max(seconds, 1)), given
+        return Deadline(max(seconds, 1)), given
 
     def _note_hindrances(self, found: OverlapCoverage, deadline: Deadline) -> None:
         """A search that was hindered makes the result inconclusive, unless only time was short."""

@@ -55,7 +55,7 @@ class SpecOracle(SpecModel):
     def __init__(self, instance: Instance) -> None:
         assert instance.spec is not None
         super().__init__(instance.spec, instance.parameters, instance.flaws)
-        self._strict, self._has_left = True, False
+        self._strict, self._has_left, self._budget = True, False, HistoryBudget()
         self._steps: dict[Hashable, list[Outcome]] = {}
         self._arrivals: dict[Hashable, frozenset[Any]] = {}
         with self._machine.entered():
@@ -74,7 +74,7 @@ class SpecOracle(SpecModel):
         ]
         with self._machine.entered():
             try:
-                return not Linearizer(self, HistoryBudget()).refute(operations)
+                return not Linearizer(self, self._budget).refute(operations)
             except LimitReached as error:
                 raise UsageError(str(error)) from None
 

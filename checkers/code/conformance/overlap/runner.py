@@ -43,6 +43,7 @@ T = TypeVar("T")
 R = TypeVar("R")
 
 _RUN = 20.0  # real seconds for one run
+_LAST_RUN = 3.0  # and for one that begins near the deadline, or after it
 _TURNS = 100_000  # of one run
 _SHRINKING = 120  # other ways to a case that are tried
 
@@ -70,7 +71,7 @@ class CaseRunner(ABC):
 
     def __post_init__(self) -> None:
         self._paths = LabelFollower(self.instance)
-        adapter = self.adapter
+        adapter, self._deadline = self.adapter, NO_DEADLINE
         self._concurrent = isinstance(adapter, ConcurrentAdapter) and bool(adapter.concurrent)
 
     @abstractmethod
@@ -121,7 +122,8 @@ class CaseRunner(ABC):
             found.append(await work(driver))
 
         program = partial(self._in_session, case, keep)
-        ending = run(program, DelayChooser(Schedule.fixed()), patience=_TURNS, limit=_RUN).ending
+        limit = min(_RUN, max(self._deadline.remaining, _LAST_RUN))
+        ending = run(program, DelayChooser(Schedule.fixed()), patience=_TURNS, limit=limit).ending
         gc.collect(0)
         if ending is not None and _is_ours(ending):
             raise RuntimeError(ending.text)
@@ -133,6 +135,7 @@ class CaseRunner(ABC):
         """Work on items in other processes, on the first ones for as long as there is time."""
 
         def share(first: int) -> list[R]:
+            self._deadline = deadline
             with intercepting():
                 hash_by_number()  # also for classes that are newer than an outer interception
                 gc.disable()  # `_ran` collects at fixed points
