@@ -35,8 +35,9 @@ from ....support.files import from_here
 from ....support.limits import Deadline, LimitReached
 from ....support.omissions import CodeLine
 from ....support.processes import ProcessDied, ProcessPool
-from ....traces.trace import Trace, stored
+from ....traces.trace import StepOverlap, Trace, stored
 from ..conformance.overlap import tester_of
+from ..conformance.overlap.runner import lane_name
 from ..interleaving.result import SavedSchedule
 from ..interleaving.running import run
 from ..interleaving.search import run_silenced
@@ -133,7 +134,7 @@ class DivergenceLocator:
             def before_turn() -> None:
                 if outer is not None:
                     outer()
-                if overlap.fault and any(x.kind == overlap.fault for x, _ in loop.scheduler.taken):
+                if overlap.fault and _is_interrupted(overlap, loop):
                     tracer.record(None)
                 elif phases and not loop.scheduler.fault_free:  # The earlier steps are over.
                     tracer.record(phases.pop(), trace.named(-1))
@@ -148,6 +149,13 @@ class DivergenceLocator:
             sys.settrace(None)
         found = [x for x in executions([visits]) if x.visit.code.co_name != "__init__"][-_MOST:]
         return named(around_fault(found) if overlap.fault else around_overtaking(found))
+
+
+def _is_interrupted(overlap: StepOverlap, loop: SimulatedLoop) -> bool:
+    """True once the fault has come, or a second step has begun while the first is held for it."""
+    names = {getattr(one, "label", None) for one in asyncio.all_tasks(loop)}
+    is_held = bool(overlap.lanes[1:]) and lane_name(overlap.lanes, 1) in names
+    return is_held or any(one.kind == overlap.fault for one, _ in loop.scheduler.taken)
 
 
 def _apart(work: Callable[[], T]) -> T | None:
