@@ -11,6 +11,8 @@ from typing import NamedTuple
 from .base.diagnostics import read_source, syntax_tree
 from .cpython.reachable_code import ReachableCode
 from .declare.flaws import with_flaws
+from .declare.members import node_class_of
+from .inference.variables import written_attributes
 
 
 class BoundNames(NamedTuple):
@@ -30,6 +32,30 @@ class BoundNames(NamedTuple):
     def is_bound(self, parameter: str) -> bool:
         """True for a bound of any kind. Other numbers, such as a quorum, belong to the protocol."""
         return self.cuts_steps(parameter) or parameter in self.in_sizes
+
+
+class SizeAttributes(NamedTuple):
+    """The attributes that may set the size of an instance. A bound counts if it is a number.
+
+    `plain` has the values of those that become parameters by being given one: `max_writes = 2`.
+    """
+
+    node_sets: list[str]
+    bounds: list[str]
+    plain: dict[str, int]
+    names: BoundNames
+
+
+def size_attributes(spec: type | None) -> SizeAttributes:
+    """The node sets and the bounds of a spec, in the order of the class bodies."""
+    attributes = written_attributes(spec) if spec else ()
+    names = bound_names(spec) if spec else BoundNames(frozenset(), frozenset())
+    node_sets = [one.name for one in attributes if node_class_of(one.annotation)]
+    others = [one for one in attributes if one.name not in node_sets]
+    bounds = [one.name for one in others if names.is_bound(one.name) or one.name in names.in_counts]
+    plain = {one.name: one.value for one in others if type(one.value) is int}
+    plain = {name: value for name, value in plain.items() if names.is_bound(name)}
+    return SizeAttributes(node_sets, bounds, plain, names)
 
 
 def bound_names(spec: type) -> BoundNames:

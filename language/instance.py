@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from ..support.errors import UsageError
@@ -213,6 +214,23 @@ class Instance:
             return self
         request = replace(self._origin.request, watched=kind)
         return request.translated(CapacityTable(self.capacities))
+
+    def with_steps_from(self, sources: SourceCache) -> Instance:
+        """An instance whose start and actions are translated from other syntax. Raises SpecErrors.
+
+        Its claims stay as they are, also where they call the same helpers.
+        """
+        origin, sink = self._origin, DiagnosticSink()
+        assert origin is not None
+        translate = partial(build_ir, followed=origin.followed)
+        other = on_large_stack(translate, origin.shape, origin.properties, sources, sink)
+        sink.raise_if_any()
+        ir = replace(self.ir, start=other.start, actions=other.actions, fairness=other.fairness)
+
+        def again(table: CapacityTable) -> Instance:
+            return origin.again(table).with_steps_from(sources)
+
+        return replace(self, ir=ir, _reference=None, _origin=replace(origin, ir=ir, again=again))
 
     def unfolded(self, sizes: Iterable[str]) -> SpecIR:
         """The IR with every use of these sizes still in it: `terms > 200` has not become False.

@@ -99,12 +99,23 @@ def _of_design(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
         elif not case.flaws:
             for one in judged.check.violations:
                 yield _violation(protocol, case, one, KNOWN, link)
+    yield from _of_review(protocol)
+
+
+def _of_review(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
     for finding in protocol.review.findings if protocol.review else ():
+        weight, where = WRONG, ", ".join(finding.instances)
         if finding.kind.is_empty:
-            told = f"The promise {promise(protocol, finding.subject)} says nothing in "
-            told += f"{', '.join(finding.instances)}: {_EMPTY[finding.kind]}."
-            place = SourceLine(finding.file, finding.line) if finding.file else None
-            yield ReportedProblem(WRONG, told, f"{protocol.name}/review", place)
+            told = f"says nothing in {where}: {_EMPTY[finding.kind]}"
+        elif finding.change:
+            told = f"holds in {where}, but is broken with {finding.change}"
+        elif finding.kind is FindingKind.FAIR_FAULT:
+            weight, told = OPEN, finding.text
+        else:
+            continue
+        told = f"The promise {promise(protocol, finding.subject)} {told}."
+        place = SourceLine(finding.file, finding.line) if finding.file else None
+        yield ReportedProblem(weight, told, f"{protocol.name}/review", place)
 
 
 def _surprises(

@@ -147,6 +147,23 @@ class OutOfReachEntry:
 
 
 @dataclass(frozen=True)
+class LimitEntry:
+    """A known limit of the design, beyond which `quorate review` does not check it."""
+
+    parameters: tuple[str, ...]
+    """The bounds and node sets that are not raised, and the faults that are not switched on."""
+    because: str
+    """The reason why the claims fail beyond the instances."""
+    claims: tuple[str, ...] = ()
+    """The claims that have this limit; by default all."""
+
+    def validate(self) -> None:
+        """Raise ManifestError unless there is a reason."""
+        if not self.because.strip():
+            raise ManifestError("'because' is empty")
+
+
+@dataclass(frozen=True)
 class SurvivorEntry:
     """A mutant that no check detects, named as `quorate mutate` prints it."""
 
@@ -324,6 +341,7 @@ FAMILIES: dict[str, type] = {
     "survivors": SurvivorEntry,
     "lifts": RefiningCodeEntry,
     "measures": MeasureEntry,
+    "limits": LimitEntry,
 }
 """The arrays of tables in a manifest, each with the class whose fields are its keys."""
 
@@ -362,6 +380,7 @@ class Manifest:
     lifts: tuple[RefiningCodeEntry, ...] = ()
     no_code: Mapping[str, str] = dataclasses.field(default_factory=dict)
     measures: tuple[MeasureEntry, ...] = ()
+    limits: tuple[LimitEntry, ...] = ()
 
     def lift(self, name: str | None) -> RefiningCodeEntry | None:
         """The lift of that name, if there is one."""

@@ -50,7 +50,7 @@ def command(
     workers: options.WorkersOption = 1,
     json: options.JsonOption = None,
 ) -> CommandResult[ReviewResult]:
-    """Find claims that cannot fail, and parts of a spec that no instance uses."""
+    """Find claims that cannot fail, or fail just beyond an instance, and unused parts of a spec."""
     from ...checkers.specs.review.engine import review
 
     output, found = JsonOutput(json), find(model)
@@ -73,12 +73,19 @@ def _details(result: ReviewResult) -> Iterator[Line]:
     yield f"{result.model}: {result.tally}"
     for kind, findings in result.by_kind.items():
         yield heading(kind.heading)
-        yield from _listed([_told(one) for one in findings], every=verbose or kind.is_empty)
+        every = verbose or kind.is_empty or kind.is_violation
+        yield from _listed([_told(one) for one in findings], every=every)
         yield f"  → {kind.advice}"
     if verbose and result.claims(ClaimStrength.TESTED):
         yield heading("Claims that can fail")
         tested = (one for one in result.ratings if one.worth is ClaimStrength.TESTED)
         yield from _listed([f"{r.claim} in {r.instance}: by {r.why}" for r in tested], every=True)
+    if result.also_holding:
+        yield heading("The claims also hold with")
+        yield f"  {', '.join(result.also_holding)}"
+    if result.unchecked:
+        yield heading("Not checked")
+        yield from _listed(result.unchecked, every=verbose)
     if result.unfinished:
         yield heading("Not finished")
         yield from _listed(list(result.unfinished), every=verbose)
@@ -86,7 +93,8 @@ def _details(result: ReviewResult) -> Iterator[Line]:
 
 
 def _told(finding: ReviewFinding) -> str:
-    return (f"{finding.file}:{finding.line}: " if finding.file else "") + finding.sentence
+    place = f"{finding.file}:{finding.line}: " if finding.file else ""
+    return place + finding.sentence + (f"\n    {finding.command}" if finding.command else "")
 
 
 def _listed(texts: list[str], *, every: bool) -> Iterator[str]:

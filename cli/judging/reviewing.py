@@ -3,9 +3,14 @@
 from __future__ import annotations
 
 import inspect
+import re
+import shlex
 import sys
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import replace
 from functools import partial
+from itertools import product
 
 from ...checkers.specs.review.inputs import (
     TOGETHER,
@@ -14,19 +19,32 @@ from ...checkers.specs.review.inputs import (
     ReviewedModel,
     ReviewedParameter,
 )
+from ...language.bound_parameters import SizeAttributes, size_attributes
+from ...language.cpython.reachable_code import nested
 from ...language.declare.members import DeclarationError, DeclarationErrors
+from ...language.evaluation.traps import ASSERTIONS
 from ...language.implicit_parameters import with_parameters
 from ...language.schema.shape import shape_of
 from ...support.errors import UsageError
 from ...support.installation import ROOT
 from ...support.suggestions import unknown
+from ...traces.display.glossary import step_kinds
 from ...traces.trace import Setting
 from ..catalog.locations import place_of
 from ..catalog.manifest import DEADLOCK, InstanceEntry
 from ..catalog.registry import Model, extended, inherited_files
-from ..catalog.settings import CheckSettings, resolve_settings, typed_parameters, with_defaults
+from ..catalog.settings import (
+    CheckSettings,
+    instance_options,
+    resolve_settings,
+    typed_parameters,
+    with_defaults,
+)
 from ..catalog.survivors import is_explained
 from ..running.instances import runnable
+
+_FAULT = re.compile(r"(\w+_)?(lossy|duplicating|partitions|breaking|drift)")
+"""The parameters with which Quorate's environment allows a fault, also those of a named part."""
 
 
 def subject_of(
@@ -43,7 +61,8 @@ def subject_of(
         if clean and not names:
             raise UsageError(f"{model.name} has only slow instances: add --slow")
     settled = [resolve_settings(model, instance=name, set_=set_) for name in names or [None]]
-    cases = tuple(_case(model, one) for one in settled)
+    sizes = size_attributes(model.spec)
+    cases = tuple(_case(model, one, sizes) for one in settled)
     unflawed = (resolve_settings(model, instance=e.name) for e in model.instances if not e.flaws)
     settings = [with_defaults(model, one.parameters) for one in unflawed]
     environment = frozenset(map(str, (ROOT / "models" / "environment").glob("*.py")))
@@ -62,6 +81,8 @@ def subject_of(
         inherited=inherited,
         places={name: _place(model, name) for name in model.properties},
         is_explained=partial(is_explained, model),
+        known_violations=_known_violations(model, [*model.instances, *bases]),
+        limits=_limits(model, sizes),
     )
 
 
@@ -79,7 +100,7 @@ def accepts(model: Model, parameters: Parameters) -> bool:
     return True
 
 
-def _case(model: Model, settings: CheckSettings) -> ReviewedInstance:
+def _case(model: Model, settings: CheckSettings, sizes: SizeAttributes) -> ReviewedInstance:
     entry = settings.entry
     if entry is not None and entry.expected != "holds":
         raise UsageError(f"{model.name} {entry.name} is expected to fail: review one that holds")
@@ -101,7 +122,70 @@ def _case(model: Model, settings: CheckSettings) -> ReviewedInstance:
         states=(entry and entry.distinct) or 0,
         accepted={} if given else accepted,
         broken=_broken(model, (one for one in model.instances if one.parameters == own)),
+        sizes=_sizes(model, parameters, sizes),
+        command=partial(_command, model, settings),
     )
+
+
+def _sizes(model: Model, parameters: Parameters, sizes: SizeAttributes) -> dict[str, int]:
+    """The value of each bound and each node set that can be changed."""
+    plain = ((name, value) for name, value in sizes.plain.items() if name not in parameters)
+    values = {n: v for n, v in plain if accepts(model, {**parameters, n: v})} | dict(parameters)
+    found = ((name, values.get(name)) for name in (*sizes.bounds, *sizes.node_sets))
+    return {name: value for name, value in found if type(value) is int}
+
+
+def _command(model: Model, settings: CheckSettings, changes: Parameters, claim: str) -> str:
+    """The check of one claim with changed parameters."""
+    given = replace(settings.given, parameters={**settings.given.parameters, **changes})
+    parameters = {**settings.parameters, **changes}
+    options = instance_options(replace(settings, parameters=parameters, given=given), parameters)
+    return shlex.join(["quorate", "check", model.name, *options, "--property", claim])
+
+
+def _known_violations(
+    model: Model, entries: Iterable[InstanceEntry]
+) -> dict[str, list[Parameters]]:
+    """The parameters with which each claim is expected to fail, although no flaw is on."""
+    found: dict[str, list[Parameters]] = {}
+    for one in entries:
+        if one.violates and not one.flaws:
+            with suppress(UsageError):  # a layer may have fixed a parameter of its base
+                found.setdefault(one.violates, []).append(with_defaults(model, one.parameters))
+    return found
+
+
+def _limits(model: Model, sizes: SizeAttributes) -> dict[tuple[str, str], str]:
+    """The reason for each known limit, by parameter and claim. Raises UsageError."""
+    parameters = [*model.parameters, *sizes.plain]
+    claims = [*model.properties, DEADLOCK, ASSERTIONS]
+    own = model.manifest.limits if model.manifest else ()
+    for one in own:
+        for name in set(one.parameters).difference(parameters):
+            raise unknown("parameter in [[limits]]", name, parameters)
+        for name in set(one.claims).difference(claims):
+            raise unknown("claim in [[limits]]", name, claims)
+    entries = (*(one for manifest in extended(model) for one in manifest.limits), *own)
+    return {
+        pair: one.because
+        for one in entries
+        for pair in product(one.parameters, one.claims or claims)
+    }
+
+
+def _fault_steps(spec: type) -> dict[str, set[str]]:
+    """The names that each fault of a spec mentions, also in the methods that it calls."""
+    found = {name: {name} for name, kind in step_kinds(spec).items() if kind and kind.is_fault}
+    for names in found.values():
+        todo = list(names)
+        for name in todo:
+            members = (vars(owner).get(name) for owner in spec.__mro__)
+            functions = (one.fget if isinstance(one, property) else one for one in members)
+            codes = (inspect.unwrap(one).__code__ for one in functions if inspect.isfunction(one))
+            new = {used for code in codes for part in nested(code) for used in part.co_names}
+            todo += new - names
+            names |= new
+    return found
 
 
 def _broken(model: Model, entries: Iterable[InstanceEntry]) -> dict[str, frozenset[str]]:
@@ -125,10 +209,13 @@ def _options(
             and any(name in inspect.get_annotations(one) for one in base.__mro__)
         )
 
+    faults = _fault_steps(model.spec)
     for name, one in model.parameters.items():
         default = None if one.default is None else with_defaults(model, {})[name]
         choices: tuple[Setting, ...] = (False, True) if one.kind == "bool" else ()
         if isinstance(one.kind, tuple):
             choices = tuple(member.name for member in one.type)
         bases, assumed = declaring(name, inherited), bool(declaring(name, environment))
-        yield ReviewedParameter(name, default, choices, bases, assumed)
+        is_fault = _FAULT.fullmatch(name) is not None and one.kind in ("bool", "int")
+        steps = frozenset(step for step, names in faults.items() if name in names)
+        yield ReviewedParameter(name, default, choices, bases, assumed, is_fault, steps)

@@ -7,7 +7,9 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
 from .claims import ClaimStrengthReview, SharedReviewHints
+from .fairness import FairFaultFinder
 from .inputs import ReviewedModel
+from .nearby import NearbyInstanceChecker
 from .result import ClaimStrength, ClaimStrengthRating, FindingKind, ReviewFinding, ReviewResult
 from .session import ReviewScheduler, ReviewTask
 from .usage import UnusedSpecPartFinder
@@ -34,12 +36,16 @@ def review(
     hints = SharedReviewHints()
     claims = [ClaimStrengthReview(session, case, hints) for case in subject.cases]
     usage = UnusedSpecPartFinder(session, sorted(claims, key=lambda one: one.case.states))
+    nearby = NearbyInstanceChecker(session, usage.claims, int(min(_RATE * time_limit, 1 << 40)))
+    fair = FairFaultFinder(session, usage.claims)
     parts = [
         ReviewTask(one.case.name, one.run(), min(rank, _LEAD) + one.case.states / _RATE, one.weight)
         for rank, one in enumerate(usage.claims)
     ]
     known = (step for one in usage.claims for step in one.try_known_flaws())
     parts += [
+        ReviewTask("larger instances and faults", nearby.run(), delay=1, weight=nearby.weight),
+        ReviewTask("the fairness of faults", fair.run(), delay=1),
         ReviewTask("options", usage.combinations(), delay=1),
         ReviewTask("guards and branches", usage.coverage(), delay=_LEAD),
         ReviewTask("parameters", usage.parameters(), delay=_LEAD, weight=lambda: 0.5),
@@ -50,15 +56,16 @@ def review(
     except KeyboardInterrupt:
         interrupted = True
     ratings = [one.rating(name) for one in claims for name in one.case.claims]
-    findings = [*_merged(claims), *usage.findings]
+    findings = [*_merged(claims), *nearby.findings(), *fair.findings(), *usage.findings]
     return ReviewResult(
         model=subject.name,
         instances=tuple(case.name for case in subject.cases),
         findings=tuple(sorted(findings, key=lambda one: list(FindingKind).index(one.kind))),
         ratings=tuple(ratings),
-        unfinished=(*_unfinished(claims, ratings), *usage.unfinished()),
+        unfinished=(*_unfinished(claims, ratings), *fair.unfinished(), *usage.unfinished()),
         seconds=time.monotonic() - begun,
         interrupted=interrupted,
+        nearby=tuple(nearby.checks()),
     )
 
 

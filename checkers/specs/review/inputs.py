@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ....language.instance import Instance
@@ -23,7 +23,8 @@ class ReviewedInstance:
     """An instance that is meant to hold. `states` is an estimate, for the order of the work.
 
     `accepted` has the claims that may be empty, with the reasons. `broken` has the flaws that are
-    expected to violate claims with these very parameters, and those claims.
+    expected to violate claims with these very parameters, and those claims. `sizes` has the value
+    of each node set and each bound. `command` gives the check of a claim with changed parameters.
     """
 
     name: str
@@ -34,6 +35,8 @@ class ReviewedInstance:
     states: int = 0
     accepted: Mapping[str, str] = field(default_factory=dict)
     broken: Mapping[str, frozenset[str]] = field(default_factory=dict)
+    sizes: Mapping[str, int] = field(default_factory=dict)
+    command: Callable[[Parameters, str], str] = lambda *_: ""
 
 
 @dataclass(frozen=True)
@@ -41,7 +44,8 @@ class ReviewedParameter:
     """A parameter. `values` are those of a bool or an enumeration; a number has none.
 
     `bases` names the models that this one extends and that have it too: their reviews cover it.
-    `assumed`: it belongs to the environment.
+    `assumed`: it belongs to the environment. `is_fault`: it allows a fault if it is true, or above
+    0. `fault_steps` are the crashes, losses, duplications and partitions that read it.
     """
 
     name: str
@@ -49,6 +53,8 @@ class ReviewedParameter:
     values: tuple[Setting, ...] = ()
     bases: frozenset[str] = frozenset()
     assumed: bool = False
+    is_fault: bool = False
+    fault_steps: frozenset[str] = frozenset()
 
     def neighbours(self, value: Setting) -> list[Setting]:
         """The values next to one."""
@@ -69,6 +75,8 @@ class ReviewedModel:
        another model: they are mutated, but need not be covered.
     5. `places` has the file and line of each claim.
     6. `is_explained` says if the model gives a reason why a kind of mutant at a place is harmless.
+    7. `known_violations` has for a claim the parameters with which it is expected to fail without
+       any flaw. `limits` has by parameter and claim the reason not to go beyond the instances.
     """
 
     name: str
@@ -82,3 +90,5 @@ class ReviewedModel:
     inherited: frozenset[str] = frozenset()
     places: Mapping[str, tuple[str, int]] = field(default_factory=dict)
     is_explained: Callable[[MutationSite, str], bool] = lambda *_: False
+    known_violations: Mapping[str, Sequence[Parameters]] = field(default_factory=dict)
+    limits: Mapping[tuple[str, str], str] = field(default_factory=dict)

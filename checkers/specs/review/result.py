@@ -28,15 +28,23 @@ class FindingKind(StrEnum):
     """The kinds of findings, the most urgent first."""
 
     VIOLATED = "violated"
+    LARGER = "larger"
+    FAULT = "fault"
     TYPES = "types"
     PREMISE = "premise"
     UNTESTED = "untested"
+    FAIR_FAULT = "fair_fault"
     BLIND = "blind"
     COMBINATION = "combination"
     BRANCH = "branch"
     GUARD = "guard"
     PARAMETER = "parameter"
     ACCEPTED = "accepted"
+
+    @property
+    def is_violation(self) -> bool:
+        """True if the finding is a violated claim, in an instance or just beyond it."""
+        return self in (FindingKind.VIOLATED, FindingKind.LARGER, FindingKind.FAULT)
 
     @property
     def is_empty(self) -> bool:
@@ -54,8 +62,20 @@ class FindingKind(StrEnum):
         return _TOLD[self][1]
 
 
+_MEND_OR_EXCLUDE = (
+    "Mend the design. If it is not meant for these values, rule them out with `@assume`, or give "
+    "the reason under `[[limits]]` in the manifest."
+)
 _TOLD = {
     FindingKind.VIOLATED: ("Instances that do not hold", "Run `quorate check` on them first."),
+    FindingKind.LARGER: (
+        "Claims that are violated in a larger instance",
+        _MEND_OR_EXCLUDE,
+    ),
+    FindingKind.FAULT: (
+        "Claims that are violated with a fault that no instance switches on",
+        _MEND_OR_EXCLUDE,
+    ),
     FindingKind.TYPES: (
         "Empty claims: they follow from the types",
         "Claim something that a wrong protocol could break, or use larger bounds.",
@@ -67,6 +87,10 @@ _TOLD = {
     FindingKind.UNTESTED: (
         "Empty claims: no flaw and no mutant violates them",
         "List the claim in a larger instance, make it stronger, or add a flaw that breaks it.",
+    ),
+    FindingKind.FAIR_FAULT: (
+        "Progress that needs a fault",
+        "A fault may never strike. Take it out of the fairness, and mend the run that then fails.",
     ),
     FindingKind.BLIND: (
         "Claims that hold with their known flaws switched on",
@@ -94,7 +118,10 @@ _TOLD = {
 
 @dataclass(frozen=True)
 class ReviewFinding:
-    """One thing to act on. `text` is a sentence about `subject`, true in all of `instances`."""
+    """One thing to act on. `text` is a sentence about `subject`, true in all of `instances`.
+
+    A violation beyond them has the `change` of their parameters, and the `command` that shows it.
+    """
 
     kind: FindingKind
     subject: str
@@ -102,6 +129,8 @@ class ReviewFinding:
     instances: tuple[str, ...] = ()
     file: str = ""
     line: int = 0
+    change: str = ""
+    command: str = ""
 
     @property
     def sentence(self) -> str:
@@ -120,6 +149,28 @@ class ClaimStrengthRating:
     why: str
 
 
+class NearbyAnswer(StrEnum):
+    """The result of a check just beyond an instance."""
+
+    HOLDS = "holds"
+    VIOLATED = "violated"
+    NOT_CHECKED = "not checked"
+
+
+@dataclass(frozen=True)
+class NearbyCheck:
+    """Some claims in an instance with a `change` of its parameters, or with any if that is empty.
+
+    `why` is the reason if they are not checked.
+    """
+
+    instance: str
+    change: str
+    answer: NearbyAnswer
+    claims: tuple[str, ...]
+    why: str = ""
+
+
 @dataclass(frozen=True)
 class ReviewResult:
     """All that a review has found.
@@ -127,6 +178,7 @@ class ReviewResult:
     1. `findings` are in the order of their kinds, and rest on complete searches only.
     2. `ratings` has each claim of each instance in `instances`.
     3. `unfinished` says what there was no time for, or what could not be done.
+    4. `nearby` has the checks in larger instances, and with faults that no instance switches on.
     """
 
     model: str
@@ -136,6 +188,24 @@ class ReviewResult:
     unfinished: tuple[str, ...] = ()
     seconds: float = 0.0
     interrupted: bool = False
+    nearby: tuple[NearbyCheck, ...] = ()
+
+    @property
+    def also_holding(self) -> list[str]:
+        """The changes with which all claims hold, in each instance that they were made in."""
+        others = {one.change for one in self.nearby if one.answer is not NearbyAnswer.HOLDS}
+        changes = dict.fromkeys(one.change for one in self.nearby)
+        return [change for change in changes if change not in others]
+
+    @property
+    def unchecked(self) -> list[str]:
+        """A sentence for each change that has no answer, and for each reason."""
+        instances: dict[tuple[str, str], list[str]] = {}
+        for one in (one for one in self.nearby if one.answer is NearbyAnswer.NOT_CHECKED):
+            change = one.change or "larger sizes and more faults"
+            instances.setdefault((change, one.why), []).append(one.instance)
+        told = ((change, ", ".join(names), why) for (change, why), names in instances.items())
+        return [f"{change} (in {names}): {why}" for change, names, why in told]
 
     def claims(self, worth: ClaimStrength) -> list[str]:
         """The claims that have this worth in some instance."""
@@ -161,7 +231,7 @@ class ReviewResult:
     @property
     def status(self) -> Status:
         """VIOLATED if a claim is empty or violated; INCONCLUSIVE if one is unknown."""
-        if any(kind.is_empty or kind is FindingKind.VIOLATED for kind in self.by_kind):
+        if any(kind.is_empty or kind.is_violation for kind in self.by_kind):
             return Status.VIOLATED
         return Status.INCONCLUSIVE if self.interrupted or self.unknown else Status.HOLDS
 
@@ -171,6 +241,7 @@ class ReviewResult:
         found = (
             *OmissionKind.UNDECIDED_CLAIM.each(self.claims(ClaimStrength.UNDECIDED)),
             *OmissionKind.STOPPED.each(self.unfinished),
+            *OmissionKind.UNCHECKED_NEARBY.each(self.unchecked),
             *[INTERRUPTION] * self.interrupted,
         )
         return as_limits(found) if self.status is Status.VIOLATED else found
@@ -178,12 +249,16 @@ class ReviewResult:
     @property
     def summary(self) -> str:
         """The answer in a few words."""
-        if violated := self.by_kind.get(FindingKind.VIOLATED):
-            return f"violated: {', '.join(one.subject for one in violated)}"
+        if violated := [one for one in self.findings if one.kind.is_violation]:
+            change = violated[0].change
+            names = ", ".join(one.subject for one in violated if one.change == change)
+            return f"violated with {change}: {names}" if change else f"violated: {names}"
         if empty := self.claims(ClaimStrength.EMPTY):
             return f"{counted(len(empty), 'claim is', 'claims are')} empty: {', '.join(empty)}"
         if self.unknown:
             return f"inconclusive: nothing is known about {', '.join(self.unknown)}"
+        if resting := self.by_kind.get(FindingKind.FAIR_FAULT):
+            return "; ".join(f"{one.subject} {one.text}" for one in resting)
         if self.claims(ClaimStrength.UNDECIDED):
             return "no claim is known to be empty; some are undecided in some instances"
         if self.claims(ClaimStrength.ACCEPTED):

@@ -16,16 +16,19 @@ from ....language.instance import Instance
 from ....language.ir import nodes
 from ....language.ir.capacity import Key, OutOfCapacity
 from ....language.ir.walk import find, parts_of, rewritten
+from ....language.outline import SpecOutline
+from ....language.progress import assumed_fairness
 from ....language.retries import with_capacity
 from ....support.errors import UsageError
 from ....support.limits import Limit, LimitReached
 from ....support.omissions import OmissionKind
 from ...errors import SpecProblem
-from ...result import CheckResult, PropertyVerdict
+from ...result import MAY_LIE_BEYOND, CheckResult, PropertyVerdict, Verdict
 from ..cpython.search import PythonSearchLimits
 from ..explorer import explore
 from ..explorer.compiled import CompiledCheck
 from ..explorer.queries.variants import ReachableStates
+from ..mutation.extremes import ExtremeMutation, extreme_mutations
 from ..mutation.schema import MutantSchema
 from ..mutation.specs import SpecMutation, mutations, mutations_at
 from ..second_opinion.verdict import under_python
@@ -43,6 +46,7 @@ from .violations import (
 
 _PROOF = 3.0  # seconds for one question to the solver
 _UNPACKED = 5_000  # states; one takes up to a millisecond
+_PAST_ERRORS = ", although a check first meets a value outside its declared type"
 
 
 class MutantName(NamedTuple):
@@ -63,6 +67,7 @@ class UnmutatedSpecCheck:
     `holding` are the claims that hold, and `idle` says of a claim why it demands nothing. `failed`
     names what is violated, and `reason` says why a claim is none of these. The mutants in `cheap`
     need no compiling; a spec that is not `compiled` has none. `taken` and `places` are by action.
+    `fair_faults` has for a claim that holds the faults whose fairness it assumes, if there are any.
     """
 
     holding: tuple[str, ...] = ()
@@ -78,6 +83,21 @@ class UnmutatedSpecCheck:
     compiled: bool = True
     symmetric: bool = False
     capacities: Mapping[Key, int] = field(default_factory=dict)
+    fair_faults: Mapping[str, Mapping[str, nodes.Kind]] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class NearbyVerdicts:
+    """The check of an instance with other parameters. `violated` may have a remark on a claim.
+
+    `reason` says why a claim neither holds nor is violated. If the search was `cut_short` at its
+    limit of states, a longer one may tell.
+    """
+
+    holding: tuple[str, ...] = ()
+    violated: Mapping[str, str] = field(default_factory=dict)
+    reason: str = ""
+    cut_short: bool = False
 
 
 class InstanceReviewer:
@@ -86,7 +106,7 @@ class InstanceReviewer:
     def __init__(self, subject: ReviewedModel, case: ReviewedInstance) -> None:
         self._subject, self._case = subject, case
         self.base = UnmutatedSpecCheck()  # to be set for a process that has not run the check
-        self._flawed: dict[str, Instance | None] = {}
+        self._flawed: dict[Version, Instance | None] = {}
         self._hunters: dict[type[ViolationFinder], ViolationFinder | None] = {}  # of the schema
         self._counts: tuple[object, ...] = ()
 
@@ -104,6 +124,13 @@ class InstanceReviewer:
         fixed = {one for node in parts_of(bounds) for one in mutations_at(node)}
         found = [one for one in mutations(ir) if one.span.file not in self._subject.environment]
         return {MutantName(one.kind, one.span): one for one in found if one not in fixed}
+
+    @cached_property
+    def _extremes(self) -> dict[MutantName, ExtremeMutation]:
+        """The mistakes in calls of `max` and `min`. Each needs a translation of its own."""
+        found = extreme_mutations(self._instance.ir)
+        own = (one for one in found if one.span.file not in self._subject.environment)
+        return {MutantName(one.kind, one.span): one for one in own}
 
     @cached_property
     def _schema(self) -> MutantSchema:
@@ -168,11 +195,12 @@ class InstanceReviewer:
             states=result.distinct_states or 0,
             taken=result.coverage,
             places={one.name: one.span for one in ir.actions},
-            mutants=tuple(self._mistakes),
+            mutants=(*self._mistakes, *self._extremes),
             cheap=frozenset(k for k, one in self._mistakes.items() if one in self._schema.numbers),
             compiled=instance.compiled,
             symmetric=self._case.symmetry and not result.unreduced,
             capacities=dict(instance.capacities),
+            fair_faults=_fair_faults(ir, [name for name in holding if name not in idle]),
         )
         return self.base
 
@@ -235,8 +263,8 @@ class InstanceReviewer:
         claims: Sequence[str],
         effort: CheckBudget,
     ) -> KillReport:
-        numbers = self._schema.numbers if isinstance(version, MutantName) else {}
-        number = isinstance(version, MutantName) and numbers.get(self._mistakes[version])
+        mistake = self._mistakes.get(version) if isinstance(version, MutantName) else None
+        number = mistake and self._schema.numbers.get(mistake)
         if number and (finder := self._finder(kind)):
             with suppress(OutOfCapacity):  # then it gets room of its own
                 return finder.find_violations(claims, effort, number)
@@ -291,11 +319,14 @@ class InstanceReviewer:
     def _version(self, version: Version) -> Instance | None:
         """None if there is no such version, or it is the spec itself."""
         instance = self._instance
-        if isinstance(version, MutantName):
+        if isinstance(version, MutantName) and version in self._extremes:
+            if version not in self._flawed:
+                self._flawed[version] = self._extremes[version].made_in(instance)
+        elif isinstance(version, MutantName):
             mistake = self._mistakes[version]
             wrong = instance.edited(lambda ir: mistake.made_in(ir) or ir)
             return None if wrong.ir is instance.ir else wrong
-        if version not in self._flawed:
+        elif version not in self._flawed:
             flaws = dict.fromkeys((*self._case.flaws, *version.split(TOGETHER)))
             flawed = self._built(self._case.parameters, tuple(flaws))
             same = flawed is None or (flawed.compiled and _plain(flawed.ir) == _plain(instance.ir))
@@ -311,7 +342,73 @@ class InstanceReviewer:
         built.grow_like(self._instance)
         return built
 
+    # Other assumptions
+
+    def needed_faults(
+        self, claim: str, faults: tuple[str, ...], effort: CheckBudget
+    ) -> tuple[str, ...] | None:
+        """The faults without whose fairness a claim fails; none if it holds. None for no answer."""
+
+        def verdict(*unfair: str) -> PropertyVerdict:
+            own = self._instance
+            own = (
+                own
+                if own.compiled
+                else self._subject.build(self._case.parameters, self._case.flaws)
+            )
+            return self._checked(_without_fairness(own, unfair), [claim], effort).properties[claim]
+
+        if (answer := verdict(*faults)) is not PropertyVerdict.VIOLATED:
+            return () if answer is PropertyVerdict.HOLDS else None
+        alone = (one for one in faults if faults[1:] and verdict(one) is PropertyVerdict.VIOLATED)
+        return tuple(alone) or faults
+
     # Other parameters
+
+    def check_nearby(
+        self,
+        changes: Parameters,
+        claims: Sequence[str],
+        faults: frozenset[str],
+        effort: CheckBudget,
+    ) -> NearbyVerdicts:
+        """Check claims with other parameters. With `faults`, a violation needs one of the steps."""
+        try:
+            other = self._subject.build({**self._case.parameters, **changes}, self._case.flaws)
+            result = self._checked(other, claims, effort).ended()
+        except (UsageError, SpecErrors, SpecProblem) as error:
+            return NearbyVerdicts(reason=f"it is refused: {str(error).splitlines()[0]}")
+        if other.difference:
+            return NearbyVerdicts(reason=f"compiled code differs from CPython: {other.difference}")
+        doubtful = [
+            one for one in result.violations if one.trace and one.trace.meta.note == MAY_LIE_BEYOND
+        ]
+        failed = [one for one in result.violations if one.kind != "bounds" and one not in doubtful]
+        if faults and failed and not any(map(result.coverage.get, faults)):
+            return NearbyVerdicts(reason="a claim fails there without a fault")
+        violated = dict.fromkeys((one.property for one in failed), "")
+        if result.verdict is Verdict.ERROR and not (failed or faults):
+            violated = dict.fromkeys(self._past_errors(other, result, effort), _PAST_ERRORS)
+        holding = (name for name in claims if result.properties.get(name) is PropertyVerdict.HOLDS)
+        notes = (f"{one.property} is out of reach, but {MAY_LIE_BEYOND}" for one in doubtful)
+        reason = result.reason or next(notes, "the check has stopped at a violation")
+        cut_short = result.cut_short and (result.distinct_states or 0) >= effort.states
+        return NearbyVerdicts(tuple(holding), violated, reason, cut_short)
+
+    def _past_errors(self, other: Instance, result: CheckResult, effort: CheckBudget) -> list[str]:
+        """The claims that fail on runs which stay inside the declared types."""
+        valueless = {one.property for one in result.violations}
+        claims = sorted(safety_claims(other.ir) & result.properties.keys() - valueless)
+        if not (claims and other.compiled):
+            return []
+
+        def search() -> KillReport:
+            finder = SafetyBugFinder(other, claims, symmetry=self._case.symmetry, any_order=False)
+            return finder.find_violations(claims, effort)
+
+        with suppress(LimitReached, SpecErrors):
+            return sorted(with_capacity(other, search, effort.seconds).violated)
+        return []
 
     def differs(self, parameters: Parameters, effort: CheckBudget) -> bool:
         """True if other parameters change a claim, a state or a count of steps.
@@ -352,6 +449,28 @@ def _same_states(ours: Instance, theirs: Instance, *, symmetry: bool) -> bool:
         return {repr(code.unpack(row)) for row in rows}
 
     return states(ours) == states(theirs)
+
+
+def _fair_faults(ir: nodes.SpecIR, claims: Sequence[str]) -> dict[str, dict[str, nodes.Kind]]:
+    faults = {one.name: one.kind for one in ir.actions if one.kind.is_fault}
+    found = {}
+    for claim in (one for one in ir.properties if one.name in claims):
+        fair = {name for one in assumed_fairness(ir, claim) for name in one.actions}
+        found[claim.name] = {name: kind for name, kind in faults.items() if name in fair}
+    return {name: some for name, some in found.items() if some}
+
+
+def _without_fairness(instance: Instance, steps: Sequence[str]) -> Instance:
+    """An instance in which no fairness names some steps. One that is not compiled is changed."""
+
+    def rest(actions: Sequence[str]) -> tuple[str, ...]:
+        return tuple(name for name in actions if name not in steps)
+
+    if isinstance(instance.ir, SpecOutline):
+        rules = instance.ir.semantics.machine.rules.fairness
+        rules |= {name: replace(one, actions=rest(one.actions)) for name, one in rules.items()}
+    fairness = tuple(replace(one, actions=rest(one.actions)) for one in instance.ir.fairness)
+    return instance.edited(lambda ir: replace(ir, fairness=fairness))
 
 
 def _premises(ir: nodes.SpecIR, claims: Sequence[str]) -> dict[str, nodes.Property]:

@@ -95,6 +95,7 @@ WHOLE = {
     "survivors": [{"within": "M.a", "text": "x", "because": "x"}],
     "lifts": [{"name": "f", "model": "n"}],
     "measures": [{"name": "q"}],
+    "limits": [{"parameters": ["n"], "because": "x"}],
     "rates": {"crash": "1 h"},
     "choices": {"pick": "uniform"},
     "counters": {"sent": {"send": 1}},

@@ -8,10 +8,8 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from .....language.base.diagnostics import SpecErrors
-from .....language.bound_parameters import BoundNames, bound_names
+from .....language.bound_parameters import size_attributes
 from .....language.cpython_fallback import under_cpython
-from .....language.declare.members import node_class_of
-from .....language.inference.variables import written_attributes
 from .....language.instance import Instance
 from .....support.errors import UsageError
 from .....traces.trace import Setting, stored
@@ -83,18 +81,7 @@ class InstanceSizes:
             for one in instances
             for setting in stored(one.parameters).items()
         }
-        attributes = written_attributes(spec) if spec else ()
-        names = bound_names(spec) if spec else BoundNames(frozenset(), frozenset())
-        self.node_sets = [one.name for one in attributes if node_class_of(one.annotation)]
-        bounds = [
-            one for one in attributes if names.is_bound(one.name) or one.name in names.in_counts
-        ]
-        # A plain `max_writes = 2` becomes a parameter by being given a value.
-        plain = {
-            one.name: one.value
-            for one in bounds
-            if type(one.value) is int and names.is_bound(one.name)
-        }
+        self.node_sets, bounds, plain, names = size_attributes(spec)
         plain = {
             name: value
             for name, value in plain.items()
@@ -103,9 +90,9 @@ class InstanceSizes:
         self._small = [{**plain, **stored(one.parameters)} for one in instances]
         numbers = {name for name, value in self._small[0].items() if type(value) is int}
         self._bounds = {
-            one.name: GROWTHS[-1].bounds if names.cuts_steps(one.name) else _MORE_VALUES
-            for one in bounds
-            if one.name in numbers - {*self.node_sets}
+            name: GROWTHS[-1].bounds if names.cuts_steps(name) else _MORE_VALUES
+            for name in bounds
+            if name in numbers
         }
         self.numbers = sorted(numbers - {*self.node_sets, *self._bounds})
         """The numbers that belong to the protocol, such as a quorum or a balance."""

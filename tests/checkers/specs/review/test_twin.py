@@ -1,7 +1,9 @@
 """The review of generated specs against a plain search of each mutant, one at a time."""
 
 import random
+import re
 from dataclasses import replace
+from functools import partial
 
 import pytest
 
@@ -14,6 +16,7 @@ from quorate.checkers.specs.review.reviewer import InstanceReviewer, MutantName
 from quorate.checkers.specs.review.violations import CheckBudget
 from quorate.cli.catalog.registry import find
 from quorate.cli.judging.reviewing import subject_of
+from quorate.cli.running.instances import build
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import PropertyKind
 from quorate.language.values.labels import Trap
@@ -97,6 +100,18 @@ def violated(ir, universe):
     return found
 
 
+def by_operands(seed, folder):
+    """The claims that are violated where the text has one operand in place of `max` or `min`."""
+    text, found = drawn(seed), set()
+    for number, call in enumerate(re.finditer(r"(?:max|min)\((.*), (.*)\)", text)):
+        for side in (1, 2):
+            path = folder / f"drawn_{number}_{side}.py"
+            path.write_text(text[: call.start()] + call[side] + text[call.end() :])
+            instance = build(find(str(path)), {"nodes": 2}, ())
+            found |= violated(instance.ir, instance.universe)
+    return found
+
+
 @pytest.fixture(params=by_depth(range(3), range(60)))
 def twins(request, tmp_path):
     """A subject whose claims hold, and the claims that each mutant violates."""
@@ -112,12 +127,16 @@ def twins(request, tmp_path):
             for one in mutations(instance.ir)
             if (ir := one.made_in(instance.ir))
         }
-        case = replace(case, claims=claims, symmetry=bool(request.param % 2))
-        yield replace(subject, cases=(case,)), expected
+        case = replace(case, claims=claims, symmetry=bool(request.param % 2), sizes={})
+        yield (
+            replace(subject, cases=(case,)),
+            expected,
+            partial(by_operands, request.param, tmp_path),
+        )
 
 
 def test_the_schema_the_solver_and_the_verdicts_agree_with_plain_searches(twins):
-    subject, expected = twins
+    subject, expected, by_other_mutants = twins
     (case,) = subject.cases
     reviewer, effort = InstanceReviewer(subject, case), CheckBudget(10_000, Deadline())
     assert len(reviewer.baseline(effort).cheap) > len(expected) * 0.8
@@ -127,6 +146,8 @@ def test_the_schema_the_solver_and_the_verdicts_agree_with_plain_searches(twins)
     for name in case.claims:
         assert not any(name in expected.get(one, ()) for one in reviewer.keeping(name) or ())
     tested = set().union(*expected.values())
+    if not tested.issuperset(case.claims):
+        tested |= by_other_mutants()
     found = {one.claim: one.worth for one in review(subject, time_limit=600).ratings}
     assert found == {
         name: ClaimStrength.TESTED if name in tested else ClaimStrength.EMPTY
