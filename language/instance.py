@@ -223,7 +223,8 @@ class Instance:
         origin, sink = self._origin, DiagnosticSink()
         assert origin is not None
         translate = partial(build_ir, followed=origin.followed)
-        other = on_large_stack(translate, origin.shape, origin.properties, sources, sink)
+        shape = replace(origin.shape, unsafe={})
+        other = on_large_stack(translate, shape, origin.properties, sources, sink)
         sink.raise_if_any()
         ir = replace(self.ir, start=other.start, actions=other.actions, fairness=other.fairness)
 

@@ -41,7 +41,7 @@ from ..catalog.settings import (
     with_defaults,
 )
 from ..catalog.survivors import is_explained
-from ..running.instances import runnable
+from ..running.instances import runnable, under_python
 
 _FAULT = re.compile(r"(\w+_)?(lossy|duplicating|partitions|breaking|drift)")
 """The parameters with which Quorate's environment allows a fault, also those of a named part."""
@@ -83,6 +83,7 @@ def subject_of(
         is_explained=partial(is_explained, model),
         known_violations=_known_violations(model, [*model.instances, *bases]),
         limits=_limits(model, sizes),
+        under_python=partial(under_python, model),
     )
 
 

@@ -68,7 +68,7 @@ class ReviewedModel:
     """A model under review.
 
     1. `build` translates the spec with parameters and flaws. It raises UsageError or SpecErrors.
-       `allows` only says if the spec accepts the parameters.
+       `allows` only says if the spec accepts the parameters. `under_python` does not compile it.
     2. `flaws` has each flaw with the claims that it is known to violate in some instance.
     3. `settings` are all parameters of every instance without flaws, also of those not in `cases`.
     4. The files in `environment` are assumptions, and not mutated. Those in `inherited` belong to
@@ -92,3 +92,4 @@ class ReviewedModel:
     is_explained: Callable[[MutationSite, str], bool] = lambda *_: False
     known_violations: Mapping[str, Sequence[Parameters]] = field(default_factory=dict)
     limits: Mapping[tuple[str, str], str] = field(default_factory=dict)
+    under_python: Callable[[Parameters, tuple[str, ...]], Instance] | None = None

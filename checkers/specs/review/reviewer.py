@@ -31,6 +31,7 @@ from ..explorer.queries.variants import ReachableStates
 from ..mutation.extremes import ExtremeMutation, extreme_mutations
 from ..mutation.schema import MutantSchema
 from ..mutation.specs import SpecMutation, mutations, mutations_at
+from ..second_opinion.aliasing import may_differ, store_that_ran
 from ..second_opinion.verdict import under_python
 from .coverage import CoverageProbes, Site
 from .inputs import DEADLOCK, TOGETHER, Parameters, ReviewedInstance, ReviewedModel
@@ -374,12 +375,9 @@ class InstanceReviewer:
     ) -> NearbyVerdicts:
         """Check claims with other parameters. With `faults`, a violation needs one of the steps."""
         try:
-            other = self._subject.build({**self._case.parameters, **changes}, self._case.flaws)
-            result = self._checked(other, claims, effort).ended()
+            other, result = self._decided({**self._case.parameters, **changes}, claims, effort)
         except (UsageError, SpecErrors, SpecProblem) as error:
             return NearbyVerdicts(reason=f"it is refused: {str(error).splitlines()[0]}")
-        if other.difference:
-            return NearbyVerdicts(reason=f"compiled code differs from CPython: {other.difference}")
         doubtful = [
             one for one in result.violations if one.trace and one.trace.meta.note == MAY_LIE_BEYOND
         ]
@@ -394,6 +392,19 @@ class InstanceReviewer:
         reason = result.reason or next(notes, "the check has stopped at a violation")
         cut_short = result.cut_short and (result.distinct_states or 0) >= effort.states
         return NearbyVerdicts(tuple(holding), violated, reason, cut_short)
+
+    def _decided(
+        self, parameters: Parameters, claims: Sequence[str], effort: CheckBudget
+    ) -> tuple[Instance, CheckResult]:
+        """Check other parameters. CPython decides if a store may share an object only with them."""
+        other = self._subject.build(parameters, self._case.flaws)
+        other = other.watched() if other.compiled and may_differ(other) else other
+        result = self._checked(other, claims, effort).ended()
+        is_doubtful = other.compiled and (other.difference or store_that_ran(other, result))
+        if is_doubtful and self._subject.under_python:
+            other = self._subject.under_python(parameters, self._case.flaws)
+            result = self._checked(other, claims, effort).ended()
+        return other, result
 
     def _past_errors(self, other: Instance, result: CheckResult, effort: CheckBudget) -> list[str]:
         """The claims that fail on runs which stay inside the declared types."""

@@ -171,6 +171,33 @@ def test_a_goal_that_may_lie_beyond_another_bound_is_no_violation(review):
     assert checks == {"holds": ["fenced"], "not checked": ["catches_up"]}
 
 
+SHARING = """
+class Sharing(Spec):
+    max_entries: int = parameter(1)
+    log: list[int] = []
+    backup: list[int] = []
+
+    @action
+    def append(self) -> None:
+        within(len(self.log) <= self.max_entries, "more entries")
+        self.log.append(0)
+
+    @action
+    def back_up(self) -> None:
+        require(len(self.log) == 2)
+        if len(self.log) <= self.max_entries:
+            self.backup = self.log
+
+    @invariant
+    def frozen(self) -> bool:
+        return len(self.backup) <= 2
+"""
+
+
+def test_a_list_that_is_shared_only_in_the_larger_instance_is_left_to_cpython(review):
+    assert first(review(SHARING)) == (1, "larger", "frozen", "max_entries=2")
+
+
 PAYMENT = """
 class Payment(Spec):
     mail = part(UnorderedNetwork[bool])
