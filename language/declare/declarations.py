@@ -341,9 +341,7 @@ def within(condition: object, beyond: str = "") -> None:
     Steps beyond it are omitted and reported; `beyond` describes them ("more crashes"). Put it after
     the protocol's guards, so that only enabled steps are counted.
     """
-    if (
-        type(condition) is types.FunctionType
-    ):  # It would count as true, and the bound would be lost.
+    if type(condition) is types.FunctionType:  # It would count as true.
         raise UsageError("`within` is no decorator: call it in an action, or write @constraint")
     if not condition and not _thread.run.lifted:
         _thread.run.stopped = BeyondBound(beyond)
