@@ -82,7 +82,7 @@ def _details(result: ReviewResult) -> Iterator[Line]:
         yield from _listed([f"{r.claim} in {r.instance}: by {r.why}" for r in tested], every=True)
     if result.also_holding:
         yield heading("The claims also hold with")
-        yield f"  {', '.join(result.also_holding)}"
+        yield f"  {'; '.join(result.also_holding)}"
     if result.unchecked:
         yield heading("Not checked")
         yield from _listed(result.unchecked, every=verbose)

@@ -195,7 +195,7 @@ class ReviewResult:
         """The changes with which all claims hold, in each instance that they were made in."""
         others = {one.change for one in self.nearby if one.answer is not NearbyAnswer.HOLDS}
         changes = dict.fromkeys(one.change for one in self.nearby)
-        return [change for change in changes if change not in others]
+        return [change.replace(" ", " and ") for change in changes if change not in others]
 
     @property
     def unchecked(self) -> list[str]:
