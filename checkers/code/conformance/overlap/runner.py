@@ -125,8 +125,7 @@ class CaseRunner(ABC):
         limit = min(_RUN, max(self._deadline.remaining, _LAST_RUN))
         ending = run(program, DelayChooser(Schedule.fixed()), patience=_TURNS, limit=limit).ending
         gc.collect(0)
-        if ending is not None and _is_ours(ending):
-            raise RuntimeError(ending.text)
+        _raise_if_ours(ending)
         return next(iter(found), None), ending
 
     def _each(
@@ -183,6 +182,7 @@ class CaseRunner(ABC):
         if found.failure is None or found.ending is None or found.saved is None:
             return None
         case, ending = self._case_of(found.failure.schedule), found.ending
+        _raise_if_ours(ending)
         nearest = ending.data or ClosestOrder((*case.steps, *case.then * bool(case.fault)))
         taken = self._paths.taken(case.states[-1], nearest.order)
         reason = self._reason(
@@ -297,11 +297,13 @@ def lane_name(lanes: Sequence[Sequence[Label]], number: int) -> str:
     return f"{names[number] or lanes[number][0].action}#{number + 1}"
 
 
-def _is_ours(ending: AbortReason) -> bool:
-    """True for an exception in the test itself, which must not be laid to the code."""
+def _raise_if_ours(ending: AbortReason | None) -> None:
+    """Raise RuntimeError for an exception in the test itself: the code is not to blame."""
+    if ending is None or ending.exception in (StepRefused.__name__, StepBlocked.__name__):
+        return
     is_driver = ending.text.startswith((CaseRunner.__name__, "it raised"))
-    is_refusal = ending.exception in (StepRefused.__name__, StepBlocked.__name__)
-    return is_driver and ending.signature.endswith(IN_PYTHON) and not is_refusal
+    if is_driver and ending.signature.endswith(IN_PYTHON):
+        raise RuntimeError(ending.text)
 
 
 def _loop() -> SimulatedLoop:

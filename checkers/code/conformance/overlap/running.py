@@ -253,9 +253,9 @@ class OverlapTester(CaseRunner):
         steps = self._paths.steps(case.states, case.labels)
         self._oracle.start_after(self._paths.named(case.states[0]), steps)
 
-    def _awaits(self, run: SpecRun) -> list[Hashable]:
+    def _awaits(self, run: SpecRun) -> list[frozenset[Hashable]]:
         """The awaits of each step of a run, up to the first step of a process."""
-        found, steered = list[Hashable](), steered_actions(self.instance)
+        found, steered = list[frozenset[Hashable]](), steered_actions(self.instance)
 
         async def probe(driver: SessionDriver) -> None:
             for step in self._paths.steps(*run):

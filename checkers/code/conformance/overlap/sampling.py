@@ -235,6 +235,7 @@ class OverlapSampler:
                 for second in self._some(self._working(first.target)) if lasting else ():
                     early = states.step(state, second.label)
                     is_free = self._concurrent or not first.node == second.node != SYSTEM
+                    is_free &= bool(early) or second.label.kind is not Kind.DELIVER  # It is sent.
                     kind = self._kind(state, first), second.label.action, second.changes
                     lanes = (first.label,), (second.label,)
                     for way in lasting if is_free else ():

@@ -41,7 +41,7 @@ class SampledStep(NamedTuple):
 
 
 class SampledStates(ABC):
-    """States by their numbers. Cases begin in the `starts`, of which the nearest come first.
+    """States by their numbers. Cases begin in the `starts`, of which the best come first.
 
     The steps of processes are left out, since the code cannot be told to take them.
     """
@@ -144,14 +144,14 @@ class RunStates(SampledStates):
     """Some states of runs on which the code has agreed. A case begins with the run's next step.
 
     `awaits` has the code's awaits in each step. Each action gets its share, with each set of
-    variables that it changes and each sequence of awaits. Other steps are computed on demand.
+    variables that it changes and each set of awaits. Those with the most awaits come first.
     """
 
     def __init__(
         self,
         instance: Instance,
         runs: Sequence[SpecRun],
-        awaits: Sequence[Sequence[Hashable]],
+        awaits: Sequence[Sequence[frozenset[Hashable]]],
         seed: int,
     ) -> None:
         super().__init__(instance)
@@ -163,7 +163,7 @@ class RunStates(SampledStates):
             for at, one in enumerate(some)
         ]
         chosen = spread(sorted(places, key=lambda place: place[1][1]), Random(seed))[:_PLACES]
-        self._chosen = sorted(chosen, key=lambda place: place[1])
+        self._chosen = sorted(chosen, key=lambda place: (-len(place[2]), place[1]))
         self._values = [run.states[at] for run, at, _ in self._chosen]
         self.starts = range(len(self._values))
 

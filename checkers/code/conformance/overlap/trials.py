@@ -64,10 +64,14 @@ class FaultTrial(ABC):
         self._paths, self._start = self.subjects.paths, self.case.states[-1]
         self._step, *self._then = self._lane(self.case.steps[0], *self.case.then)
         self._judge = AtomicityJudge(self.subjects.instance, self._step.label, self.case.messages)
-        self._lone = LoneStep(self.driver, self._step, self._at)
         self._struck = self.driver.loop.create_future()
         self._is_after = self._is_answered = False
         self._text = ""
+
+    @cached_property
+    def _lone(self) -> LoneStep:
+        """The step. All tasks that begin after it has been made are taken to be its own."""
+        return LoneStep(self.driver, self._step, self._at)
 
     @staticmethod
     def kind_of(case: OverlapCase) -> type[FaultTrial]:
@@ -249,6 +253,20 @@ class CrashInOverlap(FaultTrial):
     """
 
     _answer: ObservedCall | None = None
+
+    async def run(self) -> None:
+        """Nothing is tried if the adapter relies on a guard that only the first step makes true."""
+        _, second = self._lane(*self.case.steps)
+        if not self._ends(second.label):
+            before = await self.driver.shown()
+            try:
+                await self.driver.step(*second, expected=second.before)
+                is_ignored = not self.subjects.oracle.returns(second.label.action)
+            except Exception as error:  # noqa: BLE001 - a step that is forbidden may raise anything
+                is_ignored = isinstance(error, StepRefused)
+            if not is_ignored or await self.driver.shown() != before:
+                return
+        await super().run()
 
     def _strike(self) -> None:
         self._lone.moments.hold()

@@ -19,6 +19,7 @@ class Journal(Spec):
     max_records: int = parameter(1)
     records: int = 0
     reported: int = 0
+    confirmed: bool = False
 
     @request
     def append(self) -> None:
@@ -32,6 +33,11 @@ class Journal(Spec):
     @timeout
     def report(self) -> None:
         self.reported = self.records
+
+    @timeout
+    def confirm(self) -> None:
+        require(self.records > 0)  # The code takes that on trust.
+        self.confirmed = True
 
     @crash
     def reboot(self) -> None:
@@ -67,6 +73,9 @@ class Right:
 
     async def report(self):
         self.tell(self.records)
+
+    async def confirm(self):
+        self.disk["confirmed"] = True
 
 class MemoryFirstUnderLock(Right):
     async def append(self):
@@ -113,7 +122,8 @@ class Session:
         self.server = store.NAME(self.disk, self.reports.append)
 
     def project(self):
-        return {"records": self.server.records, "reported": self.reports[-1]}
+        shown = {"records": self.server.records, "reported": self.reports[-1]}
+        return {**shown, "confirmed": "confirmed" in self.disk}
 
     def close(self): ...
 
