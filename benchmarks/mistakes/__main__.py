@@ -13,11 +13,12 @@ import statistics
 import sys
 import time
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from ...support import programs
-from .planting import PROJECTS, changed_lines, planted
+from .planting import PROJECTS, changed_lines, lift_time_limit, planted
 
 
 class Score(NamedTuple):
@@ -28,20 +29,24 @@ class Score(NamedTuple):
     rank: int
 
 
-def _ci(project: Path, mistake: str | None, *options: str) -> tuple[int, list[Any], float]:
+def _ci(
+    project: Path, mistake: str | None, *options: str, is_patient: bool
+) -> tuple[int, list[Any], float]:
     """The exit status, the results for implementations, and the seconds."""
     quorate = str(Path(sys.executable).with_name("quorate"))
     with programs.scratch_folder() as folder:
         copy, begun = planted(project, mistake, folder), time.perf_counter()
+        if is_patient:
+            lift_time_limit(copy)
         ran = programs.run([quorate, "ci", "--no-cache", "--json", "-", *options], cwd=copy)
     results = json.loads(ran.stdout or "{}").get("implementations", [])
     return ran.returncode, results, time.perf_counter() - begun
 
 
-def _scored(project: Path, patch: Path) -> Score:
+def _scored(project: Path, patch: Path, *, is_patient: bool) -> Score:
     text = patch.read_text(encoding="utf-8")
     kind = text.partition("\n")[0].removeprefix("kind:").strip()
-    status, results, seconds = _ci(project, patch.stem)
+    status, results, seconds = _ci(project, patch.stem, is_patient=is_patient)
     first: Any = next((one for one in results if one["standing"] == "surprising"), {})
     named = [(one["file"], one["line"]) for one in first.get("places", ())]
     rank = next((at for at, one in enumerate(named, 1) if one in changed_lines(text)), 0)
@@ -55,9 +60,9 @@ def _scored(project: Path, patch: Path) -> Score:
     return Score(kind, status == 1, rank if status == 1 else 0)
 
 
-def _mistakes(projects: Sequence[Path], only: str) -> bool:
+def _mistakes(projects: Sequence[Path], only: str, *, is_patient: bool) -> bool:
     patches = [(one, x) for one in projects for x in sorted(one.glob(f"mistakes/{only}.patch"))]
-    scores = [_scored(*one) for one in patches]
+    scores = [_scored(*one, is_patient=is_patient) for one in patches]
     kinds = {kind: [x for x in scores if x.kind == kind] for kind, *_ in sorted(scores)}
     for kind, some in (*kinds.items(), ("all", scores)):
         ranks = [one.rank for one in some if one.rank]
@@ -68,8 +73,9 @@ def _mistakes(projects: Sequence[Path], only: str) -> bool:
     return all(one.is_red for one in scores)
 
 
-def _right_code(project: Path, seeds: int) -> bool:
-    runs = {seed: _ci(project, None, "--seed", str(seed)) for seed in range(seeds)}
+def _right_code(project: Path, seeds: int, *, is_patient: bool) -> bool:
+    ci = partial(_ci, project, None, is_patient=is_patient)
+    runs = {seed: ci("--seed", str(seed)) for seed in range(seeds)}
     alarms = [f"seed {seed}: status {run[0]}" for seed, run in runs.items() if run[0]]
     whole = statistics.median(seconds for *_, seconds in runs.values())
     own = (sum((x["result"] or {}).get("seconds", 0) for x in run[1]) for run in runs.values())
@@ -84,6 +90,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("folders", nargs="*", type=Path, help="projects, or folders of projects")
     parser.add_argument("--only", default="*", help="a pattern for the names of mistakes")
     parser.add_argument("--seeds", type=int, default=0, help="run the right code with so many")
+    parser.add_argument("--patient", action="store_true", help="no time limit, for a busy machine")
     given = parser.parse_args(arguments)
     folders = [one.resolve() for one in given.folders or [PROJECTS]]
     found = (x for one in folders for x in (one, *sorted(one.iterdir())))
@@ -91,8 +98,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
     if not projects:
         parser.error("no project has a folder `mistakes`")
     if given.seeds:
-        return int(False in [_right_code(one, given.seeds) for one in projects])
-    return int(not _mistakes(projects, given.only))
+        passed = [_right_code(one, given.seeds, is_patient=given.patient) for one in projects]
+        return int(not all(passed))
+    return int(not _mistakes(projects, given.only, is_patient=given.patient))
 
 
 if __name__ == "__main__":
