@@ -38,6 +38,7 @@ class _Source(NamedTuple):
     owner: str | int
     keys: Keys | None = None
     removed: bool = False  # a `pop` is about to take them out
+    exact: bool = False  # the local that holds them is another name of their place
 
 
 Sources = frozenset[_Source]
@@ -141,9 +142,11 @@ class _MoveAnalysis:
         self._forget_keys(name, locals_read)
 
     def _bind(self, name: str, value: Expr, number: int) -> None:
-        own = {self._new_owner(number)} if aliases.holds_live(value.type) else set()
         removed = name in self._unit[AliasTable].removed
-        sources = (one._replace(removed=removed) for one in self._sources(value))
+        exact = bool(self._place(value)) and aliases.mark_of(self._unit, bare(value)) is None
+        exact = exact and aliases.mark_of(self._unit, value) is None and not removed
+        own = {self._new_owner(number)} if aliases.holds_live(value.type) and not exact else set()
+        sources = (one._replace(removed=removed, exact=exact) for one in self._sources(value))
         self._set(name, frozenset([*own, *sources]))
 
     def _store(self, stmt: Assign | Mutate) -> None:
@@ -174,12 +177,16 @@ class _MoveAnalysis:
         self._forget_keys(place.var, state_read)
 
     def _of_local(self, name: str) -> Sources:
-        return frozenset(one._replace(removed=False) for at, one in self.held if at == name)
+        return frozenset(_Source(one.owner, one.keys) for at, one in self.held if at == name)
 
     def _place(self, expr: Expr) -> _Source | None:
         match bare(expr):
             case nodes.Var(_, name):
                 return _Source(name, ())
+            case nodes.Local(_, name):
+                held = [one for at, one in self.held if at == name]
+                if len(held) == 1 and held[0].exact:
+                    return _Source(held[0].owner, held[0].keys)
             case Apply(_, Op.NARROW, (inner,)):
                 return self._place(inner)
             case Apply(_, Op.GET | Op.AT | Op.FIELD, (inner, *keys), name):

@@ -231,7 +231,8 @@ def _is_library(unit: CompileUnit, value: Expr | None) -> bool:
         return False
     value = bare(value)
     frozen = isinstance(value, Apply) and value.op is Op.FIELD and freezes(value.args[0].type)
-    declared = frozen or isinstance(path_of(value)[0], Var) or _is_nodes(value)
+    given = isinstance(value, Local) and value.name not in {*unit.types, *unit[AliasTable].facts}
+    declared = frozen or given or isinstance(path_of(value)[0], Var) or _is_nodes(value)
     collection = isinstance(value.type, SetType | SeqType | MapType)
     return declared and collection and not getattr(value.type, "spelled", "")
 
@@ -350,7 +351,12 @@ def stays(body: Builder, where: Path, value: Expr, node: ast.expr) -> bool:
             ast.ListComp(ast.Name(kept), [one]) | ast.DictComp(_, ast.Name(kept), [one])
         ):
             own = any(getattr(part, "id", "") == kept for part in ast.walk(one.target))
-            return own and ast.unparse(one.iter).removesuffix(".items()") == ast.unparse(target)
+            whole = ast.unparse(target)
+            return own and ast.unparse(one.iter) in (
+                whole,
+                f"{whole}.items()",
+                f"enumerate({whole})",
+            )
     if (path := aliases.path_of(body.unit, value)) is None:
         return False
     root, steps = path_of(path)

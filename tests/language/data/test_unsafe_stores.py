@@ -85,6 +85,9 @@ HARMLESS_SPECS = [
     *steps(JOBS, "self.r.extend(self.q); self.q.clear()", "self.r = [*self.r, Job()]"),
     *steps(JOBS, "i = choose(range(len(self.q))); self.q = self.q[:i] + self.q[i + 1 :]"),
     *steps(JOBS, "self.r = [copy.copy(x) for x in self.q]"),
+    *steps(JOBS, "self.q = [x for i, x in enumerate(self.q) if i != 1]"),
+    *steps(LISTS + "\nm: Box = Box()", "x = self.m; self.a = x.items; x.items = []"),
+    SETS + "\nstep go(members: Set[Node]): self.a = members",
     *steps(SETS, "self.a = set()", "self.a = self.nodes", "self.f |= {n}", "self.a |= self.f"),
     *steps("a: dict[Node, list[Job]] = each([])", "self.a[n] = list(self.a[m]) + [Job()]"),
 ]
@@ -129,15 +132,16 @@ box: Box = Box()
 step change(): self.b.append(1)
 @action
 def go(self, n: Node, m: Node):
-    x = [1]
+    x, y = [1], self.box
 """
-PLACES = "self.a[n]", "self.a[m]", "self.b", "self.c[0]", "self.c[-1]", "self.box.items", "x"
+PLACES = "self.a[n]", "self.a[m]", "self.b", "self.c[0]", "self.c[-1]", "y.items", "x"
 STATEMENTS = [
     *["{P} = {Q}", "{P} = []", "{P} = {Q}; {Q} = []", "{P}, {Q} = {Q}, []"] * 2,
     *("x = {Q}", "{P} = list({Q})", "{P}, {Q} = {Q}, {P}", "{P} = self.c.pop()", "n = m"),
     *("self.c.append({Q})", "self.c = self.c[1:]", "self.c = self.c[:1] + self.c[-1:]"),
     *("self.c = [{P}, {Q}]", "self.box = Box({Q})", "self.c.clear()", "del self.c[0]"),
-    *("{P} = self.a.pop(m)", "self.c.pop(0)", "self.c.insert(0, {Q})"),
+    *("{P} = self.a.pop(m)", "self.c.pop(0)", "self.c.insert(0, {Q})", "y = self.box"),
+    *("self.c = self.c[:-1]", "self.box.items = {Q}", "{P} = self.box.items"),
 ]
 
 
