@@ -77,6 +77,7 @@ class CompiledCheck:
             words=native.words,
             actions=len(native.spec.actions),
             counters=native.counters,
+            first_branch=len(native.spec.actions) + len(native.bounds),
             expand=addresses["expand"],
             initial=addresses["initial"],
             predicates=addresses["some_predicates"] if native.predicate_names else 0,

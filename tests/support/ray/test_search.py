@@ -10,6 +10,7 @@ from typer.testing import CliRunner
 from quorate.checkers.specs.explorer.distributed import actors as team
 from quorate.cli.commands.table import app
 from quorate.support.ray.connection import connect
+from quorate.tests.checkers.specs.explorer.queries.test_shortest_runs import SHORTEST, ends_of_runs
 from quorate.tests.checkers.specs.explorer.store.small import checker, facts, fast_instances
 from quorate.tests.depth import when_deep
 from quorate.tests.support.ray.isolated import on_two_nodes, private_folder
@@ -54,6 +55,7 @@ def _instances(names, actors, *, killed):
                 divided = checker(name)(cluster="local", workers=None)
                 assert facts(divided) == facts(checker(name)()), name
                 assert not killed or len(rounds) < 3 or shared.handles[-1] is not before[-1]
+            assert killed or ends_of_runs(cluster="local") == SHORTEST
             assert len({place.node_id for place in shared._places}) == min(2, actors)
         finally:
             team.RayShardHosts = made

@@ -317,7 +317,7 @@ class BreadthFirstSearch:
     def _resume(self) -> SearchEnd | None:
         """Put in the levels of the checkpoint."""
         assert self._checkpoint is not None
-        notes = self._checkpoint.restore(self.space)
+        notes = self._checkpoint.restore(self.space, self.functions)
         self._initial, self._earlier = notes["initial"], notes["seconds"]
         for kind, number, level, before, after in notes["witnesses"]:
             hit = SearchHit(HitKind(kind), number, level, tuple(before), tuple(after))

@@ -28,7 +28,7 @@ class SpecEntryPoints:
     `predicates` and `steps` are counts; `counters` is how many words `expand` counts in.
     It may use `scratch` more words behind those. `unbounded` is `expand` without the `within`s.
     `step_reads` are a word and a mask with all that step properties and refinements read, if one
-    word has that; otherwise the mask is 0.
+    word has that; otherwise the mask is 0. The counters of branches begin at `first_branch`.
     """
 
     words: int
@@ -48,6 +48,7 @@ class SpecEntryPoints:
     scratch: int = 0
     unbounded: int = 0
     step_reads: tuple[int, int] = (0, 0)
+    first_branch: int = 0
 
     def moved(self, addresses: Mapping[int, int]) -> SpecEntryPoints:
         """The functions that a search calls, at other addresses."""

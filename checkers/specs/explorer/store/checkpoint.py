@@ -24,6 +24,7 @@ from typing import Any
 
 from .....support.errors import UsageError
 from .....support.limits import Deadline
+from ..jit.functions import SpecEntryPoints
 from . import interface
 from .disk import blaming, write_at
 
@@ -188,10 +189,12 @@ class Checkpoint:
 
     # Restoring
 
-    def restore(self, space: interface.StateStore) -> Mapping[str, Any]:
+    def restore(self, space: interface.StateStore, code: SpecEntryPoints) -> Mapping[str, Any]:
         """Put the saved levels into an empty space. Returns the notes. Raises UsageError."""
         summary = self.summary
-        counters = interface.ExpandCounters(**summary["counters"])
+        counts = list(summary["counters"]["coverage"])  # Earlier releases counted no branches.
+        counts[code.first_branch : code.first_branch] = [0] * (code.counters - len(counts))
+        counters = interface.ExpandCounters(**summary["counters"] | {"coverage": counts})
         self._saved = space.restore(self._records(summary["length"]), self.levels, counters)
         self._length, self._tried = summary["length"], (self.levels, Deadline(self._every))
         return dict(summary["notes"])
