@@ -160,7 +160,10 @@ def _compared(instance: Instance, python: Callable[[], Instance]) -> SecondOpini
         if not (opinion.unconfirmed and budget()):
             return opinion
         search = partial(explore, properties=(), workers=1, time_limit=_BEYOND * budget())
-        result, store = _watching(instance, search)
+        try:
+            result, store = _watching(instance, search)
+        except SpecErrors:  # Steps that a log names may have too many arguments to search.
+            return opinion
         if result.ended().verdict is Verdict.HOLDS:
             abstract = tuple(one for one in opinion.unconfirmed if "." in one)
             return replace(opinion, unconfirmed=abstract)

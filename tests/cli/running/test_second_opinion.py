@@ -456,6 +456,13 @@ def test_other_commands_look_beyond_a_late_store(check, quorate, monkeypatch):
     assert (ran.status, "leaves one object in a and b" in ran.err) == (2, True)
 
 
+def test_a_log_is_validated_on_a_spec_whose_stores_cannot_be_searched_for(check, quorate):
+    check(LATE.format("self.a") + "step set(n: int): self.left = n", "--confirm", "none")
+    write(Path(), "log.ndjson", '{"event": "wait"}\n')
+    ran = quorate("validate", "log.ndjson", "--model", "jobs.py", "--set", "nodes=2")
+    assert (ran.status, "Python may share" in ran.out) == (0, True)
+
+
 @pytest.mark.parametrize("words", [(), ("--symmetry",)], ids=["plain", "symmetry"])
 def test_the_shortest_run_to_each_branch_is_followed(check, monkeypatch, words):
     body = """
