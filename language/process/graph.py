@@ -282,7 +282,7 @@ class ControlFlowGraph:
             first = code(f"{kept} = {constant('failure_of', noting)}({caught})")
             last = BasicBlock([], code(f"raise {constant('error_of', raising)}({kept})"))
             yield ExceptHandler(
-                expression(constant("Exception", Exception)), caught, last, (*first,)
+                expression(constant("BaseException", BaseException)), caught, last, (*first,)
             )
 
     def _with(

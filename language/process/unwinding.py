@@ -33,7 +33,7 @@ def _functions() -> tuple[Callable[..., Any], Callable[..., Any]]:
     return _failure_of, _error_of
 
 
-def _failure_of(error: Exception) -> Failure:
+def _failure_of(error: BaseException) -> Failure:
     files = {frame.f_code.co_filename for frame, _ in traceback.walk_tb(error.__traceback__)}
     trap = trap_of(error, {one for one in files if not one.startswith(LANGUAGE_FOLDER)})
     return trap.kind.value, trap.subject, trap.message, trap.line

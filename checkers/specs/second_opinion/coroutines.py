@@ -19,7 +19,7 @@ from ....language.base.failures import ActionDisabled
 from ....language.base.kinds import TrapKind
 from ....language.cpython.arguments import Binding
 from ....language.cpython.choices import ChoiceScript
-from ....language.cpython.failures import NonTerminatingStep, trap_of
+from ....language.cpython.failures import trap_of
 from ....language.cpython.machine import MachineStep, SpecMachine
 from ....language.cpython.rules import ActionRule
 from ....language.cpython.snapshots import Places, Snapshot, SnapshotReader
@@ -51,6 +51,10 @@ class _Visit(NamedTuple):
 
 class _Mismatch(Exception):
     """The coroutines and the actions differ. The argument says how."""
+
+
+class _Discarded(BaseException):
+    """Ends a coroutine. Unlike `GeneratorExit`, it also ends helpers whose `finally` waits."""
 
 
 class _World:
@@ -136,6 +140,13 @@ class _World:
             if after[at] is not before[at]:
                 self._own[self._names[at]] = reader.variable(at)
 
+    def distance(self, step: MachineStep) -> int:
+        """The number of variables in which it is not exactly the end of a step."""
+        if isinstance(step.target, Trap):
+            return len(self._names)
+        real = self._machine.objects.snapshot(self._live)
+        return sum(own is not theirs for own, theirs in zip(real, step.target, strict=True))
+
     def difference(self, target: Snapshot, who: Who | None) -> str:
         """The first thing in which it differs from a state of the actions; empty if none."""
         objects = self._machine.objects
@@ -170,8 +181,8 @@ class _World:
                 for _ in range(_MOST_EXITS):
                     if one.cr_frame is None:
                         break
-                    with contextlib.suppress(Exception, GeneratorExit):
-                        one.throw(GeneratorExit)
+                    with contextlib.suppress(BaseException):
+                        one.throw(_Discarded)
 
 
 class CoroutineCrossCheck:
@@ -298,12 +309,16 @@ class CoroutineCrossCheck:
             who = world.take(rule, binding, script)
         except ActionDisabled:
             return None
-        except (Exception, NonTerminatingStep) as error:  # noqa: BLE001 - the spec's own failure
+        except (KeyboardInterrupt, MemoryError):
+            raise
+        except BaseException as error:  # noqa: BLE001 - the spec's own failure
             failure = trap_of(error, self._machine.files).message
         if script.stopped:
             return None
         told = "is possible"
-        for step in (one for one in steps if one.label.choices == tuple(script.chosen)):
+        alike = [one for one in steps if one.label.choices == tuple(script.chosen)]
+        # Several ends differ in the order of a dict, or in which of equal objects was chosen.
+        for step in sorted(alike, key=world.distance) if alike[1:] and not failure else alike:
             if isinstance(step.target, Trap):
                 told = "" if failure else f"does not fail ({step.target.message})"
             elif failure:
