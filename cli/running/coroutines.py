@@ -7,13 +7,13 @@ from dataclasses import replace
 from functools import partial
 
 from ...checkers.result import PYTHON, CheckResult, CoroutineOpinion, PropertyVerdict, Violation
-from ...language.declare.processes import UNWINDING, expansion_of
+from ...language.declare.processes import UNWINDING, expansion_of, variables_of
 from ...language.instance import Instance
 from ...language.outline import SLOWER, SpecOutline
 from ...support.limits import Limit
 from ...support.omissions import OmissionKind
 from ...support.processes import BackgroundTask
-from ...traces.trace import stored
+from ...traces.trace import TraceMeta, stored
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings
 from .engines import CheckLimits
@@ -51,15 +51,26 @@ def decided_with_coroutines(
         opinions = [_awaited(one, seconds) for one in tasks or filter(None, [search])]
     opinion = next((one for one in opinions if one.difference or one.obstacle), opinions[0])
     if opinion.difference and has_finally and any(map(_fails, shown)):
-        from ...language.process.unwinding import unwinding
-
-        model = replace(model, spec=unwinding(model.spec))
+        model = _unwinding(model)
         instance = under_python(model, settings.parameters, settings.flaws)
         instance, own = decided_with_coroutines(
             PYTHON, model, instance, settings, limits, quiet=quiet
         )
         return instance, replace(own, not_compiled=_UNWINDS)
     return instance, _held_against(result, opinion)
+
+
+def model_of_trace(model: Model, meta: TraceMeta) -> Model:
+    """The model or, for a run through the `finally` of an uncaught exception, its variant."""
+    own = variables_of(model.flawed) if meta.processes else frozenset()
+    more = any(not own.issuperset(table.variables) for table in meta.processes)
+    return _unwinding(model) if more and expansion_of(model.flawed).has_finally else model
+
+
+def _unwinding(model: Model) -> Model:
+    from ...language.process.unwinding import unwinding
+
+    return replace(model, spec=unwinding(model.spec))
 
 
 def _is_run_of(violation: Violation, instance: Instance) -> bool:

@@ -30,6 +30,7 @@ from ..catalog.locations import located
 from ..catalog.named_code import model_reference
 from ..catalog.registry import Model, find
 from ..terminal.outputs import stdout_is_ours
+from .coroutines import model_of_trace
 from .instances import CORRECT, build, implementation, under_python, without_flaws
 from .lifts import RefiningImplementation, lift_of
 from .saving import SUFFIX
@@ -78,6 +79,7 @@ def load(
         if flaw not in known.flaws:
             raise TraceError(f"{path}: {known.name} has no flaw {flaw!r} (any more)")
     make = under_python if itf.is_untyped(document) else build
+    known = model_of_trace(known, header) if make is under_python else known
     try:
         instance = make(known, header.parameters, header.flaws)
     except UsageError as error:

@@ -4,3 +4,6 @@ import os
 
 LANGUAGE_PACKAGE = __name__.rsplit(".", 2)[0]
 LANGUAGE_FOLDER = os.path.dirname(os.path.dirname(__file__)) + os.sep
+
+ENVIRONMENT = f"{__name__.partition('.')[0]}.models.environment."
+"""The beginning of the names of the modules with the library's mixins and locks."""

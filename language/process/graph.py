@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ..base.kinds import SourceSpan
+from ..base.origin import ENVIRONMENT
 from ..declare.members import MISSING
 from ..declare.parts import members_of
 from ..declare.processes import UNWINDING
@@ -43,7 +44,6 @@ from .source import (
 
 MOST_STATEMENTS = 20_000
 """Statements of a process with all its helpers written out, at most."""
-_LIBRARY = f"{__name__.partition('.')[0]}.models.environment."
 
 
 @dataclass(frozen=True)
@@ -473,7 +473,7 @@ class ControlFlowGraph:
             raise Untranslatable(call, "the name of a point is one word in quotes", 'write "read"')
         helper = context.functions[-1].node.name.strip("_") if context.calls else ""
         # A point of a lock is shown at the author's line.
-        own = sum(not one.python.__module__.startswith(_LIBRARY) for one in context.functions)
+        own = sum(not one.python.__module__.startswith(ENVIRONMENT) for one in context.functions)
         calls = (*context.calls, place)[: own or None]
         made = AwaitNode([then], name=name, helper=helper, calls=calls)
         match given["until"]:

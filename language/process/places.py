@@ -11,13 +11,14 @@ import contextlib
 import inspect
 import sys
 import typing
+from collections import Counter, deque
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import cached_property
 from types import GenericAlias
 from typing import Any
 
 from ..base.kinds import Durability
-from ..declare.computed import ComputedDefault
+from ..declare.computed import ComputedDefault, parts_of
 from ..declare.declarations import InitialValue
 from ..declare.members import MISSING, evaluated, spec_classes, value_of
 from ..runtime.collections import Map, Seq
@@ -119,6 +120,21 @@ class Places:
         names = set(map(name_of, self._code.nodes))
         return not names or not names.isdisjoint({"setattr", "getattr", "vars"})
 
+    @cached_property
+    def _shared_at_first(self) -> set[str]:
+        """The attributes to which the class body gives an object that another place has, too."""
+        names = {name for one in spec_classes(self._spec) for name in vars(one)}
+        members = ((name, value_of(self._spec, name)) for name in names if name[:2] != "__")
+        values = ((name, one) for name, one in members if not callable(one))
+        parts = [
+            (name, id(o))
+            for name, one in values
+            for o in parts_of(one)
+            if isinstance(o, list | dict | set | deque)
+        ]
+        places = Counter(one for _, one in parts)
+        return {name for name, one in parts if places[one] > 1}
+
     def class_of(self, node: ast.expr, body: Sequence[ast.stmt]) -> Any:
         """The class that the declarations give an expression in a body; MISSING if they do not."""
         hint = self._hint(node, _mentions(body), set())
@@ -145,7 +161,7 @@ class Places:
             case ast.Call(ast.Name("choose" | "min" | "max"), [inner]):
                 found = _element(self._hint(inner, body, open_), keys=True)
             case ast.Call(called) if isinstance(made := self._names.value(called), type):
-                found = made
+                found = list if made is Seq else made  # Only that of a variable gives a snapshot.
             case ast.List(items) | ast.Tuple(items):
                 inner_hint = _common([self._hint(one, body, open_) for one in items])
                 found = (
@@ -241,7 +257,7 @@ class Places:
     def _is_unchanged(self, name: str, depth: int) -> bool:
         """True if no step changes in place what lies `depth` look-ups below an attribute."""
         code = self._code
-        return not self._is_opaque and all(
+        return not (self._is_opaque or name in self._shared_at_first) and all(
             code.only_reads(one, depth) or (not depth and self._is_new(code.assigned(one)))
             for one in code.of_attribute(name)
         )

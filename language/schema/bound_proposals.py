@@ -7,6 +7,7 @@ import typing
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Annotated, Any
 
+from ..base.origin import ENVIRONMENT
 from ..declare.declarations import IntBounds, SizeBound
 from ..declare.flaws import with_flaws
 from ..declare.members import AnnotationError
@@ -87,6 +88,8 @@ class ObservedValueRanges:
         if getattr(record, "__name__", "") not in self._resolver.record_types:
             return
         if typing.get_origin(record):  # The uses of a generic record share its annotations.
+            return
+        if record.__module__.startswith(ENVIRONMENT):  # The author cannot annotate it.
             return
         if record not in self._fields:
             self._fields[record] = field_hints(record, include_extras=True)

@@ -13,7 +13,7 @@ from quorate.tests.language.process import everyday, specs, test_states
 
 HEAD = """\
 from quorate.language import *
-from quorate.models.environment import Lock
+from quorate.models.environment import Lock, Semaphore
 
 
 class Example(Spec):
@@ -105,11 +105,19 @@ def test_the_exception_fails_the_last_step_of_the_finally(quorate):
     ran = checked(quorate, FAILING, "--engine", "python", "--property", "is_empty")
     assert "KeyError in line 12" in ran.out, ran
     assert "worker_start" in ran.out
+    (file,) = Path("quorate-traces").iterdir()
+    assert "reproduced on spec" in quorate("replay", file).out
 
 
 def test_fairness_of_a_point_covers_every_call(quorate):
     ran = checked(quorate, TWICE, "--engine", "python", "--confirm", "all")
     assert (ran.status, "take the same steps in all" in ran.out) == (0, True), ran
+
+
+def test_no_bound_is_proposed_for_the_permits_of_a_semaphore(quorate):
+    body = TWICE.replace("Lock()", "Semaphore(1)")
+    ran = checked(quorate, body, "--property", "deadlock", "--json", "-")
+    assert (ran.status, "permits" in ran.out) == (0, False), ran
 
 
 @pytest.mark.parametrize(

@@ -113,6 +113,10 @@ FORMS = {
     "an alias changes a local": (
         f"a = [1]\nb = a\nfor n in a:{VISIT}\n    if n == 1:\n        b.append(2)", "", "", False
     ),
+    "a local Seq is changed": (
+        f"a = Seq([1])\nfor n in a:{VISIT}\n    if n == 1:\n        a.append(2)", "", "", True
+    ),
+    "the class body shares the list": (f"for n in self.a:{VISIT}", "self.b.pop(0)", "a = b = [1, 2]", False),
     "a local shares the list": (
         "log = self.log\nawait point()\nlog.append(5)", "self.log.pop(0)", "", False
     ),
