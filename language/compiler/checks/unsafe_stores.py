@@ -18,10 +18,10 @@ from typing import Any, NamedTuple
 
 from ...declare.records import spelling
 from ...evaluation.traps import UNSAFE
-from ...ir import nodes, types
+from ...ir import dicts, nodes, types
 from ...ir.capacity import parts
 from ...ir.nodes import Action, Apply, Assign, Bind, Mutate, SourceSpan, SpecIR, Stmt
-from ...ir.walk import inner_types, locals_bound, rewritten, state_written, statements_of
+from ...ir.walk import inner_types, rewritten, state_written, statements_of
 from ...runtime.frozen import UniformMap
 from ...schema.shape import SpecSchema, UnsafeStore
 from ...schema.tables import SpecFeature
@@ -127,23 +127,23 @@ class UnsafeStoreReport:
         inserting = ((one, False) for one in every if getattr(one, "family", "") == "defaultdict")
         changed = {one for pair in (*self._changed, *inserting) for one in self._types_of(*pair)}
 
-        def watched(step: object, first: Iterable[_Candidate] = ()) -> tuple[Stmt, ...]:
+        def unsafe(step: object, first: Iterable[_Candidate] = ()) -> list[UnsafeStore]:
             _, sites, recast = self._stores.get(id(step), (None, [], []))
             shared = (self._candidate(one, changed) for one in sites)
-            stores = (
+            stores = dict.fromkeys(
                 store
                 for store, objects in (*first, *shared, *map(_Candidate, recast))
                 if objects is None or any(one.meets(changed) for one in objects)
             )
-            body, kind = _statements(step), self._shape.watched
-            for store in dict.fromkeys(stores):
-                self._shape.unsafe[store] = None
-                body = _trapping(body, store, kind) if kind else body
-            return body
+            self._shape.unsafe.update(stores)
+            return list(stores)
 
-        start = watched(spec.start, self._initial_values(spec))
-        actions = tuple(replace(one, body=watched(one)) for one in spec.actions)
-        return replace(spec, start=start, actions=actions) if self._shape.watched else spec
+        starting = unsafe(spec.start, self._initial_values(spec))
+        steps = [(one, unsafe(one)) for one in spec.actions]
+        if (kind := self._shape.watched) is None:
+            return spec
+        actions = tuple(_watched(one, stores, kind) if stores else one for one, stores in steps)
+        return replace(spec, start=_all_trapping(spec.start, starting, kind), actions=actions)
 
     def _types_of(self, kind: types.Type, inferred: bool = False) -> Iterator[_ObjectType]:
         """The types of the object itself. An `inferred` type need not say what its class is."""
@@ -230,12 +230,29 @@ def _objects_in(
         yield from _objects_in(one, seen, (*at, step))
 
 
-def _trapping(body: tuple[Stmt, ...], store: UnsafeStore, kind: nodes.TrapKind) -> tuple[Stmt, ...]:
+def _watched(action: Action, stores: list[UnsafeStore], kind: nodes.TrapKind) -> Action:
+    """An action whose stores trap, also in its form before encoding, which symmetry reads."""
+    forms = action, dicts.unencoded(action)
+    made, plain = (replace(one, body=_all_trapping(one.body, stores, kind)) for one in forms)
+    dicts.remember(made, plain)
+    return made
+
+
+def _all_trapping(
+    body: tuple[Stmt, ...], stores: list[UnsafeStore], kind: nodes.TrapKind
+) -> tuple[Stmt, ...]:
+    for number, store in enumerate(stores):
+        body = _trapping(body, store, kind, nodes.Local(types.BOOL, f"unsafe_store_{number}"))
+    return body
+
+
+def _trapping(
+    body: tuple[Stmt, ...], store: UnsafeStore, kind: nodes.TrapKind, flag: nodes.Local
+) -> tuple[Stmt, ...]:
     """A step that traps if a store has run. It does so at its end: a false guard undoes a store."""
     own = [] if store.initial else _stores_at(body, store.variable, store.span)
     if not (own or store.initial):
         return body  # These parameters rule it out.
-    flag = nodes.Local(types.BOOL, f"unsafe_store_{len(locals_bound(body))}")
     ran = Bind(flag.name, flag.type, construct.truth(True), store.span)
 
     def noting(stmt: Assign | Mutate) -> Stmt | tuple[Stmt, ...]:

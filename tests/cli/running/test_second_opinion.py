@@ -443,6 +443,17 @@ def test_there_is_no_doubt_if_no_sharing_store_has_run(check, stored):
     assert ran.json["second_opinion"]["unconfirmed"] == []
 
 
+def test_a_watched_store_keeps_the_symmetry(check):
+    body = """a: dict[Node, list[int]] = each([])
+b: dict[Node, list[int]] = each([])
+step put(n: Node): require(not self.a[n]); self.a[n].append(1)
+step snap():
+    for n in self.nodes:
+        if len(self.a[n]) > 1: self.b[n] = self.a[n]
+claim: not any(self.b[n] for n in self.nodes)"""
+    assert "3 distinct states" in check(body, *BRIEFLY, "--symmetry").out
+
+
 def test_a_small_instance_keeps_its_engine_if_sharing_makes_no_difference(check):
     body = LATE.format("self.a").replace("self.left < 0 and", "self.left > 0 and")
     found = check(body.replace("not self.b\n", "len(self.b) < 2\n"), "--json", "-").json
