@@ -27,6 +27,7 @@ PARTS = (
     "cli/running",
     "checkers/specs/symbolic",
     "cli/commands",
+    "cli/catalog",
     "cli",
     "language",
     ".",
