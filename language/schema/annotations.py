@@ -70,6 +70,8 @@ _SEQUENCES: dict[Any, str] = {
     tuple: "tuple",
     abc.Sequence: "list",
 }
+_SEQUENCE_FIELDS = {"": "", "dataclass": "tuple", "NamedTuple": "tuple"}
+"""The class of a `Sequence` in a record that cannot change, by the record's spelling."""
 
 
 class TypeResolver(TypeTables):
@@ -91,6 +93,7 @@ class TypeResolver(TypeTables):
         self.integers = dict(integers)
         self._variables_of = variables
         self.type_variables: Mapping[Any, Any] = {}
+        self._sequence = _SEQUENCES[abc.Sequence]
         self.record_types: dict[str, RecordType] = {}
         self.sliding_fields: dict[str, int] = {}  # fields of records, with their `maxlen`
         self.scaled: dict[str, str] = {}  # names in bounds of ints with * or //, and such a bound
@@ -106,6 +109,12 @@ class TypeResolver(TypeTables):
             return self
         new = copy.copy(self)
         new.type_variables = variables
+        return new
+
+    def with_sequence(self, spelled: str) -> TypeResolver:
+        """The resolver that takes a `Sequence` for this class; the tables are shared."""
+        new = copy.copy(self)
+        new._sequence = spelled
         return new
 
     def resolve(self, annotation: Any, *, unbounded: bool = False) -> Type:
@@ -147,8 +156,9 @@ class TypeResolver(TypeTables):
             return dataclasses.replace(found, spelled=_SETS[origin])
         if origin in _SEQUENCES:
             listed = self.list_of(self._element(annotation))
-            is_hint = unbounded and origin is abc.Sequence  # It fits a list and a tuple alike.
-            return dataclasses.replace(listed, spelled="" if is_hint else _SEQUENCES[origin])
+            if origin is abc.Sequence:  # As a hint, it fits a list and a tuple alike.
+                return dataclasses.replace(listed, spelled="" if unbounded else self._sequence)
+            return dataclasses.replace(listed, spelled=_SEQUENCES[origin])
         if origin is Bag:
             advice = "write Annotated[Bag[...], at_most(3, copies=2)]"
             raise AnnotationError("a Bag needs a bound", advice)
@@ -249,7 +259,9 @@ class TypeResolver(TypeTables):
         return kind
 
     def _element(self, annotation: Any) -> Type:
-        kind = self._item(typing.get_args(annotation)[0])
+        is_hashed = typing.get_origin(annotation) in _SETS
+        inner = self.with_sequence("tuple") if is_hashed else self
+        kind = inner._item(typing.get_args(annotation)[0])
         for part in capacity.parts(kind) if typing.get_origin(annotation) in (*_SETS, Bag) else ():
             if isinstance(part, RecordType) and is_mutable(part):
                 message = f"a {part.name} can change, so a set cannot hold it"
@@ -336,9 +348,8 @@ class TypeResolver(TypeTables):
         from ..inference.variables import field_hint
 
         hint = field_hint(self.spec, record, field, hint)
-        inner = self
+        inner = self.with_sequence(_SEQUENCE_FIELDS.get(records.spelling(record), "list"))
         if record in self._arguments:
-            inner = copy.copy(self)
             inner.type_variables = self._arguments[record]
         try:
             kind = union_annotations.untyped(self) if hint is None else inner.resolve(hint)

@@ -36,6 +36,7 @@ from ..ir.capacity import UNLIMITED, CapacityTable, NodeOrder
 from ..ir.nodes import Durability, SourceSpan, TrapKind
 from ..ir.types import Type
 from ..runtime.collections import Nodes
+from ..runtime.frozen import UniformMap
 from ..values.core import Node
 from ..values.universe import Universe
 from .annotations import TypeResolver
@@ -256,8 +257,11 @@ def _variable(attribute: DeclaredAttribute, resolver: TypeResolver, starts: bool
     if unset and (not starts or durability is Durability.VOLATILE):
         advice = _initial_advice(attribute.annotation)
         raise DeclarationError(f"the variable {name} has no initial value", owner, name, advice)
+    sample = value.value if isinstance(value, UniformMap) else value
+    sample = next(iter(sample.values()), None) if isinstance(sample, Mapping) else sample
+    own = resolver.with_sequence("tuple") if isinstance(sample, tuple) else resolver
     try:
-        kind = as_initial(resolver.resolve(_without_gaps(attribute.annotation)), value)
+        kind = as_initial(own.resolve(_without_gaps(attribute.annotation)), value)
     except AnnotationError as error:
         if attribute.inferred:
             from ..inference.variables import refusal

@@ -24,6 +24,9 @@ class Box:
 @dataclass(frozen=True)
 class Message:
     items: list[int]
+@dataclass(frozen=True)
+class Entries:
+    items: Sequence[int]
 @record
 class Frozen:
     items: Seq[int]
@@ -50,6 +53,8 @@ UNSAFE_SPECS = [
     *steps(LISTS + "\nm: list[Message] = []", "self.m.append(Message(self.a))"),
     *steps(LISTS + "\nm: Any = 0", "self.m = self.a"),
     *steps(LISTS + "\nm: Sequence[int] = []", "self.m = self.a"),
+    *steps(LISTS + "\nm: Sequence[int] = ()", "self.m = self.a"),
+    *steps(LISTS + "\nm: list[Entries] = []", "self.m.append(Entries(self.a))"),
     *steps(LISTS + "\nm: Map[Node, list[int]] = each([])", "self.a = self.m[n]"),
     *steps(KEYED, "self.b[n] = self.a[n]; self.a[m] = []", "self.b = dict(self.a)"),
     *steps(KEYED, "self.b.update(self.a)", "self.c = [[]] * 2", "self.c.insert(0, self.a[n])"),
@@ -70,6 +75,9 @@ UNSAFE_SPECS = [
     "a: dict[Node, set[int]] = each(frozenset())",
 ]
 HARMLESS_SPECS = [
+    *steps("a: dict[Node, Sequence[int]] = each(())", "self.a[n] = (*self.a[m], 1)"),
+    *steps("a: set[Entries] = set()", "self.a.add(Entries((1,)))"),
+    *steps("a: set[Sequence[int]] = set()", "self.a.add((1,))"),
     *steps(LISTS, "self.b = list(self.a)", "self.b = [*self.a[-2:], 1]", "self.b += (1,)"),
     *steps(LISTS, "self.a, self.b = self.b, self.a", "x = self.a; self.a = []; self.b = x"),
     *steps(LISTS + "\nu: list[Node] = []\nv: list[Node] = []", "self.u = self.v"),
