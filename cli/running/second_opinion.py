@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 import os
 from collections.abc import Callable
-from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
@@ -13,10 +12,9 @@ import typer
 
 from ...checkers.errors import InternalDisagreement
 from ...checkers.result import PYTHON, CheckResult, PropertyVerdict, SecondOpinion, Verdict
-from ...checkers.specs.second_opinion.aliasing import may_differ, store_that_ran
+from ...checkers.specs.second_opinion.aliasing import may_differ, proof_and_store, store_that_ran
 from ...checkers.specs.second_opinion.background import BackgroundCrossCheck
 from ...language.base.diagnostics import Code, SpecErrors
-from ...language.base.kinds import TrapKind
 from ...language.instance import Instance
 from ...language.outline import SLOWER
 from ...support.errors import UsageError
@@ -78,7 +76,7 @@ def decided(
 
     with BackgroundCrossCheck(instance, python, settings.properties, allowed) as asking:
         try:
-            watching = _proved if engine == PROVE else _watching
+            watching = proof_and_store if engine == PROVE else _watching
             result, store = watching(instance, run) if allowed else (run(instance), "")
         except SpecErrors as errors:  # Some limits show only in native code.
             if engine != EXPLORE or errors.diagnostics[0].code is not Code.SIZE:
@@ -136,19 +134,6 @@ def _watching(instance: Instance, run: _Run) -> tuple[CheckResult, str]:
     result = run(watched)
     instance.take_capacities(watched.capacities)
     return result, store_that_ran(watched, result)
-
-
-def _proved(instance: Instance, run: _Run) -> tuple[CheckResult, str]:
-    """The prover's result, and an unsafe store unless it also proves that none runs in any size."""
-    result = run(instance)  # It finds the stores that this size rules out, too.
-    own = [one for one in (instance.shape.unsafe if instance.shape else ()) if not one.refinement]
-    if not own or result.verdict is not Verdict.HOLDS:
-        return result, ""
-    with suppress(UsageError, SpecErrors):
-        second = run(instance.watched(TrapKind.ASSERT)).ended()
-        if second.verdict is Verdict.HOLDS:
-            return result, ""
-    return result, str(own[0])
 
 
 def _compared(instance: Instance, python: Callable[[], Instance]) -> SecondOpinion:

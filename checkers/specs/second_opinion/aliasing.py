@@ -7,15 +7,19 @@ met one. `cause_of` finds the store behind a difference.
 from __future__ import annotations
 
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
+from ....language.base.diagnostics import SpecErrors
+from ....language.base.kinds import TrapKind
 from ....language.evaluation.traps import UNSAFE
 from ....language.instance import Instance
 from ....language.values.labels import Label
+from ....support.errors import UsageError
 from ....support.files import from_here
-from ...result import CheckResult
+from ...result import CheckResult, Verdict
 
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
     from ....language.cpython.machine import SpecMachine
@@ -40,6 +44,20 @@ def store_that_ran(instance: Instance, result: CheckResult) -> str:
             return violation.message.partition(UNSAFE)[2]
     unsafe = instance.shape.unsafe if instance.shape else ()
     return next((str(one) for one in unsafe if one.refinement in result.properties), "")
+
+
+def proof_and_store(
+    instance: Instance, prove: Callable[[Instance], CheckResult]
+) -> tuple[CheckResult, str]:
+    """The prover's result, and an unsafe store unless it also proves that none runs in any size."""
+    result = prove(instance)  # It finds the stores that this size rules out, too.
+    own = [one for one in (instance.shape.unsafe if instance.shape else ()) if not one.refinement]
+    if not own or result.verdict is not Verdict.HOLDS:
+        return result, ""
+    with suppress(UsageError, SpecErrors):
+        if prove(instance.watched(TrapKind.ASSERT)).ended().verdict is Verdict.HOLDS:
+            return result, ""
+    return result, str(own[0])
 
 
 def cause_of(

@@ -206,6 +206,20 @@ claim: all(one in self.x for one in self.y)"""
     assert (ran.status, "doubt" in ran.out) == (0, False)
 
 
+def test_infer_proves_only_the_given_size_if_a_larger_one_shares(quorate):
+    body = """x: set[Node] = set()
+y: set[Node] = set()
+seen: set[Node] = set()
+step see(a: Node): self.seen.add(a)
+step snap(): require(len(self.seen) > 2 and not self.x); self.y = self.x
+step put(a: Node): self.x.add(a)
+claim: not self.y"""
+    Path("late.py").write_text(source(body))
+    ran = quorate("infer", "late.py", "--set", "nodes=2", "--json", "-")
+    assert (ran.status, ran.json["engine"]) == (0, "induction")
+    assert "one object in y" in ran.out
+
+
 def test_values_without_a_form_in_traces_are_compared_and_shown(check, quorate):
     body = """due: dict = {}
 step put(k: Literal["x"]): self.due[Decimal("1.5")] = b"a", k

@@ -32,6 +32,7 @@ from .....support.plurals import counted
 from ....result import INTERRUPTED, CheckResult, SolverQuery, Verdict
 from ...explorer import explore
 from ...explorer.queries.visited import visited_states
+from ...second_opinion.aliasing import proof_and_store
 from .. import induction
 from ..prove.engine import prove
 from ..prove.generalizing import SizeDependentSpec, SizeGenericSpec, generalize_sizes
@@ -251,17 +252,22 @@ class _InvariantSearch:
         """The proof for any size; None where the spec or a goal has no meaning without sizes."""
         if self.lifted is None:
             return None
-        try:
+
+        def proof(one: Instance) -> CheckResult:
             return prove(
-                instance,
-                lambda sizes: self.build(sizes, lemmas),
+                one,
+                lambda sizes: self.build(sizes, lemmas).watched(one.shape and one.shape.watched),
                 properties=names,
                 time_limit=self.deadline.check(),
                 progress=self.progress,
             )
+
+        try:
+            result, store = proof_and_store(instance, proof)
         except UsageError:
             self.lifted = None
             return None
+        return replace(result, verdict=Verdict.INCONCLUSIVE, reason=store) if store else result
 
     def _say(self, text: str) -> None:
         if self.progress is not None:
