@@ -195,7 +195,9 @@ class ReviewResult:
         """The changes with which all claims hold, in each instance that they were made in."""
         others = {one.change for one in self.nearby if one.answer is not NearbyAnswer.HOLDS}
         changes = dict.fromkeys(one.change for one in self.nearby)
-        return [change.replace(" ", " and ") for change in changes if change not in others]
+        # A claim that one change violates is not checked again with several.
+        holding = (change for change in changes if others.isdisjoint([change, *change.split()]))
+        return [change.replace(" ", " and ") for change in holding]
 
     @property
     def unchecked(self) -> list[str]:

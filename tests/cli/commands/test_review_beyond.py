@@ -104,6 +104,19 @@ def test_the_report_opens_with_such_a_violation_unless_the_manifest_expects_it(r
     assert review(EPOCHS).status == 0
 
 
+def test_no_change_is_said_to_hold_if_a_part_of_it_violates_a_claim(quorate):
+    more = """
+    nodes: Nodes
+
+    @invariant
+    def issued(self) -> bool:
+        return self.token is None or self.token <= self.epoch
+"""
+    Path("spec.py").write_text(HEAD + EPOCHS + more)
+    ran = quorate("review", "spec.py", "--set", "nodes=1", "--time-limit", 600)
+    assert "The claims also hold with\n  nodes=2\n" in ran.out
+
+
 def test_a_size_that_is_ruled_out_is_skipped_for_the_next(review):
     assert answers(review(EPOCHS + ASSUME.format("self.max_takeovers == 1"))) == {}
     ran = review(EPOCHS + ASSUME.format("self.max_takeovers % 2 == 1"))
