@@ -308,8 +308,7 @@ class ReferenceSemantics:
 
         Raises `Trapped`.
         """
-        start = next((one.target for one in self._starts or ()), None)
-        snapshot = None if isinstance(start, Trap | None) else self._restored(start, state)
+        snapshot = self.snapshot_like(state)
         if self.machine is None or snapshot is None:
             raise Trapped(Trap(TrapKind.NARROW, "the state", "CPython cannot rebuild the state"))
         with self.machine.entered():
