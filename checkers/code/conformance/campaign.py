@@ -40,7 +40,7 @@ _SHARES = {
     CampaignStage.OVERLAPS: 2,
 }
 """The weights by which the time that is left is divided among the stages that are left."""
-_BEYOND = 4
+_IN_LARGER = 4
 """One in so many crashes and schedules is kept for larger instances, with their time."""
 SECONDS = 120.0
 """The time of a search through schedules, if the campaign has no limit."""
@@ -127,7 +127,7 @@ class _Part(NamedTuple):
     work: Callable[[Deadline], None]
 
 
-class _Ground(NamedTuple):
+class _StartStates(NamedTuple):
     """An instance, a small one of its kind, and the states in which steps are interrupted."""
 
     about: ExploredInstance
@@ -148,9 +148,9 @@ class _Campaign:
     finding: _Finding | None = None
     larger: LargerCoverage | None = None
     agreed: Sequence[AgreedRuns] = ()
-    beyond: list[_Ground] = field(default_factory=list)
+    larger_starts: list[_StartStates] = field(default_factory=list)
     crash_notes: list[Omission] = field(default_factory=list)
-    placed: set[str] = field(default_factory=set)
+    striking: set[str] = field(default_factory=set)
     tears: int = 0
     cancellations: int = 0
     overlaps: list[OverlapCoverage] = field(default_factory=list)
@@ -230,33 +230,35 @@ class _Campaign:
         is_open = self.adapter.control is Control.SCHEDULED and self.testers[0].instance.spec
         searches = [one for one in searches if is_open and one[0] in chosen]
         for stage, search, most in searches:
-            most -= most // _BEYOND * has_larger
-            yield _Part(stage, _SHARES[stage], partial(search, partial(self._small, stage), most))
+            most -= most // _IN_LARGER * has_larger
+            yield _Part(
+                stage, _SHARES[stage], partial(search, partial(self._in_small, stage), most)
+            )
         if has_larger:
             yield _Part(CampaignStage.LARGER, _SHARES[CampaignStage.LARGER], self._run_larger)
             for stage, search, most in searches:
-                work = partial(search, self._beyond, most // _BEYOND)
-                yield _Part(stage, _SHARES[stage] * 2 / _BEYOND, work)
+                work = partial(search, self._in_larger, most // _IN_LARGER)
+                yield _Part(stage, _SHARES[stage] * 2 / _IN_LARGER, work)
 
-    def _small(self, stage: CampaignStage) -> list[_Ground]:
+    def _in_small(self, stage: CampaignStage) -> list[_StartStates]:
         """The small instances in which a stage has something to do."""
         if stage is CampaignStage.CRASHES:
             cancels = isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable
             testers = [one for one in self.testers if cancels or _crashes_in(one)]
         else:
             testers = [one for one in self.testers if one.done.failures] or self.testers
-        return [_Ground(one.explored, one.instance, one.spec) for one in testers]
+        return [_StartStates(one.explored, one.instance, one.spec) for one in testers]
 
-    def _beyond(self) -> list[_Ground]:
+    def _in_larger(self) -> list[_StartStates]:
         """The larger instances in which the code has agreed with random runs."""
         from .overlap.running import OverlapTester
 
         options = self.options
-        for instance, runs in self.agreed[len(self.beyond) :]:
+        for instance, runs in self.agreed[len(self.larger_starts) :]:
             tester = OverlapTester(instance, self.adapter, options.flaws)
             states = tester.states_along(runs, options.seed, options.workers, self.deadline)
-            self.beyond.append(_Ground(self._nearest(instance), instance, states))
-        return self.beyond
+            self.larger_starts.append(_StartStates(self._nearest(instance), instance, states))
+        return self.larger_starts
 
     def _nearest(self, larger: Instance) -> ExploredInstance:
         given = stored(larger.parameters).items()
@@ -326,10 +328,12 @@ class _Campaign:
             about = self._nearest(found.finding.instance)
             self.finding = _Finding(CampaignStage.LARGER, about, *found.finding)
 
-    def _crash(self, grounds: Callable[[], list[_Ground]], left: int, deadline: Deadline) -> None:
+    def _crash(
+        self, starts: Callable[[], list[_StartStates]], left: int, deadline: Deadline
+    ) -> None:
         from .overlap.crashes import CrashTester
 
-        for (about, instance, states), parts in self._divided(grounds()):
+        for (about, instance, states), parts in self._divided(starts()):
             tester = CrashTester(instance, self.adapter, self.options.flaws)
             own, options = self._allowance("crashes inside steps", deadline, parts)
             found, group = tester.searched(states, max(left // parts, 1), own.remaining, **options)
@@ -337,7 +341,7 @@ class _Campaign:
             self.tears += found.crashes
             self.cancellations += found.cancellations
             self.crash_notes += found.omissions
-            self.placed |= found.placed
+            self.striking |= found.striking
             if group is not None:
                 self.finding = _Finding(CampaignStage.CRASHES, about, instance, group)
 
@@ -348,17 +352,19 @@ class _Campaign:
                 self.omissions.append(OmissionKind.CUT_SHORT.of("crashes inside steps"))
             elif one.kind is OmissionKind.UNREPEATED_FAILURE:
                 self.reasons.append(str(one))
-            elif not (one.kind is OmissionKind.UNPLACED_CRASH and one.subject in self.placed):
+            elif not (one.kind is OmissionKind.UNPLACED_CRASH and one.subject in self.striking):
                 self.omissions.append(one)
-        is_tried = self.placed or self.crash_notes or any(map(_crashes_in, self.testers))
+        is_tried = self.striking or self.crash_notes or any(map(_crashes_in, self.testers))
         can_crash = any(one.kind is Kind.CRASH for one in self.testers[0].instance.ir.actions)
         if CampaignStage.CRASHES in self.ran and can_crash and not is_tried:
             self.omissions.append(OmissionKind.NO_CRASH.of())
 
-    def _overlap(self, grounds: Callable[[], list[_Ground]], left: int, deadline: Deadline) -> None:
+    def _overlap(
+        self, starts: Callable[[], list[_StartStates]], left: int, deadline: Deadline
+    ) -> None:
         from .overlap.running import OverlapTester
 
-        for (about, instance, states), parts in self._divided(grounds()):
+        for (about, instance, states), parts in self._divided(starts()):
             tester = OverlapTester(instance, self.adapter, self.options.flaws)
             own, options = self._allowance("overlapping steps", deadline, parts)
             found, group = tester.searched(states, max(left // parts, 1), own.remaining, **options)
@@ -369,11 +375,11 @@ class _Campaign:
             else:
                 self._note_hindrances(found, own)
 
-    def _divided(self, grounds: Sequence[_Ground]) -> Iterator[tuple[_Ground, int]]:
+    def _divided(self, starts: Sequence[_StartStates]) -> Iterator[tuple[_StartStates, int]]:
         """Yield each instance with the number of those that are left, until the campaign ends."""
-        for at, ground in enumerate(grounds):
+        for at, one in enumerate(starts):
             if not (self.finding or str(INTERRUPTION) in self.reasons):
-                yield ground, len(grounds) - at
+                yield one, len(starts) - at
 
     def _allowance(
         self, what: str, deadline: Deadline, parts: int

@@ -165,13 +165,13 @@ class DrivenInstance:
 class CrashCoverage:
     """The crashes and the cancellations that were judged inside steps, and what was left out.
 
-    `placed` has the crash actions that have struck some step.
+    `striking` has the crash actions that have struck some step.
     """
 
     crashes: int = 0
     cancellations: int = 0
     omissions: tuple[Omission, ...] = ()
-    placed: frozenset[str] = frozenset()
+    striking: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True)

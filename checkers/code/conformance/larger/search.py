@@ -13,7 +13,7 @@ from .....harness.adapter import Adapter, Control
 from .....harness.coroutines import strict_awaiting
 from .....harness.lockstep.coverage import ComparedVariableCounts
 from .....language.base.diagnostics import SpecErrors
-from .....language.evaluation.traps import is_limit
+from .....language.evaluation.traps import UNSAFE, is_limit
 from .....language.instance import Instance
 from .....language.ir.capacity import CapacityLimitReached, Key
 from .....language.retries import with_capacity
@@ -22,13 +22,14 @@ from .....support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
 from .....support.omissions import INTERRUPTION, Omission, OmissionKind
 from .....support.plurals import counted
 from .....traces.trace import Outcome, Trace, TraceMeta
+from ....specs.second_opinion.aliasing import may_differ
 from ..result import DivergenceGroup
 from ..workers import together
 from .drawing import LONG, RunDrawer, RunPlan, SpecRun, drawn_plans
 from .driving import CodeUnderTest, RunCounts, RunFailure
 from .fixed_sizes import fixed_parameter
 from .shrinking import FailureShrinker, followed, smallest_spec_failure
-from .sizes import GROWTHS, InstanceSizes, Parameters, Size
+from .sizes import InstanceSizes, Parameters, Size
 from .steppers import InterpretedStepper, NativeStepper, Stepper, claims_of
 
 RUNS = 360
@@ -101,13 +102,18 @@ def run_larger(
     (None: all); `model` names it in the command that shows its failure. The result depends on
     `seed`, and not on `workers`.
     """
-    sizes = InstanceSizes(make, parameters)
+    sizes = InstanceSizes(lambda given: _watched(make(given)), parameters)
     code = CodeUnderTest(adapter, flaws, step_limit, deadline)
     cost = _cost(sizes.example, adapter)
     plans = drawn_plans(len(sizes.example.ir.actions), runs or RUNS // cost, seed)
     search = _Search(sizes, code, plans, _SHRINKING // min(cost, 10), properties, model)
     with strict_awaiting(adapter):
         return search.result(workers, lambda steps: progress(f"larger instances: {steps:,} steps"))
+
+
+def _watched(instance: Instance) -> Instance:
+    """The instance, with runs that end where Python would share what compiled code copies."""
+    return instance.watched() if instance.compiled and may_differ(instance) else instance
 
 
 def _cost(instance: Instance, adapter: Adapter) -> int:
@@ -193,8 +199,8 @@ class _Search:
 
     def _searched(self, workers: int, tell: Callable[[int], None]) -> LargerFinding | None:
         """Take the sizes in order. After a limit of the code, the rest are chosen again."""
-        first = 0
-        while first < len(GROWTHS):
+        first, count = 0, len(self.sizes.chosen())
+        while first < count:
             sizes = self.sizes.chosen()
             if not any(one.raised for one in sizes) and not self.sizes.ceilings:
                 self._omissions.append(OmissionKind.NO_LARGER_INSTANCE.of())
@@ -262,7 +268,7 @@ class _Search:
             drawn = partial(self._drawn, instance, size, plans)
             runs, result.spec_failure = with_capacity(instance, drawn)
             result.failure = self.code.failure(instance, size.parameters, runs, result.counts, tell)
-            if size.is_kept and size.raised and self.code.adapter.control is Control.SCHEDULED:
+            if size.is_reused and size.raised and self.code.adapter.control is Control.SCHEDULED:
                 result.best, result.capacities = runs[: _KEPT // size.length], instance.capacities
         except (SpecErrors, CapacityLimitReached) as error:
             result.too_large = str(error).partition("\n")[0]
@@ -306,6 +312,9 @@ class _Search:
         instance = self.sizes.instance(size.parameters)
         if failed is None or instance is None or size.raised.keys() & self.sizes.numbers:
             return  # The spec need not hold with another quorum.
+        if store := str(failed).partition(UNSAFE)[2]:
+            yield OmissionKind.SHARED_IN_OTHER_SIZES.of(f"{store}, with {_options(size)}")
+            return
         if isinstance(failed.cause, Trap) and is_limit(failed.cause):
             yield OmissionKind.TOO_LARGE.of(_options(size), str(failed))
             return

@@ -21,21 +21,23 @@ _Instances = dict[frozenset[tuple[str, Setting]], Instance | None]
 class Growth(NamedTuple):
     """The increase of each node set, each bound and each other number, and the longest run.
 
-    The best runs of a size that `is_kept` serve the stages with crashes and overlaps.
+    The best runs of a size that `is_reused` serve the stages with crashes and overlaps. With a
+    name in `only`, the other numbers stay as they are.
     """
 
     nodes: int
     bounds: int
     length: int
     numbers: int = 0
-    is_kept: bool = False
+    is_reused: bool = False
+    only: str = ""
 
 
 GROWTHS = (
     Growth(0, 1, 40),
-    Growth(1, 1, 40, is_kept=True),
+    Growth(1, 1, 40, is_reused=True),
     Growth(0, 2, 50, numbers=1),
-    Growth(0, 4, 100, numbers=4, is_kept=True),
+    Growth(0, 4, 100, numbers=4, is_reused=True),
     Growth(1, 2, 60),
     Growth(2, 2, 60),
     Growth(0, 12, 200),
@@ -44,6 +46,8 @@ GROWTHS = (
 """Most mistakes show best in an instance that is only a little larger: its steps meet more often.
 The long ones reach numbers of two digits, and the sizes of batches.
 """
+_ALONE, _MOST_ALONE = Growth(0, 4, 80, numbers=8), 3
+"""The first few numbers also grow alone: a pool lasts no longer if its portions grow too."""
 _MORE_VALUES = 6
 """The most that a declared size or a count grows: it multiplies the steps out of each state."""
 
@@ -54,7 +58,7 @@ class Size(NamedTuple):
     parameters: Parameters
     small: Parameters
     length: int
-    is_kept: bool = False
+    is_reused: bool = False
 
     @property
     def raised(self) -> dict[str, range]:
@@ -126,23 +130,26 @@ class InstanceSizes:
         return True
 
     def chosen(self) -> list[Size]:
-        """A size for each of `GROWTHS`, from the small instances in turn; some may be the same."""
+        """A size for each growth, from the small instances in turn; some may be the same."""
         small = sorted(self._small, key=lambda one: repr(sorted(one.items())))
-        return [self._grown(small[at % len(small)], one) for at, one in enumerate(GROWTHS)]
+        alone = [_ALONE._replace(only=name) for name in self.numbers[:_MOST_ALONE]]
+        growths = *GROWTHS, *(alone if alone[1:] else ())
+        return [self._grown(small[at % len(small)], one) for at, one in enumerate(growths)]
 
     def _grown(self, small: Parameters, growth: Growth) -> Size:
         """Raise all parameters or, if that is not allowed, each as nearly as it is."""
         more = dict.fromkeys(self.node_sets, growth.nodes)
         more |= {name: min(growth.bounds, most) for name, most in self._bounds.items()}
-        more |= dict.fromkeys(self.numbers if growth.numbers else (), growth.numbers)
+        numbers = [growth.only] if growth.only else self.numbers
+        more |= dict.fromkeys(numbers if growth.numbers else (), growth.numbers)
         # Each parameter starts from its highest value in any small instance.
         wanted = {n: max(int(one[n]) for one in self._small) + step for n, step in more.items()}
         for name, ceiling in self.ceilings.items():
             wanted[name] = max(int(small[name]), min(wanted.get(name, 0), ceiling))
-        size = Size({**small, **wanted}, small, growth.length, growth.is_kept)
+        size = Size({**small, **wanted}, small, growth.length, growth.is_reused)
         if not wanted or self._is_valid(size.parameters):
             return size
-        size = Size(small, small, growth.length, growth.is_kept)
+        size = Size(small, small, growth.length, growth.is_reused)
         for name, value in [*wanted.items()] * 2:  # One parameter may make room for another.
             low = int(small[name])
             # An assumption may ask for an odd number.

@@ -90,7 +90,9 @@ class CrashTester(CaseRunner):
             group = self._group(self._shown_again(case))
             text = f"a {case.fault} within {step_text(case.steps[0])} failed, but not a second time"
             omissions += [] if group else [OmissionKind.UNREPEATED_FAILURE.of(text)]
-        return CrashCoverage(judged[CRASH], judged[CANCEL], tuple(omissions), _placed(runs)), group
+        return CrashCoverage(
+            judged[CRASH], judged[CANCEL], tuple(omissions), _striking(runs)
+        ), group
 
     def _harmless(self, runs: Sequence[tuple[OverlapCase, _FaultRun]]) -> list[str]:
         """The actions whose half steps, which a retry completes, lead to no violation."""
@@ -136,10 +138,10 @@ class CrashTester(CaseRunner):
         moments = [(one.number, one.callees) for one in probe.moments if not one.is_repeat]
         moments += [(0, frozenset())] if FaultTrial.kind_of(case) is CrashInStep else []
         for number, callees in moments:
-            _, ending = self._ran(case, partial(self._test, replace(case, moment=number)))
+            is_judged, ending = self._ran(case, partial(self._test, replace(case, moment=number)))
             kind, text = (ending.kind, ending.text) if ending else (None, "")
             half = ending.data.half if ending and ending.data else None
-            runs.append(_FaultRun(number, callees, kind, text, half))
+            runs += [_FaultRun(number, callees, kind, text, half)] * bool(is_judged or ending)
         return probe.classes, runs
 
     def _fails_alike(self, failed: _FaultRun, case: OverlapCase) -> bool:
@@ -147,8 +149,10 @@ class CrashTester(CaseRunner):
         runs = (one for one in self._struck(case)[1] if one[:3] == failed[:3])
         return any(one.half is None or one.half == failed.half for one in runs)
 
-    async def _test(self, case: OverlapCase, driver: SessionDriver) -> None:
-        await FaultTrial.kind_of(case)(self._subjects, case, self._probe, driver).run()
+    async def _test(self, case: OverlapCase, driver: SessionDriver) -> bool:
+        trial = FaultTrial.kind_of(case)(self._subjects, case, self._probe, driver)
+        await trial.run()
+        return trial.is_judged
 
 
 def _plainness(case: OverlapCase) -> tuple[int, ...]:
@@ -188,8 +192,8 @@ def _omissions(
             action, "none of its code was recognised as the node's"
         )
     tried = dict.fromkeys(one.then[0].action for one in cases if one.fault == CRASH)
-    yield from OmissionKind.UNPLACED_CRASH.each(one for one in tried if one not in _placed(runs))
+    yield from OmissionKind.UNPLACED_CRASH.each(one for one in tried if one not in _striking(runs))
 
 
-def _placed(runs: Sequence[tuple[OverlapCase, _FaultRun]]) -> frozenset[str]:
+def _striking(runs: Sequence[tuple[OverlapCase, _FaultRun]]) -> frozenset[str]:
     return frozenset(case.then[0].action for case, _ in runs if case.fault == CRASH)

@@ -75,7 +75,7 @@ class CaseRunner(ABC):
         self._concurrent = isinstance(adapter, ConcurrentAdapter) and bool(adapter.concurrent)
 
     @abstractmethod
-    async def _test(self, case: OverlapCase, driver: SessionDriver) -> None:
+    async def _test(self, case: OverlapCase, driver: SessionDriver) -> object:
         """Run a case in a session that has come to its state. End the run if it fails."""
 
     @abstractmethod

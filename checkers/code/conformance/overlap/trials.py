@@ -96,6 +96,11 @@ class FaultTrial(ABC):
         agrees, shown = await until(self.driver, lambda shown: not self._differences(shown))
         return await self._go_on(shown) if agrees else self._reject(shown)
 
+    @property
+    def is_judged(self) -> bool:
+        """True if the run has come to a state that could have been wrong."""
+        return True
+
     @abstractmethod
     def _strike(self) -> None:
         """Let the fault happen, while no task runs."""
@@ -268,6 +273,11 @@ class CrashInOverlap(FaultTrial):
                 return
         await super().run()
 
+    @property
+    def is_judged(self) -> bool:
+        """True if the second step has ended while the first was held."""
+        return self._answer is not None and not self._is_after
+
     def _strike(self) -> None:
         self._lone.moments.hold()
 
@@ -285,7 +295,7 @@ class CrashInOverlap(FaultTrial):
         await self._take(then)
 
     def _differences(self, shown: Named) -> Differences:
-        if self._answer is None or self._is_after:
+        if not self.is_judged:
             return ()
         (first, second), then = self.case.steps, self.case.then
         both, undone = self._ends(first, second, *then), self._ends(*then)

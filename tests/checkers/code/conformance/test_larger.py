@@ -304,6 +304,22 @@ def test_sizes_respect_ranges_and_assumptions():
     assert found[-1] == (7, 3, 7, 2, 13)
 
 
+def test_each_of_several_numbers_also_grows_alone():
+    class Pool(Spec):
+        pool: int = parameter(2)
+        portion: int = parameter(1)
+        used: int = 0
+
+        @request
+        def take(self) -> None:
+            self.used = min(self.used + self.portion, self.pool)
+
+    sizes = InstanceSizes(lambda one: under_cpython(Pool, one), [{}]).chosen()
+    assert {(10, 1), (2, 9)} < {
+        (one.parameters["pool"], one.parameters["portion"]) for one in sizes
+    }
+
+
 def test_the_result_depends_on_the_seed_and_not_on_the_workers():
     one, two, other = (larger(HoldsTwo(), workers=n, seed=s) for n, s in ((1, 1), (2, 1), (1, 2)))
     assert one == two
@@ -325,6 +341,28 @@ def test_the_runs_end_early_if_they_show_nothing_new():
     found = run_larger(lambda one: instantiate(Switch, one), [{}], Code(), (), runs=240)
     assert (found.runs, found.reached) == (11, {})
     assert [one.kind for one in found.omissions] == [OmissionKind.NO_LARGER_INSTANCE]
+
+
+class SharesLate(Spec):
+    max_records: int = parameter(1)
+    log: list[int] = []  # noqa: RUF012 - a variable
+    copy: list[int] = []  # noqa: RUF012
+
+    @request
+    def append(self) -> None:
+        within(len(self.log) < self.max_records)
+        self.log.append(len(self.log))
+        if len(self.log) == 2:
+            self.copy = self.log
+
+
+def test_a_store_that_shares_only_in_a_larger_instance_is_a_doubt():
+    class Code(Right):
+        def project(self):
+            return {"log": self.log}
+
+    found = larger(Code(), SharesLate, {"max_records": 1}, runs=8)
+    assert [one.kind for one in found.omissions] == [OmissionKind.SHARED_IN_OTHER_SIZES]
 
 
 def test_real_processes_get_fewer_runs():
