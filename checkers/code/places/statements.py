@@ -133,7 +133,9 @@ class Execution:
     @property
     def derives_setting(self) -> bool:
         """True if it computes a value from parameters, as a quorum from the number of nodes."""
-        return self.statement.computes and bool(self.statement.reads & self.parameters)
+        operations = (one for one in _expressions(self.statement.node) if _computes([one]))
+        operands = {x.id for one in operations for x in ast.walk(one) if isinstance(x, ast.Name)}
+        return bool(operands & self.parameters)
 
     @cached_property
     def locks(self) -> set[str]:
