@@ -20,7 +20,6 @@ from ...reports.summaries import CheckSummary, RunInputs, ViolationSummary
 from ...support.omissions import Omission, OmissionKind, as_limits
 from ...support.version import VERSION
 from ...traces.claims.explanation import explain_violation
-from ...traces.display.changes import why_lines
 from ...traces.display.glossary import roles_of
 from ...traces.trace import Setting, Trace
 from ..catalog.locations import located
@@ -63,6 +62,8 @@ class CheckReport:
         )
 
     def _summarised(self, violation: Violation) -> ViolationSummary:
+        from ...traces.display.changes import why_lines  # It imports rich, which takes time.
+
         why = violation.trace and explain_violation(violation.trace, self.instance)
         lines = tuple(one.plain for one in why_lines(why)) if why else ()
         return ViolationSummary.of(violation, self.saved, lines)
