@@ -29,10 +29,10 @@ class ValueStep(NamedTuple):
     each: bool = False
 
 
-Way = tuple[ValueStep, ...]
+ValuePath = tuple[ValueStep, ...]
 _Sample = Iterable[Mapping[str, object]]
-_Place = tuple[str, Way]
-"""A variable and a way into it."""
+_Place = tuple[str, ValuePath]
+"""A variable and a path into it."""
 
 NONE, VALUES = "NoneType", "{}.values()"
 _DEEPEST = 8  # parts within parts; plain objects may contain themselves
@@ -57,7 +57,7 @@ def growth_note(names: Iterable[str], limits: Mapping[str, str] | None = None) -
 def growing_variables(
     thirds: Sequence[_Sample],
     start: _Sample = (),
-    declared: Callable[[str, Way], Iterable[str]] = lambda *_: (),
+    declared: Callable[[str, ValuePath], Iterable[str]] = lambda *_: (),
 ) -> dict[str, str]:
     """The variables that reached new sizes in both later thirds of a search, each with a limit.
 
@@ -74,9 +74,9 @@ def growing_variables(
         if first < second < last:
             sizes = {size for seen in samples for size in seen[place] if size >= initial}
             limit = survey.limit(place, math.floor(sorted(sizes)[:_ADMITTED][-1]) + 1)
-            variable, way = place
+            variable, path = place
             fields = [
-                f"{one.owner}.{one.field}" for one in way if "." in one.template and one.field
+                f"{one.owner}.{one.field}" for one in path if "." in one.template and one.field
             ]
             for name in (variable, *fields[-1:]):
                 found[name].append(limit)
@@ -86,13 +86,13 @@ def growing_variables(
 class _ValueSurvey:
     """Measures states, and remembers the classes and lengths of their parts."""
 
-    def __init__(self, declared: Callable[[str, Way], Iterable[str]]) -> None:
+    def __init__(self, declared: Callable[[str, ValuePath], Iterable[str]]) -> None:
         self._declared = declared
         self._classes: dict[_Place, set[str]] = defaultdict(set)
         self._lengths: dict[_Place, set[float]] = defaultdict(set)
 
     def sizes(self, states: _Sample) -> dict[_Place, set[float]]:
-        """Each state's greatest length or magnitude, at ways that end with that measure."""
+        """Each state's greatest length or magnitude, at paths that end with that measure."""
         sizes: dict[_Place, set[float]] = defaultdict(set)
         for state in states:
             greatest: dict[_Place, float] = {}
@@ -103,27 +103,32 @@ class _ValueSurvey:
                 sizes[place].add(size)
         return sizes
 
-    def _measures(self, variable: str, value: object, way: Way) -> Iterator[tuple[_Place, float]]:
+    def _measures(
+        self, variable: str, value: object, path: ValuePath
+    ) -> Iterator[tuple[_Place, float]]:
         owner = _class_of(value)
-        self._classes[variable, way].add(owner)
-        if isinstance(value, bool | Enum) or len(way) > _DEEPEST:
+        self._classes[variable, path].add(owner)
+        if isinstance(value, bool | Enum) or len(path) > _DEEPEST:
             return
         if type(value) is int or (type(value) is float and math.isfinite(value)):
-            yield (variable, (*way, ValueStep("abs({})" if value < 0 else "{}", owner))), abs(value)
+            yield (
+                (variable, (*path, ValueStep("abs({})" if value < 0 else "{}", owner))),
+                abs(value),
+            )
         elif isinstance(value, Mapping | Sequence | AbstractSet):
             size = sum(value.values()) if isinstance(value, FrozenBag) else len(value)
-            self._lengths[variable, way].add(size)
-            yield (variable, (*way, ValueStep("len({})", owner))), size
+            self._lengths[variable, path].add(size)
+            yield (variable, (*path, ValueStep("len({})", owner))), size
         for step, part in _parts(value, owner):
-            yield from self._measures(variable, part, (*way, step))
+            yield from self._measures(variable, part, (*path, step))
 
     def limit(self, place: _Place, below: int) -> str:
         """The condition that all sizes at a place are small. It raises in no state."""
-        variable, way = place
+        variable, path = place
         value, names = f"self.{variable}", iter("xyzuvwabc")
         excuses, clauses = "", ""
-        for at, step in enumerate(way):
-            for test, opposite in self._tests((variable, way[:at]), step, value):
+        for at, step in enumerate(path):
+            for test, opposite in self._tests((variable, path[:at]), step, value):
                 if clauses:
                     clauses += f" if {test}"
                 else:

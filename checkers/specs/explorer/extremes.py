@@ -27,7 +27,7 @@ from ....language.ir.types import (
 )
 from ....language.schema.bound_proposals import ObservedValueRanges
 from ....language.values.core import State
-from ..growth import NONE, VALUES, Way, growing_variables, is_deep_enough
+from ..growth import NONE, VALUES, ValuePath, growing_variables, is_deep_enough
 from .bfs.expansion import Rows, StateExpander, rows_of
 from .bfs.search import BreadthFirstSearch
 from .compiled import CompiledCheck
@@ -89,10 +89,10 @@ def still_growing(compiled: CompiledCheck, search: BreadthFirstSearch) -> dict[s
     return growing_variables(thirds, named(initial), partial(_declared, compiled.instance.ir))
 
 
-def _declared(ir: SpecIR, variable: str, way: Way) -> list[str]:
+def _declared(ir: SpecIR, variable: str, path: ValuePath) -> list[str]:
     """The classes that a part of a variable may have, if its type allows several."""
     kind: Type | None = ir.variable(variable).type
-    for step in way:
+    for step in path:
         kind = kind.inner if isinstance(kind, OptionType) else kind
         if isinstance(kind, UnionType):
             tag = kind.tag(step.owner)

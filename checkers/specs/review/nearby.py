@@ -12,7 +12,7 @@ from .result import FindingKind, NearbyAnswer, NearbyCheck, ReviewFinding
 from .reviewer import InstanceReviewer, NearbyVerdicts
 from .session import NO_TIME, ReviewScheduler
 
-_GLANCE = 30_000
+_FIRST_SEARCH = 30_000
 """States of the first search of each instance. Most violations are that near."""
 
 
@@ -44,11 +44,11 @@ class NearbyInstanceChecker:
     most_states: int
     _trials: dict[str, list[_Trial]] = field(default_factory=dict)  # by instance
     _asked: set[tuple[object, str]] = field(default_factory=set)  # parameters, and a claim
-    _has_glanced: bool = False
+    _is_second_round: bool = False
 
     def weight(self) -> float:
         """Its share of the time: little for long searches, which most instances do not end."""
-        return 0.5 if self._has_glanced else 2.0
+        return 0.5 if self._is_second_round else 2.0
 
     def run(self) -> Iterator[None]:
         """Give each instance a short search, then a long one. Yields between steps."""
@@ -58,9 +58,9 @@ class NearbyInstanceChecker:
             yield from one.check()
             self._trials[one.case.name] = trials = list(self._around(one))
             for trial in trials:
-                yield from self._search(trial, min(_GLANCE, self.most_states))
-        self._has_glanced = True
-        for trial in self._every if self.most_states > _GLANCE else ():
+                yield from self._search(trial, min(_FIRST_SEARCH, self.most_states))
+        self._is_second_round = True
+        for trial in self._every if self.most_states > _FIRST_SEARCH else ():
             yield from self._search(trial, self.most_states)
 
     @property

@@ -158,9 +158,9 @@ class Votes(Spec):
 
 def test_sizes_are_raised_alone_and_together_and_a_long_search_is_named(review, monkeypatch):
     alone = {"max_votes=2": "holds", "nodes=2": "holds"}
-    monkeypatch.setattr(nearby, "_GLANCE", 4)
+    monkeypatch.setattr(nearby, "_FIRST_SEARCH", 4)
     assert answers(review(VOTES)) == alone | {"max_votes=2 nodes=2": "violated"}
-    monkeypatch.setattr(nearby, "_GLANCE", 5)
+    monkeypatch.setattr(nearby, "_FIRST_SEARCH", 5)
     monkeypatch.setattr(engine, "_RATE", 5 / 600)
     ran = review(VOTES)
     assert (ran.status, answers(ran)) == (0, alone | {"max_votes=2 nodes=2": "not checked"})
