@@ -254,9 +254,10 @@ class _InvariantSearch:
             return None
 
         def proof(one: Instance) -> CheckResult:
+            trap = one.shape.watched if one.shape else None
             return prove(
                 one,
-                lambda sizes: self.build(sizes, lemmas).watched(one.shape and one.shape.watched),
+                lambda sizes: self.build(sizes, lemmas).watched(trap),
                 properties=names,
                 time_limit=self.deadline.check(),
                 progress=self.progress,
