@@ -51,7 +51,7 @@ class Shelf(Spec):
     @request
     def overflow(self) -> None:
         require(len(self.items) > 2)
-        self.items = self.saved
+        self.items = []
 
     @invariant
     def saved_is_older(self) -> bool:
@@ -91,7 +91,7 @@ parameters = {}
 name = "code"
 adapter = "shelf:Adapter"
 """
-SHARED = {("shared_object", "items"), ("shared_object", "saved")}
+SHARED = {("shared_object", "saved")}
 OF_SPEC = {*SHARED, ("untaken_action", "overflow")}
 HIDDEN = {("hidden_state", "saved")}
 OF_CODE = {*SHARED, *HIDDEN, ("undriven_action", "overflow")}
