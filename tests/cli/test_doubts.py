@@ -51,11 +51,14 @@ class Shelf(Spec):
     @request
     def overflow(self) -> None:
         require(len(self.items) > 2)
-        self.items = []
+        self.items = NOTHING
 
     @invariant
     def saved_is_older(self) -> bool:
         return len(self.saved) <= len(self.items)
+
+
+NOTHING = []
 
 
 class Session:
@@ -91,7 +94,7 @@ parameters = {}
 name = "code"
 adapter = "shelf:Adapter"
 """
-SHARED = {("shared_object", "saved")}
+SHARED = {("shared_object", "items"), ("shared_object", "saved")}
 OF_SPEC = {*SHARED, ("untaken_action", "overflow")}
 HIDDEN = {("hidden_state", "saved")}
 OF_CODE = {*SHARED, *HIDDEN, ("undriven_action", "overflow")}
@@ -480,7 +483,7 @@ def test_an_empty_claim_is_doubted_once_and_only_in_its_own_test_case(quorate):
 def test_a_solver_doubts_the_actions_that_the_explorer_has_not_taken(quorate, monkeypatch, engine):
     monkeypatch.setattr("quorate.checkers.specs.symbolic.crosscheck.SECONDS", 600)
     write_project(None)
-    inductive = SPEC.replace("> 2)\n        self.items = []", "> 2)\n        self.saved = []")
+    inductive = SPEC.replace("self.items = NOTHING", "self.items = self.saved")
     Path("shelf.py").write_text(inductive)
     found = quorate("check", "shelf.py", "--engine", *engine.split(), "--json", "-").json
     assert found["verdict"] == "holds"
