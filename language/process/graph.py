@@ -307,6 +307,9 @@ class ControlFlowGraph:
                 return self._generated(function, arguments, use, body, then, context)
         assigned = set().union(*map(bound_in, node.body))
         cls = self._places.class_of(manager, context.body)
+        if cls is MISSING:
+            message = f"the class of `{ast.unparse(manager)}` is not declared"
+            raise Untranslatable(manager, message, "give it to a local first: `lock: Lock = ...`")
         managers.require_manager(cls, manager, is_async=is_async)
         first, place = self._places.pinned(manager, context.body, assigned, "manager")
         around = managers.entering(place, item.optional_vars, body, is_async=is_async)

@@ -11,7 +11,7 @@ import contextlib
 import inspect
 import sys
 import typing
-from collections import Counter, deque
+from collections import Counter, defaultdict, deque
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import cached_property
 from types import GenericAlias
@@ -158,10 +158,17 @@ class Places:
                 found = _element(self._hint(inner, body, open_), keys=False)
             case ast.Call(ast.Attribute(inner, "pop" | "popleft" | "get"), [] | [_]):
                 found = _element(self._hint(inner, body, open_), keys=False)
+            case ast.Call(ast.Attribute(inner, "setdefault" | "get"), [_, default]):
+                declared = _element(self._hint(inner, body, open_), keys=False)
+                found = _manager(declared, self._hint(default, body, open_))
+            case ast.Call(ast.Name("defaultdict"), [factory]):
+                found = _of(defaultdict, _manager(self._names.value(factory)))
             case ast.Call(ast.Name("choose" | "min" | "max"), [inner]):
                 found = _element(self._hint(inner, body, open_), keys=True)
             case ast.Call(called) if isinstance(made := self._names.value(called), type):
                 found = list if made is Seq else made  # Only that of a variable gives a snapshot.
+            case ast.Call(ast.Attribute(inner, name)):
+                found = _manager(_result(getattr(self._hint(inner, body, open_), name, None)))
             case ast.List(items) | ast.Tuple(items):
                 inner_hint = _common([self._hint(one, body, open_) for one in items])
                 found = (
@@ -178,6 +185,10 @@ class Places:
                 return _element(self._hint(whole, body, open_), keys=True)
             case ast.MatchClass(cls) if hasattr(self._names.value(cls), "__quorate_record__"):
                 return Seq  # Any collection in it is frozen.
+            case ast.AnnAssign(_, hint) if (
+                cls := _manager(self._names.value(hint))
+            ) is not MISSING:
+                return cls
         return self._hint(body.assigned(target), body, open_)
 
     def _member(self, owner: Any, name: str) -> Any:
@@ -223,10 +234,21 @@ class Places:
                 one.value = place(one.value)
                 if isinstance(one, ast.Subscript):
                     one.slice = kept(one.slice, "key")
+                    if self._adds_keys(one.value, body):
+                        kept(rebuilt(one), "entry")
             return typing.cast(ast.expr, one)
 
         found = place(rebuilt(node)) if self._stays(node, assigned) else kept(node, "object")
         return first, found
+
+    def _adds_keys(self, node: ast.expr, body: Sequence[ast.stmt]) -> bool:
+        """True for a `defaultdict`, however it is declared: a look-up in it cannot be put off."""
+        name = getattr(node, "attr", "")
+        value = value_of(self._spec, name)
+        value = value.value if isinstance(value, InitialValue) else value
+        stored = filter(None, map(self._code.assigned, self._code.of_attribute(name)))
+        hints = self.class_of(node, body), _hint_of(value), *map(self._made, stored)
+        return any((typing.get_origin(one) or one) is defaultdict for one in hints)
 
     def _stays(self, node: ast.expr, assigned: Collection[str], key: str = "") -> bool:
         """True for a place into which no step puts another object. `key` is looked up in it."""
@@ -388,7 +410,22 @@ def _is_value(hint: Any) -> bool:
 
 def _of(cls: type, *arguments: Any) -> Any:
     """The annotation of a collection. The keys of a dict are unknown."""
-    return GenericAlias(cls, (MISSING,) * (cls is dict) + arguments)
+    return GenericAlias(cls, (MISSING,) * issubclass(cls, dict) + arguments)
+
+
+def _manager(*hints: Any) -> Any:
+    """The first class of a context manager. Of collections, only declared variables are trusted."""
+    classes = (one for one in hints if isinstance(one, type))
+    return next(
+        (o for o in classes if hasattr(o, "__aenter__") or hasattr(o, "__enter__")), MISSING
+    )
+
+
+def _result(function: Any) -> Any:
+    """The annotation of a function's result."""
+    with contextlib.suppress(Exception):  # The front end reports it.
+        return typing.get_type_hints(function)["return"]
+    return MISSING
 
 
 def _common(hints: list[Any]) -> Any:
@@ -412,6 +449,8 @@ def _hint_of(value: Any) -> Any:
     """The annotation of an initial value, as far as its first element shows it."""
     if isinstance(value, UniformMap):
         return _of(dict, _hint_of(value.value))
+    if isinstance(value, defaultdict):
+        return _of(type(value), _manager(value.default_factory))
     if type(value) in (dict, list) and value:
         first = next(iter(value.values() if isinstance(value, dict) else value))
         return _of(type(value), _hint_of(first))

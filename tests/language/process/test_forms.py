@@ -11,7 +11,7 @@ from quorate.tests.language.process.coroutines import FAILS, both_graphs
 from quorate.tests.language.process.generated import loaded
 
 HEAD = """\
-from collections import deque
+from collections import defaultdict, deque
 from contextlib import asynccontextmanager, contextmanager, suppress
 from dataclasses import dataclass, field
 from itertools import chain
@@ -206,6 +206,32 @@ def test_a_form_steps_as_its_coroutine(name, tmp_path):
     else:
         with pytest.raises(SpecErrors):
             instantiate(spec)
+
+
+LOCK_OF = "locks = {}\ndef lock_of(self, key)%s:\n    return self.locks.setdefault(key, Lock())"
+
+
+@pytest.mark.parametrize(
+    ("head", "more"),
+    [
+        ("lock = self.locks.setdefault(1, Lock())\nasync with lock", "locks: dict[int, Lock] = {}"),
+        ("async with self.locks.setdefault(1, Lock())", "locks = {}"),
+        ("async with self.locks[1]", "locks = defaultdict(Lock)"),
+        ("async with self.locks[1]", "locks: dict[int, Lock] = defaultdict(Lock)"),
+        ("async with self.lock_of(1)", LOCK_OF % " -> Lock"),
+        ("lock: Lock = self.lock_of(1)\nasync with lock", LOCK_OF % ""),
+    ],
+)
+def test_a_lock_may_be_made_when_it_is_first_needed(head, more, tmp_path):
+    spec = example(tmp_path, f"{head}:{LOCKED}", f"{head}:{LOCKED}", more)
+    real, translated = both_graphs(under_cpython(spec, {}))
+    assert translated == real
+    assert all(after != FAILS for _, _, after in real)
+
+
+def test_a_manager_of_an_unknown_class_asks_for_an_annotation(tmp_path):
+    with pytest.raises(SpecErrors, match=r"the class of `self.lock_of\(1\)` is not declared"):
+        instantiate(example(tmp_path, f"async with self.lock_of(1):{LOCKED}", more=LOCK_OF % ""))
 
 
 @pytest.mark.parametrize(
