@@ -43,7 +43,8 @@ def measure(
 
     Raises UsageError for rates that do not fit the spec, SpecProblem for a step that fails.
     """
-    rates.require_known(instance.ir.actions)
+    methods = instance.shape.methods if instance.shape else ()
+    rates.require_known(instance.ir.actions, (o.name for o in methods if o.mark.role == "action"))
 
     def attempt(symmetry: bool) -> MarkovResult:
         work = partial(_measured, instance, rates, question, options, symmetry)

@@ -160,23 +160,29 @@ class RateTables:
         others = (one for one in self.rates if (one.subject, one.conditions) != same)
         return replace(self, rates=(*others, rule))
 
-    def require_known(self, actions: Sequence[Action]) -> None:
-        """Raise FileError for a rule about an action that the spec does not have."""
-        names = [one.name for one in actions]
+    def require_known(self, actions: Sequence[Action], declared: Iterable[str] = ()) -> None:
+        """Raise FileError for a rule about an action that the spec does not have.
+
+        Those that are `declared` include the ones that a parameter switches off.
+        """
+        names = list(dict.fromkeys([*(one.name for one in actions), *declared]))
         kinds = dict.fromkeys(one.kind.value for one in actions if one.kind.value not in names)
         for rule in self.rules:
             if rule.subject not in (*names, *_KINDS):
                 what = "action or kind of step"
                 raise rule.entry.error(unknown(what, rule.subject, [*names, *kinds]))
         for rules in filter(None, self.counters.values()):
-            if not any(rule.covers(one.name, one.kind) for rule in rules for one in actions):
+            covered = (rule.covers(one.name, one.kind) for rule in rules for one in actions)
+            if not any(covered) and not any(rule.subject in names for rule in rules):
                 allowed = ", ".join([*names, *kinds])
                 raise rules[0].entry.error(f"the spec has no such step (allowed: {allowed})")
 
     def without_effect(self, actions: Sequence[Action]) -> list[Omission]:
         """A doubt for each rate that no action has, since it is of another kind or has its own."""
         used = {id(rule) for one in actions for rule in self.of_action(one)}
-        idle = (one.entry for one in self.rates if one.value and id(one) not in used)
+        present = {*_KINDS, *(one.name for one in actions)}  # A parameter switches the others off.
+        rates = (one for one in self.rates if one.value and one.subject in present)
+        idle = (one.entry for one in rates if id(one) not in used)
         notes = (f"{one.place}: no step has the rate of {one.key}" for one in idle)
         return OmissionKind.UNUSED_RATE.each(notes)
 

@@ -395,3 +395,12 @@ def test_the_output_shows_how_each_rate_was_read(measure):
         "disk.fails": "after 50 years on average (0.02 per year)",
         "disk.repair": "after 1.5 h on average (16 per day)",
     }
+
+
+def test_the_same_rates_serve_where_a_parameter_switches_an_action_off(measure):
+    spec = QUORUM.replace("(server in", "(self.repairs and server in")
+    spec += "    repairs: bool = parameter(False)\n"
+    rates = '[rates]\nfail = "30 days"\nrepair = "2 min"\n'
+    found = measure(spec, rates, "--reach=not available").json
+    assert found["reach_mean"] == pytest.approx((1 / 3 + 1 / 2) * 30 * DAY)
+    assert not found["doubts"]
