@@ -19,11 +19,13 @@ class BoundNames(NamedTuple):
     """The names that a spec reads in a `within`, and in a `between` or an `at_most`.
 
     Those `in_counts` end a `range`, or are what a `require` wants something to stay below.
+    `fixed` are the comparisons in a `within` that end at a number or a constant of a module.
     """
 
     in_guards: frozenset[str]
     in_sizes: frozenset[str]
     in_counts: frozenset[str] = frozenset()
+    fixed: tuple[str, ...] = ()
 
     def cuts_steps(self, parameter: str) -> bool:
         """True for a bound that leaves steps out: a `within` reads it, or it is `max_...`."""
@@ -78,7 +80,17 @@ def bound_names(spec: type) -> BoundNames:
         guards |= _names(part for name in left for part in definitions[name])
     parts = (part for call in _calls(nodes, "between", "at_most") for part in ast.walk(call))
     sizes, counts = _names(map(_unquoted, parts)), _names(_upper_ends(nodes))
-    return BoundNames(frozenset(guards), frozenset(sizes), frozenset(counts))
+    fixed = tuple(sorted(set(_fixed_bounds(nodes))))
+    return BoundNames(frozenset(guards), frozenset(sizes), frozenset(counts), fixed)
+
+
+def _fixed_bounds(nodes: list[ast.AST]) -> Iterator[str]:
+    for node in (one for call in _calls(nodes, "within") for one in ast.walk(call)):
+        match node:
+            case ast.Compare(_, [*_, ast.Lt() | ast.LtE()], [*_, end]) if (
+                isinstance(end, ast.Constant) or getattr(end, "id", "").isupper()
+            ):
+                yield ast.unparse(node)
 
 
 def _upper_ends(nodes: list[ast.AST]) -> Iterator[ast.AST]:

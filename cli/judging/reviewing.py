@@ -84,6 +84,7 @@ def subject_of(
         known_violations=_known_violations(model, [*model.instances, *bases]),
         limits=_limits(model, sizes),
         under_python=partial(under_python, model),
+        fixed_bounds=sizes.names.fixed,
     )
 
 

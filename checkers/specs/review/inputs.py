@@ -77,6 +77,7 @@ class ReviewedModel:
     6. `is_explained` says if the model gives a reason why a kind of mutant at a place is harmless.
     7. `known_violations` has for a claim the parameters with which it is expected to fail without
        any flaw. `limits` has by parameter and claim the reason not to go beyond the instances.
+    8. `fixed_bounds` are the conditions of a `within` that no parameter can widen.
     """
 
     name: str
@@ -93,3 +94,4 @@ class ReviewedModel:
     known_violations: Mapping[str, Sequence[Parameters]] = field(default_factory=dict)
     limits: Mapping[tuple[str, str], str] = field(default_factory=dict)
     under_python: Callable[[Parameters, tuple[str, ...]], Instance] | None = None
+    fixed_bounds: tuple[str, ...] = ()

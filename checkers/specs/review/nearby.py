@@ -14,6 +14,7 @@ from .session import NO_TIME, ReviewScheduler
 
 _FIRST_SEARCH = 30_000
 """States of the first search of each instance. Most violations are that near."""
+_FIXED = "it is a constant; make it a parameter of the spec"
 
 
 @dataclass
@@ -122,6 +123,9 @@ class NearbyInstanceChecker:
             name = one.case.name
             if name not in self._trials:
                 yield NearbyCheck(name, "", NearbyAnswer.NOT_CHECKED, one.case.claims, NO_TIME)
+            for bound in self.session.subject.fixed_bounds:
+                change = f"a higher bound than `{bound}`"
+                yield NearbyCheck(name, change, NearbyAnswer.NOT_CHECKED, one.case.claims, _FIXED)
             for trial in self._trials.get(name, ()):
                 about = name, trial.change
                 if trial.violated:

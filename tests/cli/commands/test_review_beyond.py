@@ -117,6 +117,12 @@ def test_no_change_is_said_to_hold_if_a_part_of_it_violates_a_claim(quorate):
     assert "The claims also hold with\n  nodes=2\n" in ran.out
 
 
+@pytest.mark.parametrize("bound", by_depth(["LAST"], ["LAST", "1"]))
+def test_a_bound_that_cannot_be_raised_is_named(review, bound):
+    ran = review("LAST = 1\n" + EPOCHS.replace("self.max_takeovers", bound))
+    assert answers(ran)[f"a higher bound than `self.epoch < {bound}`"] == "not checked"
+
+
 def test_a_size_that_is_ruled_out_is_skipped_for_the_next(review):
     assert answers(review(EPOCHS + ASSUME.format("self.max_takeovers == 1"))) == {}
     ran = review(EPOCHS + ASSUME.format("self.max_takeovers % 2 == 1"))
