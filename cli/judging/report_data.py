@@ -22,6 +22,7 @@ from ...language import Spec
 from ...language.instance import Instance
 from ...language.ir.capacity import CapacityLimitReached
 from ...language.ir.nodes import Kind
+from ...models import environment
 from ...reports.contents import (
     ConformanceRow,
     FaultDescription,
@@ -195,10 +196,11 @@ def without_more(manifest: Manifest, judged: Sequence[JobResult], problem: str) 
 
 
 def _about(spec: type[Spec]) -> tuple[str, ...]:
-    """The paragraphs of a spec's docstring, unless it is inherited from `Spec` itself."""
-    text = inspect.getdoc(spec) or ""
-    if text == inspect.getdoc(Spec):
+    """The paragraphs of a spec's docstring, unless it is that of `Spec` or of the environment."""
+    owner = next(one for one in spec.__mro__ if one.__doc__)
+    if owner in Spec.__mro__ or owner.__module__.startswith(environment.__name__):
         return ()
+    text = inspect.getdoc(owner) or ""
     return tuple(" ".join(part.split()) for part in text.split("\n\n") if part.strip())
 
 

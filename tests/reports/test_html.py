@@ -99,6 +99,12 @@ def test_a_broken_promise_comes_first_and_every_claim_has_a_verdict(tmp_path: Pa
     assert "✗ violated in three" in text_of(page)
 
 
+def test_a_design_is_not_described_by_the_docstring_of_a_mixin(tmp_path: Path) -> None:
+    spec = f"from quorate.models.environment import Partitions\n{LOCK}"
+    spec, count = re.subn(r'\(Spec\):\n    """(?s:.*?)"""', "(Partitions):", spec)
+    assert (count, lock(tmp_path, spec, MANIFEST).about) == (1, ())
+
+
 def test_no_share_is_of_no_lines(protocols: tuple[ProtocolReport, ProtocolReport]) -> None:
     empty = dataclasses.replace(protocols[0].listing, lines=())
     text = text_of(render(contents(dataclasses.replace(protocols[0], listing=empty), protocols[1])))
