@@ -18,6 +18,7 @@ from __future__ import annotations
 
 import ast
 import re
+from collections.abc import Iterable
 from dataclasses import replace
 from functools import lru_cache
 
@@ -31,6 +32,7 @@ from ..core.alias_facts import (
     FROZEN,
     GROWS,
     ITEM,
+    REPEATED,
     RESIZES,
     SAME,
     STORED,
@@ -39,6 +41,7 @@ from ..core.alias_facts import (
     AliasOfLocal,
     AliasOfPath,
     AliasTable,
+    CopiedObjects,
     Fact,
     Facts,
     LocalRoot,
@@ -102,6 +105,18 @@ def as_element(facts: Facts) -> Facts:
     return roots_in(facts) | ({UNKNOWN} if FROZEN in facts else _NONE)
 
 
+def together(unit: CompileUnit, parts: Iterable[Facts]) -> Facts:
+    """The facts that a value gets from its parts, two of which may hold one object."""
+    found, met = set[Fact](), set[Root]()
+    for part in parts:
+        copied = (one for one in part if isinstance(one, CopiedObjects))
+        homes = {at[0] for one in copied for at in unit[AliasTable].places.get(one, ())}
+        roots = (roots_in(part) | homes) - {UNKNOWN}
+        found |= part | ({REPEATED} if roots & met else _NONE)
+        met |= roots
+    return frozenset(found)
+
+
 def repeated(unit: CompileUnit, element: Expr) -> Facts:
     """The facts that a comprehension gets from its element, which may be one object each time."""
     roots = as_element(facts_of(unit, element))
@@ -117,7 +132,7 @@ def elements_of(unit: CompileUnit, collection: Expr) -> Facts:
 
 def variables_shared(unit: CompileUnit, expr: Expr) -> frozenset[Root]:
     """The variables and locals that the value of an expression shares an object with."""
-    return roots_in(facts_of(unit, expr)) - {UNKNOWN}
+    return roots_in(facts_of(unit, expr)) - {UNKNOWN, REPEATED}
 
 
 def is_new(unit: CompileUnit, expr: Expr) -> bool:
@@ -202,7 +217,8 @@ def facts_of(unit: CompileUnit, expr: Expr) -> Facts:
 
 
 def without(facts: Facts, gone: frozenset[str]) -> Facts:
-    """The facts of a result once the locals that held it are gone."""
+    """The facts of a result once the locals that held it are gone. The state may still hold it."""
+    facts |= {SAME} if STORED in facts else _NONE
     held = (fact for fact in facts if isinstance(fact, AliasOfLocal) and fact.local.name in gone)
     return facts.difference(*((fact, fact.local) for fact in held))
 
@@ -229,11 +245,12 @@ def _of_operator(unit: CompileUnit, expr: Apply) -> Facts:
         return (roots or _FOREIGN) | {SAME} | ({FROZEN} if frozen else declared(expr.type))
     if op in _JOINS:
         frozen = any(FROZEN in facts_of(unit, arg) for arg in args)
-        return _NONE.union(*(elements_of(unit, arg) for arg in args), [FROZEN] * frozen)
+        return together(unit, (elements_of(unit, arg) for arg in args)).union([FROZEN] * frozen)
     if op is Op.WITH:
-        return elements_of(unit, args[0]) | as_element(facts_of(unit, args[2]))
+        return together(unit, [elements_of(unit, args[0]), as_element(facts_of(unit, args[2]))])
     own = {Op.DOMAIN: _FOREIGN, Op.RANGE: {FROZEN}, Op.EACH: {FROZEN}}.get(op, _NONE)
-    return _NONE.union(own, declared(expr.type), *(as_element(facts_of(unit, a)) for a in args))
+    parts = together(unit, (as_element(facts_of(unit, arg)) for arg in args))
+    return parts.union(own, declared(expr.type))
 
 
 # --- Links ---

@@ -86,7 +86,8 @@ def _rebound(
     made = body.store_local(local.name, value, block.node)
     if unit.flow is not None:  # The change may be one of two, under a test.
         unit.flow[local.name] = join(old, unit.flow[local.name]) or unit.flow[local.name]
-    unit[AliasTable].facts = {**kept, local.name: before | aliases.as_element(gains)}
+    gained = aliases.together(unit, [before, aliases.as_element(gains)])
+    unit[AliasTable].facts = {**kept, local.name: gained}
     unit[AliasTable].orders = orders
     ordering.note_local(unit, local.name, value)
     changed = {local.name, *unit[AliasTable].stale}

@@ -37,6 +37,7 @@ from ..analysis import aliases, loop_elements
 from ..core.alias_facts import (
     GROWS,
     ITEM,
+    REPEATED,
     RESIZES,
     SAME,
     STORED,
@@ -309,7 +310,7 @@ class _StateWrite:
             elif _overlap(self.before.get(token, ()), sources):
                 table.places[token] |= {here}
         sources = {one for one in sources if not (self.old and _is_within(one, self.old))}
-        if UNKNOWN in roots or here in sources:
+        if roots & {UNKNOWN, REPEATED} or here in sources:
             sources.add(_ELSEWHERE)
         self.parts += 1
         key = self.site, forms, self.parts
@@ -317,7 +318,7 @@ class _StateWrite:
         stores.homes.setdefault(token, {})[here] = len(table.changes)
         for turn in unit[loop_elements.EnclosingLoopElements].around:
             turn.note_store(token, at, self.stored)
-        _give(unit, token, roots - {UNKNOWN})
+        _give(unit, token, roots - {UNKNOWN, REPEATED})
         table.places[token] = table.places.get(token, frozenset()) | sources | {here}
         site = StoreSite(str(at[0]), self.site[-1], forms, self.kinds, self.text, UNKNOWN in roots)
         harmless = unit.dead or _is_library(unit, self.stored)

@@ -39,6 +39,8 @@ class LocalRoot(NamedTuple):
 
 UNKNOWN = LocalRoot("", former=True)
 """A root that never changes: a constant, or another element of the same list."""
+REPEATED = LocalRoot("*", former=True)
+"""A root of a value with two parts that may hold one object, such as `[x, x]`."""
 
 
 class CopiedObjects(NamedTuple):

@@ -39,6 +39,14 @@ b: dict[Node, list[int]] = each([])
 c: list[list[int]] = []
 step change(n: Node): self.a[n].append(1)"""
 JOBS = "q: list[Job] = []\nr: list[Job] = []\nj: Job = Job()\nstep change(): self.q[0].tries += 1"
+HELPERS = """
+def twice(self):
+    job = Job()
+    return [job, job]
+def kept(self):
+    job = Job()
+    self.q.append(job)
+    return job"""
 SETS = "a: set[Node] = set()\nf: frozenset[Node] = frozenset()\nstep change(): self.a.clear()"
 SHARES = "a: list[int] = []\nb: list[int] = []\nstep share(): self.b = self.a"
 
@@ -63,6 +71,11 @@ UNSAFE_SPECS = [
     *steps(KEYED, "self.c = copy.deepcopy([self.a[n], self.a[n]])"),
     *steps(JOBS, "self.r = self.q[1:]", "self.j = self.q[-1]; self.q.pop(0)"),
     *steps(JOBS, "self.q = self.q[:-1] + self.q[0:]", "self.j = self.q[1]; self.q = self.q[1:]"),
+    *steps(JOBS, "self.q = [*self.q, self.q[0]]", "x = Job(); self.q.extend([x, x])"),
+    *steps(JOBS, "x = list(self.q); x.append(self.q[0]); self.q = x"),
+    *steps(JOBS, "x = Job(); self.j = x; y = [self.j, x]; self.j = Job(); self.q = y"),
+    *steps(JOBS + HELPERS, "self.q = self.twice()", "self.j = self.kept()"),
+    *steps(KEYED, "self.a = {**self.a, n: self.a[m]}", "x = []; self.a = {n: x, m: x}"),
     *steps(SHARES, "self.a += [1]", "x = self.a; x[0] = 1", "x = self.a; self.a = []; x.append(1)"),
     *steps("a: list[int] = []", "self.a = (1,)", "self.a = deque([1])"),
     *steps("a: tuple[int, ...] = ()", "self.a = sorted(self.a)"),
@@ -92,6 +105,8 @@ HARMLESS_SPECS = [
     *steps(JOBS, "self.j = self.q[0]; self.q = self.q[1:]", "self.j = self.q[0]; del self.q[0]"),
     *steps(JOBS, "self.r.extend(self.q); self.q.clear()", "self.r = [*self.r, Job()]"),
     *steps(JOBS, "i = choose(range(len(self.q))); self.q = self.q[:i] + self.q[i + 1 :]"),
+    *steps(JOBS, "i = choose(range(len(self.q))); self.q = [*self.q[:i], *self.q[i + 1 :]]"),
+    *steps(JOBS, "self.q = [*self.q[1:], self.q[0]]", "x = Job(); y = Job(); self.q += [x, y]"),
     *steps(JOBS, "self.r = [copy.copy(x) for x in self.q]"),
     *steps(JOBS, "self.q = [x for i, x in enumerate(self.q) if i != 1]"),
     *steps(LISTS + "\nm: Box = Box()", "x = self.m; self.a = x.items; x.items = []"),
