@@ -94,6 +94,8 @@ class SpecSchema:
     converted: set[str] = dataclasses.field(default_factory=set, compare=False)
     # Noted by the front end in order, also when it translates with `unfolded` sizes.
     unsafe: dict[UnsafeStore, None] = dataclasses.field(default_factory=dict, compare=False)
+    # The names that the front end has looked up with `constant`.
+    looked_up: set[str] = dataclasses.field(default_factory=set, compare=False)
     watched: TrapKind | None = None  # the trap that ends a step in which one of those has run
 
     @property
@@ -103,13 +105,18 @@ class SpecSchema:
 
     def constant(self, name: str) -> Any:
         """A class attribute that is neither variable nor parameter; None if there is none."""
+        self.looked_up.add(name)
         return self.derived[name] if name in self.derived else getattr(self.spec, name, None)
 
     @property
     def unannotated(self) -> set[str]:
         """The variables for which no class has an annotation."""
-        written = {name for cls in self.spec.__mro__ for name in inspect.get_annotations(cls)}
-        return self.variables.keys() - written
+        return self.variables.keys() - self.annotated
+
+    @property
+    def annotated(self) -> set[str]:
+        """The attributes for which a class has an annotation."""
+        return {name for cls in self.spec.__mro__ for name in inspect.get_annotations(cls)}
 
 
 def attributes_of(spec: type[Any]) -> list[DeclaredAttribute]:

@@ -14,7 +14,7 @@ from ...ir import nodes
 from ...ir.nodes import Apply, Assign, Bind, Binder, Change, Expr, Mutate, Op, SourceSpan
 from ...ir.walk import bare, children, inner_types, locals_read, state_read
 from ..analysis import aliases
-from ..core.alias_facts import AliasTable
+from ..core.alias_facts import AliasTable, has_other_name
 from ..core.context import CompileUnit
 
 Keys = tuple[object, ...]
@@ -225,6 +225,8 @@ class _MoveAnalysis:
                 return self._sources(inner)
             case Apply(_, Op.IF, (_, then, orelse)):
                 return self._sources(then) | self._sources(orelse)
+            case Apply(_, Op.RECORD | Op.SEQ | Op.SET) if has_other_name(mark or ()):
+                return _UNKNOWN  # An old object that was built again in another type.
             case Apply(_, Op.RECORD | Op.SEQ | Op.SET, args):
                 return _together(map(self._sources, args))
             case Apply(_, Op.TAKE, (whole, stop)):

@@ -182,7 +182,9 @@ class UnsafeStoreReport:
         return "copy.deepcopy" if deep else flat
 
     def _initial_values(self, spec: SpecIR) -> Iterator[_Candidate]:
-        seen: set[int] = set()
+        # To CPython, a constant without annotation is a variable too.
+        constants = map(self._shape.constant, self._shape.looked_up - self._shape.annotated)
+        seen = {id(one) for value in constants for _, one, _ in _objects_in(value, set())}
         for variable in spec.variables:
             name, span, shape = variable.name, variable.span, self._shape.variables[variable.name]
             declared = class_flow.declared(shape.type)
