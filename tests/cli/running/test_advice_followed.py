@@ -334,8 +334,20 @@ def test_a_guard_beyond_the_logic_is_named_with_the_engine_that_takes_it(quorate
     assert quorate("check", model, *found(r"help: (--engine \w+)", failed).split()).status == 0
 
 
-def test_infer_proves_the_given_sizes_if_not_all(quorate: Quorate) -> None:
-    result = quorate("infer", write(THIRDS), "--json", "-").json
+ANNOUNCED = """announced: bool = False
+@action
+def announce(self) -> None:
+    require(self.won)
+    self.announced = True
+"""
+"""With `announced` in the claim, it is a lemma that fails in the proof for any size."""
+
+
+@pytest.mark.parametrize(
+    "body", [THIRDS, THIRDS.replace("not self.won", "not self.announced") + ANNOUNCED]
+)
+def test_infer_proves_the_given_sizes_if_not_all(quorate: Quorate, body: str) -> None:
+    result = quorate("infer", write(body), "--json", "-").json
     assert (result["verdict"], result["engine"]) == ("holds", "induction")
     assert any(one.startswith("other sizes, whose proof fails") for one in result["not_checked"])
 

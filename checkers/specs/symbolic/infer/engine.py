@@ -99,7 +99,10 @@ class _InvariantSearch:
         choice = self._first_choice(larger)
         small: set[CandidateClause] = set()  # what is kept in small sizes only
         for _ in range(TRIES):
-            choice = self._choice(small, self.deadline) if small else choice
+            other = self._choice(small, self.deadline) if small else choice
+            if small and other.open and self.lifted is not None:
+                break  # The last choice is enough for the instance at hand.
+            choice = other
             answer = self._answer(choice)
             failed = {o.property for o in answer.result.obligations if o.answer != "proved"}
             named = zip(choice.clauses, answer.found.names, strict=True)
@@ -109,7 +112,9 @@ class _InvariantSearch:
             self.deadline.check()
             small |= wrong
         result = answer.result
-        if result.verdict is not Verdict.INCONCLUSIVE or result.stopped_by:
+        broken = {one.property for one in result.violations}
+        only_lemmas = result.verdict is Verdict.VIOLATED and broken <= set(answer.found.names)
+        if not only_lemmas and (result.verdict is not Verdict.INCONCLUSIVE or result.stopped_by):
             return answer
         if choice.open:
             return replace(answer, result=replace(result, would_help=self._would_help()))
