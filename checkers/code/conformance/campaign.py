@@ -41,7 +41,7 @@ _SHARES = {
 }
 """The weights by which the time that is left is divided among the stages that are left."""
 _IN_LARGER = 4
-"""One in so many crashes and schedules is kept for larger instances, with their time."""
+"""One in so many crashes and schedules runs in larger instances: beyond a count that is given."""
 SECONDS = 120.0
 """The time of a search through schedules, if the campaign has no limit."""
 _OF_TIME = OmissionKind.STOPPED, OmissionKind.CUT_RUNS
@@ -222,22 +222,22 @@ class _Campaign:
         options, counts = self.options, self.counts
         chosen = {one for one in options.stages if not counts.skips(one)}
         has_larger = CampaignStage.LARGER in chosen and self.family is not None
-        schedules = options.schedules or counts.schedules or SCHEDULES
+        schedules = options.schedules or counts.schedules
         searches = [
-            (CampaignStage.CRASHES, self._crash, counts.crashes or CRASHES),
-            (CampaignStage.OVERLAPS, self._overlap, schedules),
+            (CampaignStage.CRASHES, self._crash, counts.crashes, CRASHES),
+            (CampaignStage.OVERLAPS, self._overlap, schedules, SCHEDULES),
         ]
         is_open = self.adapter.control is Control.SCHEDULED and self.testers[0].instance.spec
         searches = [one for one in searches if is_open and one[0] in chosen]
-        for stage, search, most in searches:
-            most -= most // _IN_LARGER * has_larger
+        for stage, search, given, usual in searches:
+            most = given or usual - usual // _IN_LARGER * has_larger
             yield _Part(
                 stage, _SHARES[stage], partial(search, partial(self._in_small, stage), most)
             )
         if has_larger:
             yield _Part(CampaignStage.LARGER, _SHARES[CampaignStage.LARGER], self._run_larger)
-            for stage, search, most in searches:
-                work = partial(search, self._in_larger, most // _IN_LARGER)
+            for stage, search, given, usual in searches:
+                work = partial(search, self._in_larger, (given or usual) // _IN_LARGER)
                 yield _Part(stage, _SHARES[stage] * 2 / _IN_LARGER, work)
 
     def _in_small(self, stage: CampaignStage) -> list[_StartStates]:
