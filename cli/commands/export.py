@@ -221,6 +221,8 @@ def export_trace(
         )
     if to == "tlc":
         loaded = load(path, model)
+        if not loaded.instance.compiled:
+            raise UsageError(f"{path}: --to tlc needs a compiled spec; {loaded.instance.refusal}")
         text = tlc_json(loaded.trace, loaded.instance.ir)
     else:
         trace = load(path, model).trace if model else _shown(document, path, typed=ours)

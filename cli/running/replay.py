@@ -25,13 +25,14 @@ from ...traces.differences import state_differences
 from ...traces.display.glossary import roles_of
 from ...traces.formatting import step_text
 from ...traces.itf.document import ItfDocument, read_document
+from ...traces.itf.retaking import needs_retaking, retaken
 from ...traces.trace import OF_RUNS, Outcome, Trace, TraceError, TraceMeta
 from ..catalog.locations import located
 from ..catalog.named_code import model_reference
 from ..catalog.registry import Model, find
 from ..terminal.outputs import stdout_is_ours
 from .coroutines import model_of_trace
-from .instances import CORRECT, build, implementation, under_python, without_flaws
+from .instances import CORRECT, implementation, runnable, under_python, without_flaws
 from .lifts import RefiningImplementation, lift_of
 from .saving import SUFFIX
 from .second_opinion import doubts_along
@@ -78,7 +79,7 @@ def load(
     for flaw in header.flaws:
         if flaw not in known.flaws:
             raise TraceError(f"{path}: {known.name} has no flaw {flaw!r} (any more)")
-    make = under_python if itf.is_untyped(document) else build
+    make = under_python if itf.is_untyped(document) else runnable
     known = model_of_trace(known, header) if make is under_python else known
     try:
         instance = make(known, header.parameters, header.flaws)
@@ -316,4 +317,6 @@ def files_of(given: Iterable[Path]) -> Iterator[Path]:
 
 def decoded(document: ItfDocument, instance: Instance) -> Trace:
     """The trace of a document, for which the instance gets enough capacity."""
+    if needs_retaking(document, instance):
+        return with_capacity(instance, lambda: retaken(document, instance))
     return with_capacity(instance, lambda: itf.decode(document, instance.ir, instance.universe))

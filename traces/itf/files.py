@@ -9,7 +9,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 from pathlib import Path
 
@@ -152,7 +152,7 @@ def _write_atomically(path: Path, text: str) -> None:
 def decode(document: ItfDocument, ir: SpecIR, universe: Universe) -> Trace:
     """The trace in a document of the spec `ir`; raises TraceError."""
     header = document.required_header()
-    _same_variables(document, ir)
+    require_variables(document, ir)
     codec = ValueCodec(universe)
     states = [
         _decode_state(state, f"{document.path}: state {index}", ir, codec)
@@ -164,8 +164,8 @@ def decode(document: ItfDocument, ir: SpecIR, universe: Universe) -> Trace:
         if "index" in about and (about["index"] != index or isinstance(about["index"], bool)):
             raise fail(f"{where}, index", f"{index} (a state is missing or moved)", about["index"])
         if index:
-            labels.append(_decode_label(about, where, ir, codec))
-    meta = document.with_end(header, lambda item, where: _decode_label(item, where, ir, codec))
+            labels.append(decode_label(about, where, ir, codec))
+    meta = document.with_end(header, lambda item, where: decode_label(item, where, ir, codec))
     names = tuple(variable.name for variable in ir.variables)
     trace = Trace(names, tuple(states), tuple(labels), meta, document.loop)
     trace.validate()
@@ -179,9 +179,10 @@ def is_untyped(document: ItfDocument) -> bool:
     return document.meta.get(UNTYPED) is True
 
 
-def _same_variables(document: ItfDocument, ir: SpecIR) -> None:
-    wanted = {variable.name for variable in ir.variables}
-    given = set(document.variables)
+def require_variables(document: ItfDocument, ir: SpecIR, optional: Collection[str] = ()) -> None:
+    """Raise TraceError unless a document has the variables of a spec, but for `optional` ones."""
+    wanted = {variable.name for variable in ir.variables}.difference(optional)
+    given = set(document.variables).difference(optional)
     problems = []
     if wanted - given:
         problems.append(f"missing: {', '.join(sorted(wanted - given))}")
@@ -200,7 +201,8 @@ def _decode_state(item: Mapping[str, Json], where: str, ir: SpecIR, codec: Value
     )
 
 
-def _decode_label(item: Json, where: str, ir: SpecIR, codec: ValueCodec) -> Label:
+def decode_label(item: Json, where: str, ir: SpecIR, codec: ValueCodec) -> Label:
+    """The step of a spec that an item stands for; raises TraceError."""
     about = object_at(item, where)
     name = about.get("action")
     if not isinstance(name, str):
