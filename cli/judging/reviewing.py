@@ -41,6 +41,7 @@ from ..catalog.settings import (
     with_defaults,
 )
 from ..catalog.survivors import is_explained
+from ..running.coroutines import unwound
 from ..running.instances import runnable, under_python
 
 _FAULT = re.compile(r"(\w+_)?(lossy|duplicating|partitions|breaking|drift)")
@@ -85,6 +86,7 @@ def subject_of(
         limits=_limits(model, sizes),
         under_python=partial(under_python, model),
         fixed_bounds=sizes.names.fixed,
+        unwound=partial(unwound, model),
     )
 
 

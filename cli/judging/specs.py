@@ -137,11 +137,11 @@ def judge(
 
 
 def _meaning(instance: Instance, settings: CheckSettings, source: str | None) -> SpecDigests | None:
-    """The key of a verdict. Where equal IR may hide a copy from Python, the source counts."""
+    """The key of a verdict. Where equal IR may hide a copy or a `finally`, the source counts."""
     if not instance.compiled:
         return None
     means = spec_digests(restricted_to(instance.ir, settings.properties))
-    if not may_differ(instance):
+    if not (may_differ(instance) or instance.processes):
         return means
     return None if source is None else replace(means, structure=f"{means.structure} {source}")
 

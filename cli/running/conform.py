@@ -33,6 +33,7 @@ from ..catalog.settings import CheckSettings, instance_options, integer_ranges, 
 from ..terminal.outputs import DEFAULT_TRACE_DIR, stdout_is_ours
 from ..terminal.progress import ProgressDisplay
 from .causes import DivergenceCause, cause_of
+from .coroutines import past_finally
 from .instances import CORRECT, build, implementation, runnable, under_python
 from .results import inputs_of, sign
 from .saving import file_name, save
@@ -224,7 +225,9 @@ def run(
     """Run a campaign. Return the report, and the reason if traces were not saved."""
     clock = Deadline()
     with ProgressDisplay(quiet=quiet) as progress:
-        chosen, found = _campaign(model, settings, asked, progress)
+        chosen, found = past_finally(
+            model, settings, lambda one: _campaign(one, settings, asked, progress)
+        )
     result, instance = found.conformance, found.instance
     about = next(one for one in chosen if one.explored is found.about)
     command = _command(model, settings, asked, about, result)

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import contextlib
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
+from typing import TypeVar
 
+from ...checkers.errors import SpecProblem
 from ...checkers.result import PYTHON, CheckResult, CoroutineOpinion, PropertyVerdict, Violation
 from ...language.declare.processes import UNWINDING, expansion_of, variables_of
 from ...language.instance import Instance
@@ -13,16 +16,20 @@ from ...language.outline import SLOWER, SpecOutline
 from ...support.limits import Limit
 from ...support.omissions import OmissionKind
 from ...support.processes import BackgroundTask
-from ...traces.trace import TraceMeta, stored
+from ...traces.trace import Setting, TraceMeta, stored
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings
-from .engines import CheckLimits
-from .instances import under_python
+from .engines import EXPLORE, CheckLimits
+from .instances import runnable, under_python
 from .second_opinion import budget, decided
 
 _GRACE = 10.0
 """Times its budget that a comparison is waited for: a busy machine gives it a part of a core."""
+_RECHECK = 60.0
+"""Seconds for the check that tells if a failing step of another command is a real one."""
 _UNWINDS = f"not compiled: an uncaught exception leads into a `finally`; {SLOWER}"
+
+R = TypeVar("R")
 
 
 def decided_with_coroutines(
@@ -38,33 +45,70 @@ def decided_with_coroutines(
     run = partial(decided, engine, model, instance, settings, limits, quiet=quiet)
     if not instance.processes or limits.against is not None:
         return run()
-    seconds, compared = budget(limits.confirm), partial(_compared, model, settings)
-    has_finally = expansion_of(model.flawed).has_finally and not hasattr(model.spec, UNWINDING)
+    seconds = budget(limits.confirm)
+    compared = partial(_compared, model, settings.parameters, settings.flaws)
     with contextlib.ExitStack() as stack:
         search = BackgroundTask(partial(compared, seconds)) if seconds else None
         stack.callback(search.close if search else bool)
         instance, result = run()
-        shown = [one for one in result.violations if _is_run_of(one, instance)]
-        if result.interrupted or not (search or (has_finally and any(map(_fails, shown)))):
+        if result.interrupted:
             return instance, result
-        tasks = [BackgroundTask(partial(compared, one)) for one in shown]
-        opinions = [_awaited(one, seconds) for one in tasks or filter(None, [search])]
-    opinion = next((one for one in opinions if one.difference or one.obstacle), opinions[0])
-    if opinion.difference and has_finally and any(map(_fails, shown)):
-        model = _unwinding(model)
-        instance = under_python(model, settings.parameters, settings.flaws)
-        instance, own = decided_with_coroutines(
-            PYTHON, model, instance, settings, limits, quiet=quiet
+        if not (variant := unwound(model, instance, result, seconds)):
+            if not search:
+                return instance, result
+            shown = [one for one in result.violations if _is_run_of(one, instance)]
+            tasks = [BackgroundTask(partial(compared, one)) for one in shown]
+            return instance, _held_against(
+                result, [_awaited(one, seconds) for one in tasks or [search]]
+            )
+    instance, own = decided_with_coroutines(
+        PYTHON, _unwinding(model), variant, settings, limits, quiet=quiet
+    )
+    return instance, replace(own, not_compiled=_UNWINDS)
+
+
+def unwound(
+    model: Model, instance: Instance, result: CheckResult, seconds: float = 1
+) -> Instance | None:
+    """The variant of an instance, if a step that fails in a result goes on into a `finally`."""
+    if not _may_unwind(model) or hasattr(instance.spec, UNWINDING):
+        return None
+    about = stored(instance.parameters), instance.flaws
+    failures = (one for one in result.violations if _fails(one) and _is_run_of(one, instance))
+    tasks = (BackgroundTask(partial(_compared, model, *about, one)) for one in failures)
+    differs = any(_awaited(one, seconds).difference for one in tasks)
+    return under_python(_unwinding(model), *about) if differs else None
+
+
+def past_finally(model: Model, settings: CheckSettings, work: Callable[[Model], R]) -> R:
+    """Do work that a failing step ends, and again with the variant if a check sees none fail."""
+    try:
+        return work(model)
+    except SpecProblem:
+        if not _may_unwind(model):
+            raise
+        bare, limits = (
+            replace(settings, properties=(), deadlock=False),
+            CheckLimits(time_limit=_RECHECK),
         )
-        return instance, replace(own, not_compiled=_UNWINDS)
-    return instance, _held_against(result, opinion)
+        instance = runnable(model, settings.parameters, settings.flaws)
+        _, result = decided_with_coroutines(EXPLORE, model, instance, bare, limits, quiet=True)
+        if result.not_compiled != _UNWINDS or result.violations:
+            raise
+    return work(_unwinding(model))
 
 
 def model_of_trace(model: Model, meta: TraceMeta) -> Model:
     """The model or, for a run through the `finally` of an uncaught exception, its variant."""
-    own = variables_of(model.flawed) if meta.processes else frozenset()
-    more = any(not own.issuperset(table.variables) for table in meta.processes)
-    return _unwinding(model) if more and expansion_of(model.flawed).has_finally else model
+    more = {name for table in meta.processes for name in table.variables}
+    if more and _may_unwind(model) and (more := more - variables_of(model.flawed)):
+        variant = _unwinding(model)
+        return model if more.isdisjoint(variables_of(variant.flawed)) else variant
+    return model
+
+
+def _may_unwind(model: Model) -> bool:
+    return expansion_of(model.flawed).has_finally and not hasattr(model.spec, UNWINDING)
 
 
 def _unwinding(model: Model) -> Model:
@@ -83,11 +127,13 @@ def _fails(violation: Violation) -> bool:
     return violation.kind in ("assertion", "bounds")
 
 
-def _compared(model: Model, settings: CheckSettings, what: float | Violation) -> CoroutineOpinion:
+def _compared(
+    model: Model, parameters: Mapping[str, Setting], flaws: tuple[str, ...], what: float | Violation
+) -> CoroutineOpinion:
     """Compare along a counterexample, or for some seconds."""
     from ...checkers.specs.second_opinion.coroutines import CoroutineCrossCheck
 
-    outline = under_python(model, settings.parameters, settings.flaws).ir
+    outline = under_python(model, parameters, flaws).ir
     assert isinstance(outline, SpecOutline)
     check = CoroutineCrossCheck(outline.semantics.machine)
     if not isinstance(what, Violation):
@@ -107,7 +153,8 @@ def _awaited(task: BackgroundTask[CoroutineOpinion], seconds: float) -> Coroutin
         task.close()
 
 
-def _held_against(result: CheckResult, opinion: CoroutineOpinion) -> CheckResult:
+def _held_against(result: CheckResult, opinions: list[CoroutineOpinion]) -> CheckResult:
+    opinion = next((one for one in opinions if one.difference or one.obstacle), opinions[0])
     result = replace(result, coroutines=opinion)
     if opinion.obstacle:
         return result.omitting(OmissionKind.UNCONFIRMED.of(opinion.summary))

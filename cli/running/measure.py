@@ -42,6 +42,7 @@ from ..catalog.registry import Model, manifests
 from ..catalog.settings import CheckSettings, assignments, resolve_settings
 from ..terminal.outputs import stdout_is_ours
 from ..terminal.stages import doing
+from .coroutines import past_finally
 from .second_opinion import confirmed_instance, remarks_on
 
 if TYPE_CHECKING:  # it needs SciPy
@@ -224,13 +225,17 @@ def _measured(
     for name, entry in named:
         if name:
             _require_number(model, name, entry)
-    with stdout_is_ours():
-        instance, opinion = confirmed_instance(_as_properties(model, question), settings)
+
+    def solved(one: Model) -> MarkovResult:
+        instance, opinion = confirmed_instance(_as_properties(one, question), settings)
         with doing("building and solving the chain"):
             found = measure(instance, rates, question, options)
-    found.omissions += OmissionKind.UNCOMPILED.each(remarks_on(instance, opinion))
-    found.omissions += located(model, (*opinion.doubts(), *untried_in(instance)))
-    return found
+        found.omissions += OmissionKind.UNCOMPILED.each(remarks_on(instance, opinion))
+        found.omissions += located(model, (*opinion.doubts(), *untried_in(instance)))
+        return found
+
+    with stdout_is_ours():
+        return past_finally(model, settings, solved)
 
 
 def run(

@@ -13,6 +13,7 @@ from types import TracebackType
 from ...support.errors import abridged
 from ...support.escaping import plain
 from ..base.diagnostics import read_source
+from ..base.failures import UNFOLLOWED, WHY_UNFOLLOWED, UnfollowedChange
 from ..base.kinds import TrapKind
 from ..base.source_maps import original_line
 from ..values.labels import Trap, Trapped
@@ -45,6 +46,8 @@ def trap_of(error: BaseException, files: Collection[str]) -> Trap:
     if isinstance(error, NonTerminatingStep):
         message = f"the code{where} is still running after {PATIENCE:g} seconds"
         return Trap(TrapKind.LIMIT, "a loop", f"{message}: a step or property has to end", line)
+    if isinstance(error, UnfollowedChange):
+        return Trap(TrapKind.LIMIT, UNFOLLOWED, f"in line {line}, {WHY_UNFOLLOWED}", line)
     try:
         said = plain(abridged(str(error), 1000))
     except Exception as second:  # noqa: BLE001 - the author's `__str__`

@@ -236,15 +236,16 @@ class ControlFlowGraph:
             lowering = loops.LoopLowering(
                 node, self.names, self._places, context.body, context.calls
             )
-            first, test, taking, rounds, checks = lowering.lowered(self._is_stable)
+            first, test, taking, rounds, checks, is_exact = lowering.lowered(self._is_stable)
             self.loops |= lowering.held
         else:
-            first, test, taking, rounds, checks = loops.LoweredLoop([], node.test, [])
+            first, test, taking, rounds, checks, is_exact = loops.LoweredLoop([], node.test, [])
         head = LoopHeader(statement=node, outer=context.heads, rounds=rounds)
         inner = replace(context, breaks=then, continues=head, heads=(*context.heads, head))
         body = self.block(node.body, head, inner)
         arms = [self.block(taking, body, inner), self.block(node.orelse, then, context)]
-        head.successors = [self.block([*checks], self._branch(test, arms, inner), inner)]
+        checking = inner if is_exact else replace(inner, handlers=())
+        head.successors = [self.block([*checks], self._branch(test, arms, inner), checking)]
         return self.block(first, head, context)
 
     def _try(self, node: ast.Try, then: FlowNode, context: JumpTargets) -> FlowNode:
@@ -310,6 +311,7 @@ class ControlFlowGraph:
         if cls is MISSING:
             message = f"the class of `{ast.unparse(manager)}` is not declared"
             raise Untranslatable(manager, message, "give it to a local first: `lock: Lock = ...`")
+        managers.refuse_asyncio_lock(cls, manager)
         managers.require_manager(cls, manager, is_async=is_async)
         first, place = self._places.pinned(manager, context.body, assigned, "manager")
         around = managers.entering(place, item.optional_vars, body, is_async=is_async)
@@ -413,6 +415,7 @@ class ControlFlowGraph:
         if isinstance(call, ast.Call) and called is point:
             then = self.block(code(f"{target} = None" if target else ""), then, context)
             return self._point(call, then, context)
+        managers.refuse_asyncio_lock(owner, call)
         ours = inspect.iscoroutinefunction(called) and called.__module__.split(".")[0] != "asyncio"
         if not (isinstance(call, ast.Call) and ours and inspect.isfunction(called)):
             advice = (

@@ -9,6 +9,7 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import partial
 from typing import NamedTuple
 
+from ..base.failures import UnfollowedChange
 from ..declare.processes import has_fixed_keys
 from .awaits import assignment, waits
 from .places import VIEWS, WRAPPERS, Places, operands
@@ -113,6 +114,7 @@ class LoweredLoop(NamedTuple):
     taking: list[ast.stmt]
     rounds: ast.expr | None = None  # a constant that bounds their number
     checks: Sequence[ast.stmt] = ()  # before each test
+    is_exact: bool = True  # False if a check that fails is a limit, which no handler catches
 
 
 class LoopLowering:
@@ -176,7 +178,10 @@ class LoopLowering:
         names = (one for part in self._body for one in ast.walk(part) if isinstance(one, ast.Name))
         reads = Counter(one.id for one in names if isinstance(one.ctx, ast.Load))
         assigned |= {name_of(one) for one in found if reads[name_of(one)] == 1}
+        is_exact, always = wrappers <= _BY_POSITION, bool(wrappers - _BY_POSITION - {"islice"})
         for number, (one, is_source) in enumerate(found.items()):
+            if isinstance(one, ast.Constant):
+                continue
             if not is_source:
                 first.append(assignment(option := self._local(f"option{number}"), rebuilt(one)))
                 vars(one)["place"] = expression(option)
@@ -184,9 +189,9 @@ class LoopLowering:
             before, place = self._places.pinned(rebuilt(one), self._body, assigned, self._word)
             first += before
             self.held |= {name_of(place)} if before else set()
-            if wrappers - _BY_POSITION or self._places.class_of(one, self._body) is not list:
+            if always or self._places.class_of(one, self._body) is not list:
                 keys = self._local(f"keys{number or ''}")
-                noting, check = self._unchanged(place, keys, always=bool(wrappers - _BY_POSITION))
+                noting, check = self._unchanged(place, keys, always=always, is_exact=is_exact)
                 first, checks = first + noting, checks + check
             vars(one)["place"] = place
         items = _listed(rebuilt(whole, lambda one: vars(one).get("place", one)))
@@ -194,10 +199,10 @@ class LoopLowering:
         first += code(f"{at} = SIZE - 1" if backwards else f"{at} = 0", SIZE=size)
         test = expression(f"{'0 <= ' * backwards}{at} < SIZE", SIZE=rebuilt(size))
         taking = code(f"{item} = ALL[{at}]; {at} = {at} {'+-'[backwards]} 1", ALL=rebuilt(items))
-        return LoweredLoop(first, test, [*taking, target], checks=checks)
+        return LoweredLoop(first, test, [*taking, target], checks=checks, is_exact=is_exact)
 
     def _unchanged(
-        self, place: ast.expr, keys: str, *, always: bool
+        self, place: ast.expr, keys: str, *, always: bool, is_exact: bool
     ) -> tuple[list[ast.stmt], list[ast.stmt]]:
         """Statements that note the keys of a dict, a set or a deque, and that fail on a change."""
         name, text = self._names.constant, ast.unparse(self._node.iter)
@@ -205,6 +210,7 @@ class LoopLowering:
         message = f"what `{text}` runs over has changed during the loop"
         noting = code(f"{keys} = ALL if {fixed} else []", ALL=_listed(place), PLACE=place)
         failure = f"raise {name('RuntimeError', RuntimeError)}({message!r})"
+        failure = failure if is_exact else f"raise {name('UnfollowedChange', UnfollowedChange)}"
         (check,) = code(f"if {fixed} and ALL != {keys}: {failure}", ALL=_listed(place), PLACE=place)
         standing_for(check.body[0], self._node.iter)  # type: ignore[attr-defined]
         return noting, [standing_for(check, self._node.iter)]

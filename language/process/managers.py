@@ -13,6 +13,7 @@ _ADVICE = (
     "use `Lock` or `Semaphore` of quorate.models.environment, a method under "
     "`@asynccontextmanager` or `@contextmanager`, or `try` with `finally`"
 )
+_LOCKS = {"Lock": "Lock", "Semaphore": "Semaphore", "BoundedSemaphore": "Semaphore"}
 _WRAPPERS = {
     False: contextlib.contextmanager(iter).__code__,
     True: contextlib.asynccontextmanager(aiter).__code__,
@@ -33,6 +34,16 @@ def suppressing(call: ast.Call, body: list[ast.stmt]) -> list[ast.stmt]:
 
 def _methods(*, is_async: bool) -> tuple[str, str]:
     return ("__aenter__", "__aexit__") if is_async else ("__enter__", "__exit__")
+
+
+def refuse_asyncio_lock(cls: Any, place: ast.expr) -> None:
+    """Refuse a lock or a semaphore of asyncio, and name the library's."""
+    ours = _LOCKS.get(cls.__name__) if getattr(cls, "__module__", "") == "asyncio.locks" else None
+    if ours:
+        theirs = f"`asyncio.{cls.__name__}`"
+        message = f"a process cannot wait for an {theirs}, which needs an event loop"
+        line = "from quorate.models.environment import Lock, Semaphore"
+        raise Untranslatable(place, message, f"write `{line}`, and `{ours}` in place of {theirs}")
 
 
 def require_manager(cls: Any, place: ast.expr, *, is_async: bool) -> None:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 
 from ....language.instance import Instance
 from ....traces.trace import Setting
+from ...result import CheckResult
 from ..mutation.sites import MutationSite
 
 DEADLOCK = "deadlock"
@@ -78,6 +79,7 @@ class ReviewedModel:
     7. `known_violations` has for a claim the parameters with which it is expected to fail without
        any flaw. `limits` has by parameter and claim the reason not to go beyond the instances.
     8. `fixed_bounds` are the conditions of a `within` that no parameter can widen.
+    9. `unwound` gives the instance to check instead, if a failing step goes on into a `finally`.
     """
 
     name: str
@@ -95,3 +97,4 @@ class ReviewedModel:
     limits: Mapping[tuple[str, str], str] = field(default_factory=dict)
     under_python: Callable[[Parameters, tuple[str, ...]], Instance] | None = None
     fixed_bounds: tuple[str, ...] = ()
+    unwound: Callable[[Instance, CheckResult], Instance | None] = lambda *_: None

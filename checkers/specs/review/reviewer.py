@@ -12,6 +12,7 @@ from functools import cached_property
 from typing import NamedTuple
 
 from ....language.base.diagnostics import SpecErrors
+from ....language.evaluation.traps import is_limit
 from ....language.instance import Instance
 from ....language.ir import nodes
 from ....language.ir.capacity import Key, OutOfCapacity
@@ -23,7 +24,7 @@ from ....support.errors import UsageError
 from ....support.limits import Limit, LimitReached
 from ....support.omissions import OmissionKind
 from ...errors import SpecProblem
-from ...result import MAY_LIE_BEYOND, CheckResult, PropertyVerdict, Verdict
+from ...result import MAY_LIE_BEYOND, CheckResult, PropertyVerdict, Verdict, Violation
 from ..cpython.search import PythonSearchLimits
 from ..explorer import explore
 from ..explorer.compiled import CompiledCheck
@@ -175,6 +176,9 @@ class InstanceReviewer:
             probed = instance.edited(lambda ir: _with_premises(ir, claims))
         names = [*claims, *(one.name for one in premises.values())]
         result = self._checked(probed, names, effort)
+        if variant := self._subject.unwound(instance, result):
+            self._instance = variant
+            return self.baseline(effort)
         instance.take_capacities(probed.capacities)
         holding = [name for name in claims if result.properties.get(name) is PropertyVerdict.HOLDS]
         empty = {one.subject for one in result.omissions if one.kind is OmissionKind.EMPTY_CLAIM}
@@ -185,14 +189,15 @@ class InstanceReviewer:
         }
         unfair = (name for name, fair in result.fair_runs.items() if not fair)
         idle |= dict.fromkeys(unfair, "no run satisfies its assumptions")
-        failed = {one.property: one.message for one in result.violations if one.kind != "sometimes"}
+        found = [one for one in result.violations if one.kind != "sometimes"]
+        failed = {one.property: one.message for one in found if not _is_at_limit(one)}
         ir = instance.ir
         self.base = UnmutatedSpecCheck(
             holding=tuple(holding),
             idle=idle,
             failed=failed,
             reason=result.reason or "the check has stopped at a violation",
-            complete=instance.compiled and not (result.cut_short or result.at_capacity or failed),
+            complete=instance.compiled and not (result.cut_short or result.at_capacity or found),
             states=result.distinct_states or 0,
             taken=result.coverage,
             places={one.name: one.span for one in ir.actions},
@@ -404,6 +409,8 @@ class InstanceReviewer:
         if is_doubtful and self._subject.under_python:
             other = self._subject.under_python(parameters, self._case.flaws)
             result = self._checked(other, claims, effort).ended()
+        if variant := self._subject.unwound(other, result):
+            other, result = variant, self._checked(variant, claims, effort).ended()
         return other, result
 
     def _past_errors(self, other: Instance, result: CheckResult, effort: CheckBudget) -> list[str]:
@@ -519,3 +526,9 @@ def _claims(ir: nodes.SpecIR) -> list[object]:
         for node in parts_of((ir.properties, mappings))
     ]
     return [parts, ir.fairness]
+
+
+def _is_at_limit(violation: Violation) -> bool:
+    """True for a step that the engines give up on, and that need not fail."""
+    ending = violation.trace.meta.trap if violation.trace else None
+    return ending is not None and is_limit(ending.trap)

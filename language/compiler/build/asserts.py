@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 
 from ...base.diagnostics import Code
+from ...base.failures import UNFOLLOWED, UnfollowedChange
 from ...ir.nodes import Stmt, TrapKind
 from ...syntax.forms import text_of
 from ...syntax.nodes import LoopLimitCheck
@@ -24,6 +25,12 @@ def claim(body: Builder, node: ast.Assert | ast.Raise) -> list[Stmt]:
         limit = str(body.shape.while_limits[body.file.path, node.lineno])
         return [assertions.check(body, body.condition(node.test), node, TrapKind.LIMIT, limit)]
     body.unit[ChecksKeptFromFolding].assertions += 1
+    raised = getattr(node, "exc", None)
+    if (
+        isinstance(raised, ast.Name)
+        and getattr(body.meaning(raised), "value", 0) is UnfollowedChange
+    ):
+        return [assertions.check(body, construct.truth(False), node, TrapKind.LIMIT, UNFOLLOWED)]
     said = [node.msg] if isinstance(node, ast.Assert) else [node.exc, node.cause]
     assertions.require_text(body, said)
     test = node.test if isinstance(node, ast.Assert) else ast.Constant(False)

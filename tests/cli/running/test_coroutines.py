@@ -1,5 +1,6 @@
 """The real coroutines have the last word on a spec with processes."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -12,6 +13,7 @@ from quorate.tests.depth import when_deep
 from quorate.tests.language.process import everyday, specs, test_states
 
 HEAD = """\
+import asyncio, itertools
 from quorate.language import *
 from quorate.models.environment import Lock, Semaphore
 
@@ -56,6 +58,32 @@ FAILING = """\
     @invariant
     def is_empty(self):
         return not self.table
+"""
+CLOSING = FAILING.replace(
+    'await point("close")', 'while True:\n                await point("close")'
+)
+CHAINED = """\
+    log: list[int] = [1, 2, 3]
+    seen: list[int] = []
+    failed: bool = False
+
+    @action
+    def drop(self):
+        require(len(self.log) == 3)
+        self.log.pop(0)
+
+    @process
+    async def worker(self):
+        try:
+            for n in LOOP:
+                await point()
+                self.seen.append(n)
+        except RuntimeError:
+            self.failed = True
+
+    @invariant
+    def is_calm(self):
+        return not self.failed
 """
 TWICE = """\
     workers: Nodes = parameter(2)
@@ -103,10 +131,46 @@ def test_others_see_the_finally_of_an_uncaught_exception(quorate, engine):
 
 def test_the_exception_fails_the_last_step_of_the_finally(quorate):
     ran = checked(quorate, FAILING, "--engine", "python", "--property", "is_empty")
-    assert "KeyError in line 12" in ran.out, ran
+    assert "KeyError in line 13" in ran.out, ran
     assert "worker_start" in ran.out
     (file,) = Path("quorate-traces").iterdir()
     assert "reproduced on spec" in quorate("replay", file).out
+
+
+@pytest.mark.parametrize("command", ["review", "measure"])
+def test_no_command_sees_a_failure_whose_finally_never_ends(quorate, command):
+    write(Path.cwd(), "example.py", HEAD + CLOSING.replace("not self.closing", "True"))
+    write(Path.cwd(), "rates.toml", '[rates]\nworker_start = "1 s"\nworker_close = "1 s"\n')
+    options = ("--rates", "rates.toml", "--share", "is_empty") if command == "measure" else ()
+    ran = quorate(command, "example.py", *options)
+    assert (ran.status, "KeyError" in ran.out + ran.err) == (3, False), ran
+
+
+@pytest.mark.parametrize("command", ["check", "check --engine python", "review"])
+def test_a_change_under_a_chain_is_no_violation(quorate, command):
+    write(
+        Path.cwd(), "example.py", HEAD + CHAINED.replace("LOOP", "itertools.chain(self.log, [4])")
+    )
+    ran = quorate(*command.split(), "example.py")
+    assert ran.status == (3 if command == "review" else 2), ran
+    assert "cannot be followed through this iterator" in " ".join(ran.out.split())
+
+
+@pytest.mark.parametrize("made", ["Lock()", "Semaphore(1)"])
+@pytest.mark.parametrize("use", ["async with self.lock:", "if await self.lock.acquire():"])
+def test_the_advice_for_a_lock_of_asyncio_works(quorate, made, use):
+    body = TWICE.replace("Lock()", f"asyncio.{made}").replace("async with self.lock:", use)
+    refusal = checked(quorate, body)
+    line, ours, theirs = re.search(
+        "`(from .*)`, and `(.*)` in place of `(.*)`", refusal.err
+    ).groups()
+    text = HEAD.replace("from quorate.models.environment import Lock, Semaphore", line)
+    write(
+        Path.cwd(),
+        "pasted.py",
+        text + TWICE.replace("Lock()", f"asyncio.{made}").replace(theirs, ours),
+    )
+    assert quorate("check", "pasted.py", "--engine", "python", "--confirm", "none").status == 0
 
 
 def test_fairness_of_a_point_covers_every_call(quorate):

@@ -14,7 +14,7 @@ HEAD = """\
 from collections import defaultdict, deque
 from contextlib import asynccontextmanager, contextmanager, suppress
 from dataclasses import dataclass, field
-from itertools import chain
+from itertools import chain, islice
 from quorate.language import *
 from quorate.models.environment import Lock, Semaphore
 
@@ -81,6 +81,7 @@ FORMS = {
     "an element is removed": (f"for n in self.log:{VISIT}", "self.log.remove(1)", "", True),
     "an element is added": (f"for _, n in enumerate(self.log):{VISIT}", "self.log.append(4)", "", True),
     "backwards": (f"for n in reversed(self.log):{VISIT}", "del self.log[:2]", "", True),
+    "a slice": (f"for n in islice(self.log, 1, 3):{VISIT}", "self.log.insert(0, 4)", "", True),
     "the list is replaced": (
         f"for n in self.log:{VISIT}",
         "self.log.append(4)\nself.log = [9]\nself.log.append(5)",
