@@ -14,6 +14,7 @@ from .base.kinds import SourceSpan
 from .compiler.declarations.methods import check_methods
 from .declare.declarations import property_mark
 from .declare.members import assumptions_among, spec_classes
+from .declare.processes import UNWINDING
 from .declare.temporal import refined_claims
 from .implicit_parameters import with_parameters
 from .instance import Instance, check_flaws, declaration_errors
@@ -25,6 +26,8 @@ from .syntax.source import SourceCache
 
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
     from .cpython.machine import SpecMachine
+
+_UNWINDS = "not compiled: an uncaught exception leads into a `finally`"
 
 
 class NotCompiled(SpecErrors):
@@ -77,12 +80,13 @@ def under_cpython(
         program = program_of(spec, given, inferred_hint)
         machine = SpecMachine(program, {**(properties or {}), **refined_claims(spec)})
         _require_meaning(machine)
+    refusal = _UNWINDS if hasattr(spec, UNWINDING) else _refusal(refused) if refused else ""
     return Instance(
         spec,
         spec.__name__,
         {name: value for name, value in sizes(program.parameters).items() if name not in known},
         flaws,
-        outline_of(CPythonSemantics(machine, guard), _refusal(refused) if refused else ""),
+        outline_of(CPythonSemantics(machine, guard), refusal),
         universe_of(machine),
         assumptions_among(program.methods),
     )

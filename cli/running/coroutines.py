@@ -12,7 +12,7 @@ from ...checkers.errors import SpecProblem
 from ...checkers.result import PYTHON, CheckResult, CoroutineOpinion, PropertyVerdict, Violation
 from ...language.declare.processes import UNWINDING, expansion_of, variables_of
 from ...language.instance import Instance
-from ...language.outline import SLOWER, SpecOutline
+from ...language.outline import SpecOutline
 from ...support.limits import Limit
 from ...support.omissions import OmissionKind
 from ...support.processes import BackgroundTask
@@ -27,7 +27,6 @@ _GRACE = 10.0
 """Times its budget that a comparison is waited for: a busy machine gives it a part of a core."""
 _RECHECK = 60.0
 """Seconds for the check that tells if a failing step of another command is a real one."""
-_UNWINDS = f"not compiled: an uncaught exception leads into a `finally`; {SLOWER}"
 
 R = TypeVar("R")
 
@@ -61,10 +60,8 @@ def decided_with_coroutines(
             return instance, _held_against(
                 result, [_awaited(one, seconds) for one in tasks or [search]]
             )
-    instance, own = decided_with_coroutines(
-        PYTHON, _unwinding(model), variant, settings, limits, quiet=quiet
-    )
-    return instance, replace(own, not_compiled=_UNWINDS)
+    model = _unwinding(model)
+    return decided_with_coroutines(PYTHON, model, variant, settings, limits, quiet=quiet)
 
 
 def unwound(
@@ -92,8 +89,10 @@ def past_finally(model: Model, settings: CheckSettings, work: Callable[[Model], 
             CheckLimits(time_limit=_RECHECK),
         )
         instance = runnable(model, settings.parameters, settings.flaws)
-        _, result = decided_with_coroutines(EXPLORE, model, instance, bare, limits, quiet=True)
-        if result.not_compiled != _UNWINDS or result.violations:
+        instance, result = decided_with_coroutines(
+            EXPLORE, model, instance, bare, limits, quiet=True
+        )
+        if result.violations or not hasattr(instance.spec, UNWINDING):
             raise
     return work(_unwinding(model))
 

@@ -133,6 +133,7 @@ def test_the_exception_fails_the_last_step_of_the_finally(quorate):
     ran = checked(quorate, FAILING, "--engine", "python", "--property", "is_empty")
     assert "KeyError in line 13" in ran.out, ran
     assert "worker_start" in ran.out
+    assert "an uncaught exception leads into a `finally`" in ran.out
     (file,) = Path("quorate-traces").iterdir()
     assert "reproduced on spec" in quorate("replay", file).out
 
