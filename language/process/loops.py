@@ -12,7 +12,7 @@ from typing import NamedTuple
 from ..base.failures import UnfollowedChange
 from ..declare.processes import has_fixed_keys
 from .awaits import assignment, waits
-from .places import VIEWS, WRAPPERS, Places, operands
+from .places import VIEWS, WRAPPERS, Places
 from .source import (
     SCOPES,
     ProcessScope,
@@ -154,7 +154,9 @@ class LoopLowering:
             test = expression(f"{at} {'<' if step > 0 else '>'} HIGH", HIGH=high)
             taking = [*code(f"{item} = {at}; {at} = {at} + {step}"), target]
             return LoweredLoop(first, test, taking, rounds)
-        sources = [one for one, is_source in operands(node.iter) if is_source]
+        sources = [
+            one for one, is_source in self._places.operands(node.iter, self._body) if is_source
+        ]
         for one in sources:
             if _called(one) in _LAZY or isinstance(one, ast.GeneratorExp):
                 advice = f"loop over `list({ast.unparse(node.iter)})`, or write a `while`"
@@ -171,7 +173,8 @@ class LoopLowering:
         backwards = _called(self._node.iter) == "reversed"
         whole = rebuilt(self._node.iter.args[0] if backwards else self._node.iter)  # type: ignore[attr-defined]
         assigned = set().union(*map(bound_in, (self._node.target, *self._node.body)))
-        found, first, checks = dict(operands(whole)), list[ast.stmt](), list[ast.stmt]()
+        found = dict(self._places.operands(whole, self._body))
+        first, checks = list[ast.stmt](), list[ast.stmt]()
         inner = {part for one in found for part in ast.walk(one)}
         wrappers = {_called(one) for one in ast.walk(whole) if one not in inner} & WRAPPERS
         # A local that is read nowhere else need not be kept: the loop keeps its object.

@@ -12,7 +12,7 @@ import inspect
 import sys
 import typing
 from collections import Counter, defaultdict, deque
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from types import GenericAlias
 from typing import Any
@@ -62,6 +62,11 @@ class Mentions:
         """The node above each node."""
         return {part: one for one in self.nodes for part in ast.iter_child_nodes(one)}
 
+    @cached_property
+    def functions(self) -> set[str]:
+        """The names of the functions and methods that are defined here."""
+        return {one.name for one in self.nodes if isinstance(one, ast.FunctionDef)}
+
     def of_local(self, name: str) -> list[ast.AST]:
         """The nodes that read or bind a local."""
         fields = "id", "name", "rest"
@@ -93,7 +98,8 @@ class Mentions:
             case _ if depth or not isinstance(node, ast.expr):
                 return False
             case ast.Attribute(_, method):
-                return method in _READING_METHODS
+                called = getattr(self.parents.get(above), "func", None) is above
+                return called and method in _READING_METHODS - self.functions
             case ast.Call(called):
                 return name_of(called) in _READING or name_of(called) in WRAPPERS
         return isinstance(above, (*_OPERATIONS, *_HEADS))
@@ -212,6 +218,33 @@ class Places:
             return _of(cls, self._made(item))
         return self._hint(node, Mentions(()), set())
 
+    def operands(
+        self, node: ast.expr, body: Sequence[ast.stmt], *, is_source: bool = True
+    ) -> Iterator[tuple[ast.expr, bool]]:
+        """The expressions inside `enumerate` and its like; True for those that a loop runs over."""
+        match node:
+            case ast.Call(ast.Attribute(inner, name), []) if is_source and name in VIEWS:
+                cls = self.class_of(inner, body)
+                is_dict = cls is not MISSING and issubclass(cls, Mapping | Map)
+                yield inner if is_dict or not self._gives_collection(name) else node, True
+            case ast.Call(ast.Name(name) | ast.Attribute(attr=name), given) if (
+                is_source and name in WRAPPERS and ast.Starred not in map(type, given)
+            ):
+                for at, one in enumerate(given):
+                    is_option = bool(at) and name in ("enumerate", "islice")
+                    yield from self.operands(one, body, is_source=not is_option)
+                yield from ((one.value, False) for one in node.keywords)
+            case _:
+                yield node, is_source
+
+    def _gives_collection(self, name: str) -> bool:
+        """True if the spec's code has a method of this name that gives no view and no iterator."""
+        defined = (one for one in self._code.nodes if isinstance(one, ast.FunctionDef))
+        parts = [part for one in defined if one.name == name for part in ast.walk(one)]
+        results = (one.value for one in parts if isinstance(one, ast.Return))
+        lazy = any(isinstance(one, ast.Yield | ast.YieldFrom) for one in parts)
+        return bool(parts) and not (lazy or any(map(_is_lazy, results)))
+
     def pinned(
         self, node: ast.expr, body: Sequence[ast.stmt], assigned: Collection[str], name: str
     ) -> tuple[list[ast.stmt], ast.expr]:
@@ -273,8 +306,7 @@ class Places:
         if lost and [key] == [one.arg for one in self._names.main.node.args.args[1:2]]:
             losses = len(self._code.of_attribute("lose_volatile"))
             lost = losses > 1 or not hasattr(self._spec, "crash_processes")
-        computed = (one for one in self._code.nodes if isinstance(one, ast.FunctionDef))
-        return not (self._is_opaque or lost or any(one.name == name for one in computed))
+        return not (self._is_opaque or lost or name in self._code.functions)
 
     def _is_unchanged(self, name: str, depth: int) -> bool:
         """True if no step changes in place what lies `depth` look-ups below an attribute."""
@@ -399,6 +431,12 @@ def _mentions(body: Iterable[ast.stmt]) -> Mentions:
     return Mentions(part for one in body for part in ast.walk(one))
 
 
+def _is_lazy(node: ast.expr | None) -> bool:
+    called = getattr(node, "func", None)
+    name = getattr(called, "attr", name_of(called))
+    return isinstance(node, ast.GeneratorExp) or name in {*VIEWS, *WRAPPERS, "iter"}
+
+
 def _binds(node: ast.AST) -> bool:
     return not isinstance(getattr(node, "ctx", None), ast.Load)
 
@@ -455,18 +493,3 @@ def _hint_of(value: Any) -> Any:
         first = next(iter(value.values() if isinstance(value, dict) else value))
         return _of(type(value), _hint_of(first))
     return MISSING if value is MISSING or hasattr(value, "__get__") else type(value)
-
-
-def operands(node: ast.expr, *, is_source: bool = True) -> Iterator[tuple[ast.expr, bool]]:
-    """The expressions inside `enumerate` and its like; True for those that a loop runs over."""
-    match node:
-        case ast.Call(ast.Attribute(inner, name), []) if is_source and name in VIEWS:
-            yield inner, True
-        case ast.Call(ast.Name(name) | ast.Attribute(attr=name), given) if (
-            is_source and name in WRAPPERS and ast.Starred not in map(type, given)
-        ):
-            for at, one in enumerate(given):
-                yield from operands(one, is_source=not at or name not in ("enumerate", "islice"))
-            yield from ((one.value, False) for one in node.keywords)
-        case _:
-            yield node, is_source

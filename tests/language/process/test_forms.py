@@ -27,6 +27,9 @@ class Plan:
     def add(self, step):
         self.steps.append(step)
 
+    def keys(self):
+        return sorted(self.steps)
+
 @dataclass
 class Gauge:
     level: int = 0
@@ -118,6 +121,9 @@ FORMS = {
         f"a = Seq([1])\nfor n in a:{VISIT}\n    if n == 1:\n        a.append(2)", "", "", True
     ),
     "the class body shares the list": (f"for n in self.a:{VISIT}", "self.b.pop(0)", "a = b = [1, 2]", False),
+    "a method is named like the view of a dict": (
+        f"for n in self.plan.keys():{VISIT}", "self.plan.add(0)", "plan = Plan([1, 2])", True
+    ),
     "a local shares the list": (
         "log = self.log\nawait point()\nlog.append(5)", "self.log.pop(0)", "", False
     ),
