@@ -164,6 +164,7 @@ class OmissionKind(Enum):
     # Of runs in larger instances
     NO_LARGER_INSTANCE = _LIMIT, "larger instances: no size is a parameter", "declare one"
     FIXED_SIZE = _LIMIT, "{} and above, as the code or its adapter has a fixed size", "pass it on"
+    NO_LOSS = _LIMIT, "runs with lost messages: {}", "let the adapter take and show a loss"
     TOO_LARGE = _LIMIT, "runs with {}", "declare tighter sizes"
     UNDECIDED_RUN = _DOUBT, "a run with {} had no result", "let the adapter control that step"
     LARGER_SPEC_FAILS = (

@@ -6,7 +6,7 @@ import heapq
 import random
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, field
-from itertools import islice
+from itertools import cycle, islice
 from typing import Any, NamedTuple
 
 from .....language.values.core import State
@@ -229,9 +229,11 @@ class RunDrawer:
         """Draw an enabled action by weight, then its arguments. Steps are `held` until a time."""
         stepper, now, state = self._stepper, len(walk.steps), walk.last
         rarity = _BOUNDED if self._length < LONG else 1
+        # This instance may have actions that the one of the plan has switched off.
+        weights = islice(cycle(plan.weights or _WEIGHTS), len(stepper.actions))
         times = [
             chance.expovariate(weight / rarity if action in stepper.bounded else weight)
-            for action, weight in enumerate(plan.weights)
+            for action, weight in enumerate(weights)
         ]
         waiting: list[Move] = []
         for action in sorted(range(len(times)), key=times.__getitem__):

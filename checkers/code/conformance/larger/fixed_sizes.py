@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from functools import partial
 from itertools import takewhile
 
+from .....harness.lockstep.coverage import ComparedVariableCounts
 from .....language.declare.computed import parts_of
 from .....language.instance import Instance
 from .....language.ir.nodes import Kind
@@ -32,6 +33,21 @@ def fixed_parameter(shrunk: FailureShrinker, plans: Sequence[RunPlan]) -> str | 
     if shrunk.failure.hangs:
         return None
     return next((name for name in raised if _Suspect(shrunk, name).is_fixed(plans)), None)
+
+
+def rests_on_loss(shrunk: FailureShrinker, compared: ComparedVariableCounts) -> bool:
+    """True if a failure may only show that the code or its adapter is not made for losses.
+
+    It is not so if the adapter has shown each loss, from a set of messages: to the code, that is
+    no more than a message that is very late.
+    """
+    run, names = shrunk.failure.run, [one.name for one in shrunk.instance.ir.variables]
+    for label, before, after in zip(run.labels, run.states, run.states[1:], strict=False):
+        changed = (one for one in zip(names, before, after, strict=True) if one[1] != one[2])
+        is_shown = (isinstance(old, frozenset) and n in compared.times for n, old, _ in changed)
+        if label.kind is Kind.DROP and not all(is_shown):
+            return True
+    return not run.labels or run.labels[-1].kind is Kind.DROP
 
 
 @dataclass

@@ -27,7 +27,7 @@ from ..result import DivergenceGroup
 from ..workers import together
 from .drawing import LONG, RunDrawer, RunPlan, SpecRun, drawn_plans
 from .driving import CodeUnderTest, RunCounts, RunFailure
-from .fixed_sizes import fixed_parameter
+from .fixed_sizes import fixed_parameter, rests_on_loss
 from .shrinking import FailureShrinker, followed, smallest_spec_failure
 from .sizes import InstanceSizes, Parameters, Size
 from .steppers import InterpretedStepper, NativeStepper, Stepper, claims_of
@@ -310,8 +310,9 @@ class _Search:
     def _spec_failure(self, size: Size, run: SpecRun) -> Iterator[Omission]:
         size, failed = smallest_spec_failure(self.sizes, size, run, self.properties)
         instance = self.sizes.instance(size.parameters)
-        if failed is None or instance is None or size.raised.keys() & self.sizes.numbers:
-            return  # The spec need not hold with another quorum.
+        is_other = size.raised.keys() & self.sizes.numbers or self.sizes.has_losses(size.parameters)
+        if failed is None or instance is None or is_other:
+            return  # The spec need not hold with another quorum, or with losses.
         if store := str(failed).partition(UNSAFE)[2]:
             yield OmissionKind.SHARED_IN_OTHER_SIZES.of(f"{store}, with {_options(size)}")
             return
@@ -335,6 +336,9 @@ class _Search:
             return None
         shrunk.shrink()
         instance, size, failure = shrunk.instance, shrunk.size, shrunk.failure
+        if self.sizes.has_losses(size.parameters) and rests_on_loss(shrunk, self._counts.compared):
+            self._omissions.append(OmissionKind.NO_LOSS.of(failure.divergence.reason))
+            return None
         if (name := fixed_parameter(shrunk, self.plans)) is not None:
             self.sizes.ceilings[name] = size.raised[name][-1]
             subject = f"{name}={size.parameters[name]}"

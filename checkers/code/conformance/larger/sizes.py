@@ -48,6 +48,8 @@ The long ones reach numbers of two digits, and the sizes of batches.
 """
 _ALONE, _MOST_ALONE = Growth(0, 4, 80, numbers=8), 3
 """The first few numbers also grow alone: a pool lasts no longer if its portions grow too."""
+_LOSSY = Growth(1, 1, 60)
+"""With losses: a set of messages shows that one is sent again only if the first has gone."""
 _MORE_VALUES = 6
 """The most that a declared size or a count grows: it multiplies the steps out of each state."""
 
@@ -101,6 +103,9 @@ class InstanceSizes:
         self.numbers = sorted(numbers - {*self.node_sets, *self._bounds})
         """The numbers that belong to the protocol, such as a quorum or a balance."""
         self.ceilings: dict[str, int] = {}
+        switches = (name for name in self._small[0] if name.endswith("lossy"))
+        self.losses = [name for name in switches if all(x[name] is False for x in self._small)]
+        """The switches of the library's networks that no small instance has on."""
 
     def instance(self, parameters: Parameters) -> Instance | None:
         """The instance; None if a range or an assumption forbids it, or if it is too large."""
@@ -134,7 +139,15 @@ class InstanceSizes:
         small = sorted(self._small, key=lambda one: repr(sorted(one.items())))
         alone = [_ALONE._replace(only=name) for name in self.numbers[:_MOST_ALONE]]
         growths = *GROWTHS, *(alone if alone[1:] else ())
-        return [self._grown(small[at % len(small)], one) for at, one in enumerate(growths)]
+        found = [self._grown(small[at % len(small)], one) for at, one in enumerate(growths)]
+        lossy = {**small[0], **dict.fromkeys(self.losses, True)}
+        if self.losses and self._is_valid(lossy):
+            found.append(self._grown(lossy, _LOSSY))
+        return found
+
+    def has_losses(self, parameters: Parameters) -> bool:
+        """True if messages may be lost, which the small instances rule out."""
+        return any(parameters[name] for name in self.losses)
 
     def _grown(self, small: Parameters, growth: Growth) -> Size:
         """Raise all parameters or, if that is not allowed, each as nearly as it is."""

@@ -39,6 +39,7 @@ class Move(NamedTuple):
 class Stepper(Protocol):
     """The steps of an instance. Its methods raise SpecFailed and OutOfCapacity."""
 
+    actions: list[str]
     bounded: set[int]
     """The actions that are known to have a `within`."""
     words: int
@@ -146,6 +147,7 @@ class NativeStepper:
         self._shift = max((given & -given).bit_length() - 1, 0)
         self._given = given >> self._shift
         self._exact = InterpretedStepper(instance, claims)
+        self.actions = self._exact.actions
         self._chooses = cache(code.chooses)
         self._label = cache(lambda action, given: code.label(action, given << self._shift))
         self._value = lru_cache(1 << 14)(code.value)

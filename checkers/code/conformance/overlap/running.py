@@ -233,8 +233,9 @@ class OverlapTester(CaseRunner):
         return is_open and not case.is_of_restart and not self._take_turns(case)
 
     def _take_turns(self, case: OverlapCase) -> bool:
-        nodes = [client(lane[0]) for lane in case.lanes]
-        return not self._concurrent and nodes[0] != SYSTEM and nodes[0] in nodes[1:]
+        nodes = [client(one) for lane in case.lanes[1:] for one in lane]
+        node = client(case.steps[0])
+        return not self._concurrent and node != SYSTEM and node in nodes
 
     def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
         text = ending.text
@@ -268,7 +269,7 @@ class OverlapTester(CaseRunner):
 
     def _meetings(self, case: OverlapCase) -> list[tuple[Hashable, OverlapCase]]:
         """A case for each moment of the first step, with the awaits that meet in it."""
-        (first,), (second,) = self._paths.lanes(replace(case, moment=1))
+        (first,), (second, *_) = self._paths.lanes(replace(case, moment=1))
         way = self._paths.steps(case.states, case.labels) if case.is_of_restart else ()
         crashes = (one.changes for one in way if one.label.kind is Kind.CRASH)
         restored = first.changes & set().union(*crashes)

@@ -92,11 +92,12 @@ class OverlapSampler:
     def pairs(self, without: Container[int] = ()) -> Iterator[OverlapCase]:
         """Cases of a step, and another that is possible before it or after it.
 
+        If that other step lets time pass, a third may follow it, on which the time has an effect.
         Those are left out whose first step is of a kind that is, by then, in `without`.
         """
         tiers: list[dict[Hashable, list[tuple[Hashable, _Choice]]]] = [{}, {}, {}]
         for tier, choice in sorted(islice(self._pairs(), _PAIRS), key=lambda one: one[1].state):
-            actions = tuple(label.action for (label,) in choice.lanes)
+            actions = tuple(label.action for lane in choice.lanes for label in lane)
             tiers[tier].setdefault(actions, []).append((choice.kinds, choice))
         first, second, third = (
             in_turn(spread(some, self._chance) for some in tier.values()) for tier in tiers
@@ -130,6 +131,28 @@ class OverlapSampler:
                     both = own, (*kind, own)
                     numbers = tuple(kinds.setdefault(one, len(kinds)) for one in both)
                     yield commute * (2 - together), _Choice(state, lanes, (), numbers)
+                    for third in self._after_time(state, first, early) if early else ():
+                        number = kinds.setdefault(
+                            (own, third.label.action, third.changes), len(kinds)
+                        )
+                        lanes = (first.label,), (second.label, third.label)
+                        yield 0, _Choice(state, lanes, (), (numbers[0], number))
+
+    def _after_time(
+        self, state: int, first: SampledStep, tick: SampledStep
+    ) -> Iterator[SampledStep]:
+        """The steps at the first one's node whose effect a time-out without a node changes."""
+        if (
+            tick.label.kind is Kind.TIMEOUT
+            and tick.node == SYSTEM
+            and first.label.kind not in _STARTS
+        ):
+            for third in self._some(self._working(tick.target)):
+                plain = self._states.step(state, third.label)
+                is_there = third.node == first.node or SYSTEM in (first.node, third.node)
+                is_new = plain is None or plain.changes != third.changes
+                if is_there and is_new and third.label.kind is not Kind.DELIVER:
+                    yield from [third] * self._can_meet(first, third, is_later=True)
 
     def _can_meet(self, first: SampledStep, second: SampledStep, *, is_later: bool) -> bool:
         """True if the second step can begin within the first."""
@@ -146,9 +169,9 @@ class OverlapSampler:
 
     def _followed(self, choice: _Choice) -> OverlapCase:
         """The case with a further step or a recovery, which show what the adapter hides."""
-        (first,), (second,) = choice.lanes
+        (first,), others = choice.lanes
         ends = []
-        for order in ((first, second), (second, first)):
+        for order in ((first, *others), (*others, first)):
             end = [choice.state]
             for label in order:
                 end = self._after(end, label) or end

@@ -1,4 +1,4 @@
-"""Crashes while steps overlap, and crashes and overlaps that need a larger instance."""
+"""Mistakes that need more than one thing at once: overlaps, crashes, sizes, time and losses."""
 
 import json
 import shlex
@@ -184,3 +184,102 @@ def test_an_await_that_only_a_larger_instance_reaches_is_tried(
     trace = json.loads(Path(shlex.split(found["groups"][0]["replay"])[2]).read_text())
     assert trace["#meta"]["overlap"]["start"] == 2  # the way there is as short as it can be
     assert replayed(quorate, found) == 1
+
+
+LEASE = """
+import asyncio
+from quorate.harness import Control
+from quorate.language import *
+from quorate.models.environment import UnorderedNetwork
+
+class Lease(UnorderedNetwork[int]):
+    now: int = 0
+    until: int = 1
+    ended: bool = False
+
+    @request
+    def renew(self) -> None:
+        if self.now < self.until and not self.ended:
+            self.until = self.now + 2
+
+    @timeout
+    def tick(self) -> None:
+        within(self.now < 1)
+        self.now += 1
+
+    @timeout
+    def sweep(self) -> None:
+        self.ended = self.ended or self.now >= self.until
+
+    @timeout
+    def announce(self) -> None:
+        self.send(0)
+
+class Right:
+    control, concurrent = Control.SCHEDULED, True
+
+    def start(self, parameters, flaws):
+        return type(self)()
+
+    def begin(self, initial):
+        self.now, self.until, self.ended, self.network = 0, 1, False, set()
+        self.lock, self.has_sent = asyncio.Lock(), False
+
+    async def apply(self, label, before, after):
+        await getattr(self, label.action)(*dict(label.parameters).values())
+
+    async def renew(self):
+        async with self.lock:
+            if (now := self.now) < self.until and not self.ended:
+                await asyncio.sleep(0.001)
+                self.until = now + 2
+
+    async def tick(self):
+        self.now += 1
+
+    async def sweep(self):
+        async with self.lock:
+            self.ended |= self.now >= self.until
+
+    async def announce(self):
+        self.network.add(0)
+
+    async def lose(self, message):
+        self.network.remove(message)
+
+    def project(self):
+        return {name: getattr(self, name) for name in ("now", "until", "ended", "network")}
+
+    def close(self): ...
+
+class SweepsWithoutLock(Right):
+    async def sweep(self):
+        self.ended |= self.now >= self.until
+
+class SendsOnce(Right):
+    async def announce(self):
+        self.network |= set() if self.has_sent else {0}
+        self.has_sent = True
+
+class CannotLose(Right):
+    async def lose(self, message): ...
+"""
+
+
+@pytest.mark.parametrize(
+    ("name", "stage", "status", "words"),
+    [
+        ("Right", "larger,overlaps", 0, "conforms"),
+        ("SweepsWithoutLock", "overlaps", 1, "renew() and tick() and sweep() overlap"),
+        ("SendsOnce", "larger", 1, "with lossy=true"),
+        ("CannotLose", "larger", 0, "runs with lost messages"),
+    ],
+)
+def test_time_passes_within_a_step_and_messages_are_lost(
+    quorate, monkeypatch, name, stage, status, words
+):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=18,schedules=24")
+    Path("lease.py").write_text(LEASE)
+    options = "--against", f"lease.py:{name}", "--stages", stage, "--workers", 1
+    ran = quorate("conform", "lease.py", *options)
+    assert (ran.status, words in ran.out) == (status, True), ran.out
