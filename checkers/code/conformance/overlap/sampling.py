@@ -135,8 +135,8 @@ class OverlapSampler:
                         number = kinds.setdefault(
                             (own, third.label.action, third.changes), len(kinds)
                         )
-                        lanes = (first.label,), (second.label, third.label)
-                        yield 0, _Choice(state, lanes, (), (numbers[0], number))
+                        longer = (first.label,), (second.label, third.label)
+                        yield 0, _Choice(state, longer, (), (numbers[0], number))
 
     def _after_time(
         self, state: int, first: SampledStep, tick: SampledStep
