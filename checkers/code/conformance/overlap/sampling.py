@@ -107,52 +107,48 @@ class OverlapSampler:
 
     def _pairs(self) -> Iterator[tuple[int, _Choice]]:
         """Pairs with their rank: 0 if their order matters, 1 if they may share a node, else 2."""
-        kinds: dict[Hashable, int] = {}
-        states = self._states
-        near, far = states.starts[:_WIDTH], states.starts[_WIDTH:]
+        numbers: dict[Hashable, int] = {}
+        near, far = self._states.starts[:_WIDTH], self._states.starts[_WIDTH:]
         for state in (*near, *self._chance.sample(far, len(far))):
-            before = states.steps(state)
-            for first in self._some(states.firsts(state)):
-                after = states.steps(first.target)
-                for key, second in self._some({**before, **after}.items()):
-                    if not self._can_meet(first, second, is_later=key in after):
-                        continue
-                    if key == call_of(first.label) and key not in after and message_of(first.label):
-                        continue  # its message arrives once
-                    early, late = before.get(key), after.get(key)
-                    swapped = early and states.step(early.target, first.label)
-                    ends = [states.values(one.target) for one in (late, swapped) if one]
-                    commute = len(ends) == 2 and ends[0] == ends[1]
-                    together = first.node == second.node or SYSTEM in (first.node, second.node)
-                    effects = (one and one.changes for one in (first, swapped, early, late))
-                    kind = first.label.action, second.label.action, together, commute, *effects
-                    lanes = (first.label,), (second.label,)
-                    own = self._kind(state, first)
-                    both = own, (*kind, own)
-                    numbers = tuple(kinds.setdefault(one, len(kinds)) for one in both)
-                    yield commute * (2 - together), _Choice(state, lanes, (), numbers)
-                    for third in self._after_time(state, first, early) if early else ():
-                        number = kinds.setdefault(
-                            (own, third.label.action, third.changes), len(kinds)
-                        )
-                        longer = (first.label,), (second.label, third.label)
-                        yield 0, _Choice(state, longer, (), (numbers[0], number))
+            for first in self._some(self._states.firsts(state)):
+                own = self._kind(state, first)
+                for rank, kind, others in self._beside(state, first):
+                    kinds = tuple(numbers.setdefault(x, len(numbers)) for x in (own, (own, kind)))
+                    yield rank, _Choice(state, ((first.label,), others), (), kinds)
 
-    def _after_time(
-        self, state: int, first: SampledStep, tick: SampledStep
-    ) -> Iterator[SampledStep]:
-        """The steps at the first one's node whose effect a time-out without a node changes."""
-        if (
-            tick.label.kind is Kind.TIMEOUT
-            and tick.node == SYSTEM
-            and first.label.kind not in _STARTS
-        ):
-            for third in self._some(self._working(tick.target)):
-                plain = self._states.step(state, third.label)
-                is_there = third.node == first.node or SYSTEM in (first.node, third.node)
-                is_new = plain is None or plain.changes != third.changes
-                if is_there and is_new and third.label.kind is not Kind.DELIVER:
-                    yield from [third] * self._can_meet(first, third, is_later=True)
+    def _beside(
+        self, state: int, first: SampledStep
+    ) -> Iterator[tuple[int, Hashable, tuple[Label, ...]]]:
+        """The lanes that can begin within a step, each with its rank and its kind."""
+        states = self._states
+        before, after = states.steps(state), states.steps(first.target)
+        for key, second in self._some({**before, **after}.items()):
+            if not self._can_meet(first, second, is_later=key in after):
+                continue
+            if key == call_of(first.label) and key not in after and message_of(first.label):
+                continue  # its message arrives once
+            early, late = before.get(key), after.get(key)
+            swapped = early and states.step(early.target, first.label)
+            ends = [states.values(one.target) for one in (late, swapped) if one]
+            commute = len(ends) == 2 and ends[0] == ends[1]
+            together = _may_share_node(first, second)
+            effects = (one and one.changes for one in (swapped, early, late))
+            kind = second.label.action, together, commute, *effects
+            yield commute * (2 - together), kind, (second.label,)
+            is_tick = second.label.kind is Kind.TIMEOUT and second.node == SYSTEM
+            if early and is_tick and first.label.kind not in _STARTS:
+                for third in self._affected(state, early):
+                    if _may_share_node(first, third) and self._can_meet(
+                        first, third, is_later=True
+                    ):
+                        yield 0, (third.label.action, third.changes), (second.label, third.label)
+
+    def _affected(self, state: int, tick: SampledStep) -> Iterator[SampledStep]:
+        """The steps after a time-out that would change something else without it."""
+        for step in self._some(self._working(tick.target)):
+            plain = self._states.step(state, step.label)
+            if step.label.kind is not Kind.DELIVER and (not plain or plain.changes != step.changes):
+                yield step
 
     def _can_meet(self, first: SampledStep, second: SampledStep, *, is_later: bool) -> bool:
         """True if the second step can begin within the first."""
@@ -160,7 +156,7 @@ class OverlapSampler:
         if second.label.kind in BY_ENVIRONMENT:
             return False
         if first.label.kind in _STARTS:
-            is_there = is_shared or SYSTEM in (first.node, second.node)
+            is_there = _may_share_node(first, second)
             return is_later and is_there and (self._concurrent or not is_shared)
         if first.label.kind in BY_ENVIRONMENT:
             return False
@@ -302,6 +298,10 @@ class OverlapSampler:
 
 def _of_nodes(steps: Iterable[SampledStep]) -> list[SampledStep]:
     return [one for one in steps if one.label.kind not in BY_ENVIRONMENT]
+
+
+def _may_share_node(first: SampledStep, second: SampledStep) -> bool:
+    return first.node == second.node or SYSTEM in (first.node, second.node)
 
 
 def _is_peer(node: str, crash: Label) -> bool:
