@@ -182,6 +182,8 @@ class LoopLowering:
         reads = Counter(one.id for one in names if isinstance(one.ctx, ast.Load))
         assigned |= {name_of(one) for one in found if reads[name_of(one)] == 1}
         is_exact, always = wrappers <= _BY_POSITION, bool(wrappers - _BY_POSITION - {"islice"})
+        has_own = any(found[one] and self._places.is_of_own_class(one, self._body) for one in found)
+        is_exact &= not has_own
         for number, (one, is_source) in enumerate(found.items()):
             if isinstance(one, ast.Constant):
                 continue
@@ -192,12 +194,17 @@ class LoopLowering:
             before, place = self._places.pinned(rebuilt(one), self._body, assigned, self._word)
             first += before
             self.held |= {name_of(place)} if before else set()
-            if always or self._places.class_of(one, self._body) is not list:
+            if not has_own and (always or self._places.class_of(one, self._body) is not list):
                 keys = self._local(f"keys{number or ''}")
                 noting, check = self._unchanged(place, keys, always=always, is_exact=is_exact)
                 first, checks = first + noting, checks + check
             vars(one)["place"] = place
         items = _listed(rebuilt(whole, lambda one: vars(one).get("place", one)))
+        if has_own:  # Nothing is known of its iterator, so any change of the items counts.
+            noting, checks = self._unchanged(
+                items, self._local("keys"), always=True, is_exact=False
+            )
+            first += noting
         size = expression(f"{self._names.constant('len', len)}(ALL)", ALL=items)
         first += code(f"{at} = SIZE - 1" if backwards else f"{at} = 0", SIZE=size)
         test = expression(f"{'0 <= ' * backwards}{at} < SIZE", SIZE=rebuilt(size))

@@ -39,6 +39,7 @@ from .source import (
 
 _VALUES = MutableCollection, EmptyCollection, tuple, frozenset, str, range, int
 """Classes whose objects never change, or give a loop a snapshot."""
+_ABSTRACT = "builtins", "collections.abc", "types", "typing"
 _DISPLAYS = ast.List, ast.Tuple, ast.Set, ast.Dict, ast.Constant, ast.BinOp, *COMPREHENSIONS[:3]
 _COPYING = {"list", "tuple", "set", "frozenset", "dict", "sorted", "range", "deque", "Counter"}
 _COPYING |= {"product", "combinations", "permutations", "nsmallest", "nlargest"}
@@ -146,6 +147,12 @@ class Places:
         hint = self._hint(node, _mentions(body), set())
         found = typing.get_origin(hint) or hint
         return found if isinstance(found, type) and found is not Any else MISSING
+
+    def is_of_own_class(self, node: ast.expr, body: Sequence[ast.stmt]) -> bool:
+        """True for an object whose declared class is none of the known collections."""
+        cls = self.class_of(node, body)
+        known = list, dict, set, deque, Map, *_VALUES
+        return cls is not MISSING and cls.__module__ not in _ABSTRACT and not issubclass(cls, known)
 
     def _hint(self, node: ast.expr | None, body: Mentions, open_: set[str]) -> Any:
         found: Any = MISSING

@@ -30,6 +30,10 @@ class Plan:
     def keys(self):
         return sorted(self.steps)
 
+class Ordered(Plan):
+    def __iter__(self):
+        return iter(sorted(self.steps))
+
 @dataclass
 class Gauge:
     level: int = 0
@@ -213,6 +217,14 @@ def test_a_form_steps_as_its_coroutine(name, tmp_path):
     else:
         with pytest.raises(SpecErrors):
             instantiate(spec)
+
+
+@pytest.mark.parametrize(("other", "fails"), [("self.plan.add(0)", True), ("pass", False)])
+def test_a_change_under_an_authors_iterator_is_not_guessed(other, fails, tmp_path):
+    spec = example(tmp_path, f"for n in self.plan:{VISIT}", other, "plan = Ordered([1, 2])")
+    real, translated = both_graphs(under_cpython(spec, {}))
+    assert {one for one in translated if one[2] != FAILS} <= set(real)
+    assert any(after == FAILS for _, _, after in translated) is fails
 
 
 LOCK_OF = "locks = {}\ndef lock_of(self, key)%s:\n    return self.locks.setdefault(key, Lock())"
