@@ -3,16 +3,18 @@
 `sharing.py` does not tell keys apart, so to it `self.sent[n] = self.buffer[n]` shares a list even
 if `self.buffer[n] = []` follows. This walk over the IR follows exact places. A store is a move if
 the next change of each place that it reads replaces that place, and no other store takes from it.
+A store of what its place holds already moves nothing, and a swap of two places shares nothing.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from functools import partial
 from typing import NamedTuple
 
-from ...ir import nodes
+from ...ir import nodes, types
 from ...ir.nodes import Apply, Assign, Bind, Binder, Change, Expr, Mutate, Op, SourceSpan
-from ...ir.walk import bare, children, inner_types, locals_read, state_read
+from ...ir.walk import bare, children, inner_types, locals_bound, locals_read, state_read
 from ..analysis import aliases
 from ..core.alias_facts import AliasTable, has_other_name
 from ..core.context import CompileUnit
@@ -26,6 +28,12 @@ class _Slice(NamedTuple):
 
     start: object = None
     stop: object = None
+
+
+class _Earlier(NamedTuple):
+    """A key that a loop over distinct keys had in one of its earlier turns."""
+
+    key: nodes.Local
 
 
 class _Source(NamedTuple):
@@ -42,6 +50,7 @@ class _Source(NamedTuple):
 
 
 Sources = frozenset[_Source]
+_Held = set[tuple[str | SourceSpan | None, _Source]]
 _NONE: Sources = frozenset()
 _UNKNOWN: Sources = frozenset({_Source("")})
 
@@ -51,8 +60,33 @@ def _key(expr: Expr) -> object:
     return expr.value if isinstance(expr, nodes.Const) else expr
 
 
+def _keys(place: nodes.Path) -> Keys:
+    return tuple(_key(one.key if isinstance(one, nodes.Key) else one.index) for one in place.steps)
+
+
 def _flat(keys: Keys | None) -> Keys:
-    return tuple(tuple(one) if isinstance(one, _Slice) else one for one in keys or ())
+    return tuple(tuple(one) if isinstance(one, _Slice | _Earlier) else one for one in keys or ())
+
+
+def _has_distinct_keys(loop: nodes.For) -> bool:
+    """True if the variable of a loop names another place in each turn, as -1 and 1 need not."""
+    kind, source = loop.binder.type, bare(loop.binder.source)
+    is_index = isinstance(kind, types.IntType) and kind.low >= 0
+    distinct = isinstance(source.type, types.SetType) or getattr(source, "op", None) is Op.RANGE
+    is_key = is_index or isinstance(kind, types.NodeType | types.EnumType)
+    return distinct and is_key and loop.binder.name not in locals_bound(loop.body)
+
+
+def _in_next_turn(source: _Source, name: str) -> _Source:
+    """A source when a loop over distinct keys gives its variable the next one."""
+    keys = source.keys or ()
+    if name not in locals_read(_flat(keys)):
+        return source
+    moved = tuple(
+        _Earlier(one) if isinstance(one, nodes.Local) and one.name == name else one for one in keys
+    )
+    others = tuple(one for one in moved if not isinstance(one, _Earlier))
+    return _Source(source.owner, None if name in locals_read(_flat(others)) else moved)
 
 
 def _precedes(one: object, other: object) -> bool:
@@ -67,13 +101,20 @@ def _precedes(one: object, other: object) -> bool:
 
 
 def _are_apart(keys: Keys | None, others: Keys | None) -> bool:
-    """True for paths that part at two fields, two constant strings, or an index and a slice."""
+    """True for paths that part at two fields or strings, two turns, or an index and a slice."""
     for one, other in zip(keys or (), others or (), strict=False):
         if one != other:
             names = type(one) is type(other) is str
             sliced = _Slice in (type(one), type(other))
-            return names or (sliced and (_precedes(one, other) or _precedes(other, one)))
+            turns = any(
+                isinstance(a, _Earlier) and a.key == b for a, b in [(one, other), (other, one)]
+            )
+            return names or turns or (sliced and (_precedes(one, other) or _precedes(other, one)))
     return False
+
+
+def _without_keys(variable: str, source: _Source) -> _Source:
+    return _Source(variable) if source.owner == variable else source
 
 
 def _may_meet(source: _Source, others: Iterable[_Source]) -> bool:
@@ -91,40 +132,102 @@ def _together(parts: Iterable[Sources]) -> Sources:
 
 
 class _MoveAnalysis:
-    """`held` pairs each local, and each store so far, with the sources of its objects."""
+    """`held` pairs each local, and each store so far, with the sources of its objects.
+
+    `_equal` pairs locals with the expressions that they were set to and are still equal to.
+    """
 
     def __init__(self, unit: CompileUnit) -> None:
         self._unit = unit
-        self.held: set[tuple[str | SourceSpan | None, _Source]] = set()
+        self.held: _Held = set()
         self.shared: set[str | SourceSpan | None] = set()
+        self._equal: set[tuple[str, object]] = set()
 
     def run(self, body: Iterable[nodes.Stmt]) -> None:
         """Follow the objects through some statements."""
-        for stmt in body:
-            match stmt:
+        pending = list(body)
+        while pending:
+            match stmt := pending.pop(0):
                 case Bind(name, _, value):
                     self._bind(name, value, id(stmt))
                 case nodes.Choose(binder):
                     self._set(binder.name, self._sources(binder))
+                case Assign(place, value) if self._is_at(value, place):
+                    pass
+                case Assign(place) if pending and self._is_swap(stmt, pending[0]):
+                    del pending[0]
+                    self._rewrite(partial(_without_keys, place.var))
+                    self._forget_keys(place.var, state_read)
                 case Assign() | Mutate():
                     self._store(stmt)
                 case nodes.If(_, then, orelse):
-                    before = set(self.held)
+                    before = set(self.held), set(self._equal)
                     self.run(then)
-                    after, self.held = self.held, before
+                    after = self.held, self._equal
+                    self.held, self._equal = before
                     self.run(orelse)
-                    self.held |= after
+                    self._join(*after)
                 case nodes.For():
                     self._loop(stmt)
 
     def _loop(self, loop: nodes.For) -> None:
-        self._set(f"in {loop.binder.name}", self._sources(loop.binder))
-        before = None
-        while before != self.held:
-            before = set(self.held)
-            self._set(loop.binder.name, self._of_local(f"in {loop.binder.name}"))
+        name, before = loop.binder.name, None
+        self._set(f"in {name}", self._sources(loop.binder))
+        self._forget_keys(name, locals_read)
+        while before != (self.held, self._equal):
+            before = set(self.held), set(self._equal)
+            if _has_distinct_keys(loop):
+                self._rewrite(partial(_in_next_turn, name=name))
+                self._forget_values(name, locals_read)
+            else:
+                self._set(name, self._of_local(f"in {name}"))
             self.run(loop.body)
-            self.held |= before
+            self._join(*before)
+
+    def _join(self, held: _Held, equal: set[tuple[str, object]]) -> None:
+        """Keep what is also true after another way to this statement."""
+        self.held |= held
+        self._equal &= equal
+
+    def _is_at(self, value: Expr, place: nodes.Path) -> bool:
+        """True if a value is the very object that a place of the state holds."""
+        found = self._place(value) if self._is_original(value) else None
+        if found is None or found.owner != place.var:
+            return False
+
+        return [*map(self._resolved, found.keys or ())] == [*map(self._resolved, _keys(place))]
+
+    def _resolved(self, key: object) -> object:
+        """A key as it was first written, before it went into a local or an address."""
+        match key:
+            case nodes.Local(_, name):
+                return dict(self._equal).get(name, key)
+            case Apply(_, Op.NARROW, (inner,)):
+                return self._resolved(_key(inner))
+            case Apply(_, Op.FIELD, (inner,), name):
+                whole = self._resolved(_key(inner))
+                if isinstance(whole, Apply) and whole.op is Op.RECORD:
+                    fields = dict(
+                        zip(dict(getattr(whole.type, "fields", ())), whole.args, strict=False)
+                    )
+                    return self._resolved(_key(fields[name])) if name in fields else key
+            case nodes.Do(_, body, result) if locals_bound(body).isdisjoint(locals_read(result)):
+                return self._resolved(_key(result))
+        return key
+
+    def _is_swap(self, first: Assign, second: nodes.Stmt) -> bool:
+        """True if two stores exchange two places of a variable, which may well be the same."""
+        if not (isinstance(second, Assign) and isinstance(bare(second.value), nodes.Local)):
+            return False
+        one, other = first.place, second.place
+        alike = one.var == other.var and len(one.steps) == len(other.steps)
+        fixed = one.var not in state_read(_keys(one) + _keys(other))
+        exchanged = self._is_at(first.value, other) and self._is_at(second.value, one)
+        return alike and fixed and exchanged
+
+    def _is_original(self, value: Expr) -> bool:
+        """False for a copy, which has the IR of its original."""
+        return all(aliases.mark_of(self._unit, one) is None for one in (value, bare(value)))
 
     def _rewrite(self, change: Callable[[_Source], _Source]) -> None:
         self.held = {(holder, change(one)) for holder, one in self.held}
@@ -136,6 +239,10 @@ class _MoveAnalysis:
 
     def _forget_keys(self, name: str, read: Callable[[object], frozenset[str]]) -> None:
         self._rewrite(lambda one: _Source(one.owner) if name in read(_flat(one.keys)) else one)
+        self._forget_values(name, read)
+
+    def _forget_values(self, name: str, read: Callable[[object], frozenset[str]]) -> None:
+        self._equal = {one for one in self._equal if name not in {one[0], *read((one[1],))}}
 
     def _set(self, name: str, sources: Sources) -> None:
         self.held = {one for one in self.held if one[0] != name} | {(name, s) for s in sources}
@@ -143,11 +250,12 @@ class _MoveAnalysis:
 
     def _bind(self, name: str, value: Expr, number: int) -> None:
         removed = name in self._unit[AliasTable].removed
-        exact = bool(self._place(value)) and aliases.mark_of(self._unit, bare(value)) is None
-        exact = exact and aliases.mark_of(self._unit, value) is None and not removed
+        exact = bool(self._place(value)) and self._is_original(value) and not removed
         own = {self._new_owner(number)} if aliases.holds_live(value.type) and not exact else set()
         sources = (one._replace(removed=removed, exact=exact) for one in self._sources(value))
         self._set(name, frozenset([*own, *sources]))
+        if not (aliases.holds_live(value.type) or name in locals_read(value)):
+            self._equal.add((name, self._resolved(_key(value))))
 
     def _store(self, stmt: Assign | Mutate) -> None:
         freed = self._new_owner(id(stmt))
@@ -158,8 +266,7 @@ class _MoveAnalysis:
         }
         self.shared |= rivals and {*rivals, stmt.span}
         self.held |= {(stmt.span, one) for one in sources}
-        place = stmt.place
-        keys = tuple(_key(s.key if isinstance(s, nodes.Key) else s.index) for s in place.steps)
+        place, keys = stmt.place, _keys(stmt.place)
 
         def after(one: _Source) -> _Source:
             if one.owner != place.var or one.keys is None or _are_apart(one.keys, keys):
@@ -171,7 +278,9 @@ class _MoveAnalysis:
             else:
                 end = _EMPTIED.get(stmt.change)
                 gone = end is not None and one.keys[: len(keys) + 1] == keys + end
-            return _Source(freed.owner, one.keys) if gone or one.removed else _Source(one.owner)
+            # An address is a name of its object that this walk does not follow.
+            gone = (gone or one.removed) and not self._unit.routes
+            return _Source(freed.owner, one.keys) if gone else _Source(one.owner)
 
         self._rewrite(after)
         self._forget_keys(place.var, state_read)
@@ -233,6 +342,8 @@ class _MoveAnalysis:
                 return self._elements(whole, _Slice(None, _key(stop)))
             case Apply(_, Op.DROP, (whole, start)):
                 return self._elements(whole, _Slice(_key(start), None))
+            case Apply(types.SetType(element), Op.UNION, args) if not aliases.holds_live(element):
+                return _NONE.union(*map(self._sources, args))  # `add` to a local keeps its object.
             case Apply(_, Op.CONCAT, args):
                 return _together(map(self._elements, args))
         return _UNKNOWN.union(*map(self._sources, children(expr)))

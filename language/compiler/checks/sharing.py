@@ -339,11 +339,26 @@ def converted(body: Builder, old: Expr, new: Expr, kind: Type, node: ast.expr) -
     return aliases.marked(body, new, node, aliases.facts_of(body.unit, old))
 
 
+def _is_all_new(unit: CompileUnit, node: ast.expr) -> bool:
+    """True if no mutable object in the value of an expression has a name."""
+    value = unit.translated.get(node)
+    return value is not None and not aliases.roots_in(aliases.facts_of(unit, value))
+
+
 def stays(body: Builder, where: Path, value: Expr, node: ast.expr) -> bool:
-    """True if a store puts an object back in its place, or keeps some of the elements there."""
+    """True if a store puts an object back in its place, or keeps elements and adds new ones."""
     if not forms_in(where.type, declared=True):
         return False
     match parents_in(body.node).get(node), node:
+        case ast.Assign(
+            [
+                ast.Attribute(ast.Name())
+                | ast.Subscript(ast.Attribute(ast.Name()), ast.Name()) as target
+            ]
+        ), (
+            ast.BinOp(source, ast.BitOr(), added) | ast.Dict([None, ast.expr()], [source, added])
+        ) if isinstance(where.type, DictType) and ast.unparse(source) == ast.unparse(target):
+            return _is_all_new(body.unit, added)
         case ast.Assign([target]), (
             ast.Subscript(source, ast.Slice()) | ast.Call(ast.Name("sorted"), [source])
         ):

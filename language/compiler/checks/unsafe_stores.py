@@ -73,7 +73,7 @@ def find_sharing(body: Builder, translated: object) -> None:
     doubling = unit[CopyingAssignments].doubling
     sites = [one for token, one in doubling if len(places.get(token, ())) > 1]
     sites = [one for one in sites if class_uses.keeps_objects(body, one.variable)]
-    if sites and not unit.routes:
+    if sites:
         statements = _statements(translated)
         staying = moves.not_moving(unit, statements)
 

@@ -47,6 +47,11 @@ def kept(self):
     job = Job()
     self.q.append(job)
     return job"""
+VOTES = (
+    "d: dict[int, set[Node]] = {}\ns: set[Node] = set()\nt: int = 0\nstep change(): self.s.clear()"
+)
+GOT = "got = self.d.get({}, set()); got.add(n); {}; self.d[{}] = got"
+EACH = "\n    for {}: self.r.append({})\n    {}"
 SETS = "a: set[Node] = set()\nf: frozenset[Node] = frozenset()\nstep change(): self.a.clear()"
 SHARES = "a: list[int] = []\nb: list[int] = []\nstep share(): self.b = self.a"
 
@@ -86,6 +91,20 @@ UNSAFE_SPECS = [
     *steps(SETS, "self.a = self.f", "self.f = {n}"),
     *steps("a: list[int] = []\nb: list[int] = a", "self.a.append(1)"),
     *steps("a: dict[Node, list[Job]] = each([Job()] * 2)", "self.a[n][0].tries = 1"),
+    *steps(VOTES, GOT.format("self.t", "self.t += 1", "self.t"), GOT.format(0, "pass", 1)),
+    *steps(VOTES, GOT.format("len(self.d)", "pass", "len(self.d)")),
+    *steps(VOTES, "k = 0; " + GOT.format("k + 1", "require((k := 1) > 0)", "k + 1")),
+    *steps(VOTES, "got = self.d.get(0, self.s); self.d[0] = got", "self.d = self.d | {0: self.s}"),
+    *steps(VOTES, "x = set(); self.d = self.d | {0: x, 1: x}", "self.d = {**self.d, 0: self.d[1]}"),
+    *steps(KEYED, "x = self.a; self.a = self.a | {n: []}; self.b = x"),
+    *steps(JOBS + HELPERS + "\nd: dict[int, Job] = {}", "self.d = {**self.d, 0: self.kept()}"),
+    *steps(KEYED, "self.c[0], self.c[1], self.c[-2] = self.c[1], self.c[-2], self.c[0]"),
+    *steps(KEYED, "self.a[n] = self.a[m]; self.a[m] = self.a[n]"),
+    *steps(JOBS, EACH.format("j in self.q", "j", "self.q.pop()")),
+    *steps(JOBS, EACH.format("i in range(2)", "self.q[0]", "self.q.clear()")),
+    *steps(JOBS, EACH.format("i in range(-1, 1)", "self.q[i]", "self.q.clear()")),
+    *steps(JOBS, EACH.format("i in [0, 0]", "self.q[i]", "self.q.clear()")),
+    *steps(JOBS, EACH.format("i in range(2)", "self.q[i // 2]", "self.q.clear()")),
     "a: list[int] = ()",
     "a: dict[Node, set[int]] = each(frozenset())",
 ]
@@ -113,6 +132,12 @@ HARMLESS_SPECS = [
     *steps(JOBS, "self.q = [x for i, x in enumerate(self.q) if i != 1]"),
     *steps(LISTS + "\nm: Box = Box()", "x = self.m; self.a = x.items; x.items = []"),
     *steps("UNREAD = [1]\na: list[int] = UNREAD", "self.a.append(1)"),
+    *steps(VOTES, *(GOT.format(key, "pass", key) for key in ("self.t", "self.t + 1"))),
+    *steps(VOTES, "self.d = self.d | {self.t: set()}", "self.d = {**self.d, self.t: {n}}"),
+    *steps(KEYED, "self.a[n], self.a[m] = self.a[m], self.a[n]"),
+    *steps(KEYED, "x = self.c[0]; self.c[0] = self.c[-1]; self.c[-1] = x"),
+    *steps(JOBS, EACH.format("j in self.q", "j", "self.q.clear()")),
+    *steps(JOBS, "i = choose(range(len(self.q))); self.r.append(self.q.pop(i))"),
     SETS + "\nstep go(members: Set[Node]): self.a = members",
     *steps(SETS, "self.a = set()", "self.a = self.nodes", "self.f |= {n}", "self.a |= self.f"),
     *steps("a: dict[Node, list[Job]] = each([])", "self.a[n] = list(self.a[m]) + [Job()]"),
@@ -168,14 +193,18 @@ STATEMENTS = [
     *("self.c = [{P}, {Q}]", "self.box = Box({Q})", "self.c.clear()", "del self.c[0]"),
     *("{P} = self.a.pop(m)", "self.c.pop(0)", "self.c.insert(0, {Q})", "y = self.box"),
     *("self.c = self.c[:-1]", "self.box.items = {Q}", "{P} = self.box.items"),
+    *("x = {P}; {P} = {Q}; {Q} = x", "{P}, {Q}, self.a[m] = {Q}, self.a[m], {P}", "{P} = x"),
+    *("x = self.a.get(n, []); x.append(1); self.a[n] = x", "x = self.a.get(n, {Q}); {P} = x"),
+    *("self.a = self.a | {{n: []}}", "self.a = {{**self.a, m: {Q}}}", "self.a.clear()"),
 ]
+LOOPS = "for n in sorted(self.nodes): ", "for x in self.c: "
 
 
 def random_step(seed):
     chance, lines = random.Random(seed), []
     for _ in range(chance.randint(1, 3)):
         first, second = chance.sample(PLACES, 2)
-        head = chance.choice(["", "", "", "", "if n == m: ", "for n in sorted(self.nodes): "])
+        head = chance.choice(["", "", "", "", "", "if n == m: ", *LOOPS])
         lines.append(f"    {head}{chance.choice(STATEMENTS).format(P=first, Q=second)}")
     return HEAD + "\n".join(lines)
 
