@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from ..language.base.diagnostics import SpecErrors
+from ..support.errors import UsageError
 
 
 class SpecProblem(Exception):
@@ -11,6 +12,10 @@ class SpecProblem(Exception):
 
 class AsymmetricSpec(SpecProblem, SpecErrors):
     """Symmetry was asked for, and the spec depends on the order of interchangeable nodes."""
+
+
+class CheckpointOfOtherCode(UsageError):
+    """A checkpoint belongs to the same spec and options, but to other compiled code."""
 
 
 class InternalDisagreement(RuntimeError):

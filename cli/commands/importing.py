@@ -6,6 +6,7 @@ import re
 import shlex
 import sys
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 from typing import Annotated
 
@@ -25,7 +26,7 @@ from ..catalog.settings import CheckSettings, instance_options, stored
 from ..running.instances import build
 from ..running.results import sign
 from ..running.saving import SUFFIX
-from ..running.second_opinion import require_same
+from ..running.second_opinion import doubts_along, require_same
 from ..terminal import options
 from ..terminal.outputs import DEFAULT_TRACE_DIR, OutputTarget, require_writable
 from ..terminal.screen import present, to_copy
@@ -61,13 +62,13 @@ def import_trace(
         raise UsageError(f"{path} would be overwritten: name another file with --out")
     foreign = read_foreign(path)
     instance = build(model, settings.parameters, settings.flaws)
-    doubts = require_same(model, instance)
     parameters = stored(instance.parameters)
     meta = TraceMeta(model.name, note=f"written by {foreign.tool}", processes=instance.processes)
-    trace = with_capacity(instance, lambda: match_trace(foreign, instance, meta))
+    matched = cache(lambda: with_capacity(instance, lambda: match_trace(foreign, instance, meta)))
+    doubts = require_same(model, instance, lambda: not doubts_along(model, instance, matched()))
     words = ["quorate", "import", str(path), "--model", model.name]
     command = shlex.join([*words, *instance_options(settings, parameters)])
-    trace = sign(trace, model, settings, parameters, command)
+    trace = sign(matched(), model, settings, parameters, command)
     covered = f"{counted(len(trace.labels), 'step')} of {model.name}"
     reason = covered + f"; {trace.claim}" * bool(trace.claim)
     result = CommandResult(Status.HOLDS, str(target), reason, trace, covered, doubts)

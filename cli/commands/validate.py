@@ -139,14 +139,22 @@ def validate_log(
         objects, wanted = validation.survey(lines, name, log_map, settings.given.parameters)
         wanted = {n: v for n, v in wanted.items() if model is named or n in model.parameters}
         instance = build(model, usual | wanted, settings.flaws, followed=True)
-        doubts = require_same(model, instance)
         begin = time.perf_counter()
         events = validation.read_events(objects, name, instance, log_map)
         if not events:
             raise UsageError(f"{log}: no line is an event of {model.name}")
-        found = validation.validate(
-            instance, events, log_map, order=options.order, limits=options.limits
-        )
+
+        def judged(one: Instance) -> validation.Validation:
+            limits = options.limits
+            return validation.validate(one, events, log_map, order=options.order, limits=limits)
+
+        def needs_no_unsafe_store() -> bool:
+            return judged(instance.watched()).verdict is validation.Verdict.VALID
+
+        reading = time.perf_counter() - begin
+        doubts = require_same(model, instance, needs_no_unsafe_store)
+        begin = time.perf_counter() - reading
+        found = judged(instance)
     seconds = time.perf_counter() - begin
     omissions = (
         *located(model, found.omissions),

@@ -10,7 +10,7 @@ from functools import partial
 
 import typer
 
-from ...checkers.errors import InternalDisagreement
+from ...checkers.errors import CheckpointOfOtherCode, InternalDisagreement
 from ...checkers.result import PYTHON, CheckResult, PropertyVerdict, SecondOpinion, Verdict
 from ...checkers.specs.second_opinion.aliasing import may_differ, proof_and_store, store_that_ran
 from ...checkers.specs.second_opinion.background import BackgroundCrossCheck
@@ -68,7 +68,7 @@ def decided(
         return instance, answer(PYTHON, model, instance, settings, limits, quiet=quiet)
     if limits.against is not None:  # The verdict is about code.
         return instance, answer(engine, model, instance, settings, limits, quiet=quiet)
-    result, store, allowed = None, "", budget(limits.confirm)
+    result, store, is_watched, allowed = None, "", False, budget(limits.confirm)
 
     def run(one: Instance, within: CheckLimits = limits) -> CheckResult:
         within = replace(within, shortest_runs=allowed if allowed < math.inf else 0)
@@ -76,8 +76,7 @@ def decided(
 
     with BackgroundCrossCheck(instance, python, settings.properties, allowed) as asking:
         try:
-            watching = proof_and_store if engine == PROVE else _watching
-            result, store = watching(instance, run) if allowed else (run(instance), "")
+            result, store, is_watched = _searched(engine, instance, run, allowed)
         except SpecErrors as errors:  # Some limits show only in native code.
             if engine != EXPLORE or errors.diagnostics[0].code is not Code.SIZE:
                 raise
@@ -97,7 +96,7 @@ def decided(
         result, store = run(instance, in_memory), ""
     if store:
         result, opinion = None, replace(opinion, store=store, obstacle="", unconfirmed=())
-    elif allowed and result is not None and (engine != PROVE or result.verdict is Verdict.HOLDS):
+    elif is_watched and result is not None and (engine != PROVE or result.verdict is Verdict.HOLDS):
         opinion = replace(opinion, unconfirmed=())
     if result is not None and not opinion.difference:
         result = replace(result, second_opinion=opinion, shortest_runs=())
@@ -136,17 +135,37 @@ def _watching(instance: Instance, run: _Run) -> tuple[CheckResult, str]:
     return result, store_that_ran(watched, result)
 
 
-def _compared(instance: Instance, python: Callable[[], Instance]) -> SecondOpinion:
-    """The second opinion outside a check. A short search tells if an unsafe store runs."""
+def _short_search(instance: Instance, seconds: float) -> tuple[CheckResult, str]:
+    """A search for an unsafe store that runs, for `_BEYOND` times some seconds."""
     from ...checkers.specs.explorer import explore
 
+    search = partial(explore, properties=(), workers=1, time_limit=_BEYOND * seconds)
+    return _watching(instance, search)
+
+
+def _searched(
+    engine: str, instance: Instance, run: _Run, seconds: float
+) -> tuple[CheckResult, str, bool]:
+    """An engine's result, an unsafe store that runs, and whether the whole search was watched."""
+    if not seconds:
+        return run(instance), "", False
+    try:
+        return *(proof_and_store if engine == PROVE else _watching)(instance, run), True
+    except CheckpointOfOtherCode:  # It may be that of a search without traps.
+        if not may_differ(instance):
+            raise
+    result = run(instance)
+    return result, "" if result.interrupted else _short_search(instance, seconds)[1], False
+
+
+def _compared(instance: Instance, python: Callable[[], Instance]) -> SecondOpinion:
+    """The second opinion outside a check. A short search tells if an unsafe store runs."""
     with BackgroundCrossCheck(instance, python, (), budget()) as asking:
         opinion = asking.opinion()
         if not (opinion.unconfirmed and budget()):
             return opinion
-        search = partial(explore, properties=(), workers=1, time_limit=_BEYOND * budget())
         try:
-            result, store = _watching(instance, search)
+            result, store = _short_search(instance, budget())
         except SpecErrors:  # Steps that a log names may have too many arguments to search.
             return opinion
         if result.ended().verdict is Verdict.HOLDS:
@@ -157,15 +176,26 @@ def _compared(instance: Instance, python: Callable[[], Instance]) -> SecondOpini
         return replace(opinion, store=store, difference=difference)
 
 
-def require_same(model: Model, instance: Instance) -> tuple[Omission, ...]:
-    """Raise UsageError if CPython differs from a compiled instance; return the doubts that stay."""
+def require_same(
+    model: Model, instance: Instance, is_unaffected: Callable[[], bool] = lambda: False
+) -> tuple[Omission, ...]:
+    """Raise UsageError if CPython differs from a compiled instance; return the doubts that stay.
+
+    An unsafe store that is seen to run counts as a difference, unless CPython has compared all
+    states, or the one run that the command is about `is_unaffected`.
+    """
     if not may_differ(instance):
         return ()
     python = partial(under_python, model, stored(instance.parameters), instance.flaws)
     opinion = _compared(instance, python)
+    needs = "this command needs the spec compiled, and compiled code"
     if opinion.difference:
-        needs = "this command needs the spec compiled, and compiled code differs from CPython"
-        raise UsageError(f"{needs}: {opinion.difference}")
+        raise UsageError(f"{needs} differs from CPython: {opinion.difference}")
+    if opinion.store:
+        if is_unaffected():
+            return ()
+        ways = "Or set QUORATE_CONFIRM: `all` compares every state, `none` vouches for the spec"
+        raise UsageError(f"{needs} may differ from CPython: {opinion.store}. {ways}")
     return located(model, opinion.doubts())
 
 

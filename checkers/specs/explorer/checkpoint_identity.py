@@ -14,6 +14,7 @@ from ....language.ir.capacity import FactKey, Key, StringFact, UnionPayloads
 from ....language.ir.text.printer import print_ir
 from ....support.errors import UsageError
 from ....traces.trace import stored
+from ...errors import CheckpointOfOtherCode
 from .compiled import CompiledCheck, names_of, restricted_to
 from .store.checkpoint import Checkpoint
 
@@ -80,6 +81,7 @@ def _require_same(
             told = f"{saved[name]}, not of {value}"
         elif name in ("source", "text", "doubts", "rooms"):
             told = f"another version of {saved['spec']}: its code has changed"
+            raise CheckpointOfOtherCode(f"{checkpoint.folder} holds a checkpoint of {told}")
         raise UsageError(f"{checkpoint.folder} holds a checkpoint of {told}")
 
 

@@ -450,6 +450,20 @@ def test_a_search_that_is_resumed_still_watches_its_stores(check):
     assert check(body, *BRIEFLY, "--resume", "saved").status == 1
 
 
+@pytest.mark.parametrize(("stored", "status"), [("self.a", 1), ("self.a; require(self.b)", 0)])
+def test_a_search_that_was_saved_without_traps_is_resumed_with_a_doubt(
+    check, monkeypatch, stored, status
+):
+    """`--confirm none` saves what releases without traps did."""
+    body, saving = LATE.format(stored), ("--max-depth", 3, "--checkpoint", "saved")
+    assert check(body, "--confirm", "none", *saving).status == 3
+    monkeypatch.setattr(comparison.CompilerCrossCheck, "searched", lambda *_: SecondOpinion())
+    ran = check(body, "--confirm", 60, "--resume", "saved")
+    assert (ran.status, "Python may share" in ran.out) == (status, status == 0)
+    changed = check(body.replace("= 6", "= 7"), *BRIEFLY, "--resume", "saved")
+    assert (changed.status, "its code has changed" in " ".join(changed.err.split())) == (2, True)
+
+
 @pytest.mark.parametrize("stored", ["list(self.a)", "self.a; require(self.b)"])
 def test_there_is_no_doubt_if_no_sharing_store_has_run(check, stored):
     ran = check(LATE.format(stored), *BRIEFLY, "--json", "-")
@@ -479,6 +493,30 @@ def test_other_commands_look_beyond_a_late_store(check, quorate, monkeypatch):
     monkeypatch.setattr(comparison.CompilerCrossCheck, "searched", lambda *_: SecondOpinion())
     ran = quorate("export", "jobs.py", "--to", "tla", "--out", "tla", "--set", "nodes=2")
     assert (ran.status, "leaves one object in a and b" in ran.err) == (2, True)
+
+
+@pytest.fixture
+def unseen_difference(check, monkeypatch):
+    """A spec whose unsafe store runs, while CPython's searches end before its effect."""
+    check(LATE.format("self.a"), "--confirm", "none")
+    for search in ("searched", "continued"):
+        monkeypatch.setattr(comparison.CompilerCrossCheck, search, lambda *_: SecondOpinion())
+
+
+@pytest.mark.usefixtures("unseen_difference")
+@pytest.mark.parametrize("words", [("export", "--to", "tla"), ("review",), ("infer",)], ids=str)
+def test_other_commands_refuse_a_store_that_is_seen_to_run(quorate, words):
+    ran = quorate(*words, "jobs.py", "--set", "nodes=2")
+    assert (ran.status, "`list(self.a)`" in " ".join(ran.err.split())) == (2, True)
+
+
+@pytest.mark.usefixtures("unseen_difference")
+@pytest.mark.parametrize(("more", "status"), [((), 0), (("snap", "put"), 2)])
+def test_a_log_is_refused_only_if_it_needs_the_store(quorate, more, status):
+    events = *["wait"] * 6, *more
+    write(Path(), "log.ndjson", "".join(f'{{"event": "{one}"}}\n' for one in events))
+    ran = quorate("validate", "log.ndjson", "--model", "jobs.py", "--set", "nodes=2")
+    assert (ran.status, "Python may share" in ran.out) == (status, False)
 
 
 def test_a_log_is_validated_on_a_spec_whose_stores_cannot_be_searched_for(check, quorate):
