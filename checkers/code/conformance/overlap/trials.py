@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 import errno
 from abc import ABC, abstractmethod
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, partial
 
 from .....harness.adapter import AnyAdapter, NondeterministicStep, StepRefused
 from .....harness.event_loop.frames import innermost_line
@@ -66,7 +66,7 @@ class FaultTrial(ABC):
         self._judge = AtomicityJudge(self.subjects.instance, self._step.label, self.case.messages)
         self._struck = self.driver.loop.create_future()
         self._is_after = self._is_answered = False
-        self._text = ""
+        self._order, self._text = (*self.case.steps, *self.case.recovery), ""
 
     @cached_property
     def _lone(self) -> LoneStep:
@@ -89,12 +89,8 @@ class FaultTrial(ABC):
         await self._until_struck()
         await self._follow()
         scheduler.fault_free = True
-        try:
-            await self.driver.shown()
-        except Exception as error:  # noqa: BLE001 - whatever the adapter raises
-            return self._diverge(f"and then the adapter can show no state: {error_line(error)}")
-        agrees, shown = await until(self.driver, lambda shown: not self._differences(shown))
-        return await self._go_on(shown) if agrees else self._reject(shown)
+        if (shown := await self._agreeing(self._differences, self._complaint())) is not None:
+            await self._go_on(shown)
 
     @property
     def is_judged(self) -> bool:
@@ -171,12 +167,33 @@ class FaultTrial(ABC):
                     raise
                 raise NondeterministicStep(f"{step.label.action}: {error_line(error)}") from None
 
-    def _reject(self, shown: Named) -> None:
-        found = self._differences(shown)
-        self._diverge(f"{self._complaint()} ({fields_of(found)})", found, self._half(shown))
+    async def _survive_a_crash(self, shown: Named) -> None:
+        """Crash and restart the node. What the step has left in durable variables must stay."""
+        await self._take(self._then)
+        recoveries = *self._then, *self._lane(*self.case.then)
+        durable = self._step.changes.difference(*(one.changes for one in recoveries))
+        kept = {name: shown[name] for name in sorted(durable) if name in shown}
+        complaint = f"and then {step_text(self.case.then[0])} changes the state"
+        await self._agreeing(partial(state_differences, kept), complaint)
+
+    async def _agreeing(
+        self, differences: Callable[[Named], Differences], complaint: str
+    ) -> Named | None:
+        """The state, once it has no differences. If they stay, end the run and return None."""
+        try:
+            await self.driver.shown()
+        except Exception as error:  # noqa: BLE001 - whatever the adapter raises
+            self._diverge(f"and then the adapter can show no state: {error_line(error)}")
+            return None
+        agrees, shown = await until(self.driver, lambda shown: not differences(shown))
+        if agrees:
+            return shown
+        found = differences(shown)
+        self._diverge(f"{complaint} ({fields_of(found)})", found, self._half(shown))
+        return None
 
     def _diverge(self, text: str, found: Differences = (), half: State | None = None) -> None:
-        order = ClosestOrder((*self.case.steps, *self.case.recovery), found, half)
+        order = ClosestOrder(self._order, found, half)
         ending = AbortReason(AbortKind.RAISED, f"{self._text}, {text}", "not atomic", data=order)
         self.driver.loop.scheduler.end(ending)
 
@@ -204,7 +221,11 @@ class FaultTrial(ABC):
 
 
 class CrashInStep(FaultTrial):
-    """After the recovery, the step has happened wholly or not at all."""
+    """After the recovery, the step has happened wholly or not at all.
+
+    That must also be true of what the adapter hides. So the step is taken again, as by a client
+    that has had no answer, and the node crashes once more.
+    """
 
     def _strike(self) -> None:
         self._note_fault()
@@ -215,6 +236,32 @@ class CrashInStep(FaultTrial):
 
     def _differences(self, shown: Named) -> Differences:
         return self._from_whole_or_nothing(shown)
+
+    async def _go_on(self, shown: Named) -> None:
+        label, ways = self._step.label, (self.case.then, self._order)
+        possible = (one for one in ways if self._ends(*one, label) and not self._is_after)
+        way = next((one for one in possible if not self._from_way(one, shown)), None)
+        if way is None:
+            return
+        self._order, self._text = (*way, label), f"{self._text}, the step is taken again"
+        self._is_answered = True
+        try:
+            await self.driver.step(*self._lane(*self._order)[-1])
+        except StepBlocked as blocked:
+            self._diverge(f"and it is blocked: {blocked}")
+        except Exception as error:  # The adapter may not expect the step twice.
+            if raised_by_code(error, self.subjects.adapter) and not isinstance(error, StepRefused):
+                raise
+        else:
+            differences = partial(self._from_way, self._order)
+            if now := await self._agreeing(differences, "and the state is not the spec's"):
+                await self._survive_a_crash(now)
+
+    def _from_way(self, way: Sequence[Label], shown: Named) -> Differences:
+        """The differences from the end of some steps, but for the adapter's own counts."""
+        free = self.probe.given | self.probe.answers
+        ends = ({n: value for n, value in one.items() if n not in free} for one in self._ends(*way))
+        return min((state_differences(one, shown) for one in ends), key=len)
 
     def _half(self, shown: Named) -> State | None:
         if self._is_after or self._is_answered or not self.subjects.instance.compiled:
@@ -359,17 +406,6 @@ class Cancellation(FaultTrial):
             await self._survive_a_crash(shown)
         elif self._then:
             await self._take_another(self._then[0])
-
-    async def _survive_a_crash(self, shown: Named) -> None:
-        await self._take(self._then)
-        recoveries = *self._then, *self._lane(*self.case.then)
-        durable = self._step.changes.difference(*(one.changes for one in recoveries))
-        kept = {name: shown[name] for name in sorted(durable) if name in shown}
-        agrees, shown = await until(self.driver, lambda shown: not state_differences(kept, shown))
-        if not agrees:
-            found = state_differences(kept, shown)
-            crash = step_text(self.case.then[0])
-            self._diverge(f"and then {crash} changes {fields_of(found)}", found)
 
     async def _take_another(self, step: OverlappingStep) -> None:
         try:

@@ -92,6 +92,7 @@ def test_right_code_has_no_race(tested, server):
         ("NeverWrites", "SlowToWrite", "comes after note("),
         ("WritesBehind", "SlowToWrite", "comes after the answer to pay(server1)"),
         ("RewritesAtStart", "SlowToWrite", "the next restart finds something lost (noted"),
+        ("MarksFirst", "SlowToWrite", "taken again, and the state is not the spec's"),
         ("RecoveryRaises", "SlowToWrite", "raised AssertionError: damaged"),
     ],
 )

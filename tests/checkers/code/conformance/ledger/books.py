@@ -195,6 +195,15 @@ class RewritesAtStart(Right):
         await self.disk.write(**self.book)
 
 
+class MarksFirst(Right):
+    """Its mark against duplicates is on the disk before the payment, and the adapter hides it."""
+
+    async def pay(self):
+        if getattr(self.disk, "mark", None) != (number := self.book["credit"] + 1):
+            self.disk.mark = number
+            await super().pay()
+
+
 class MemoryFirst(Right):
     async def save(self, **changes):
         self.book.update(changes)
