@@ -15,11 +15,12 @@ from .....harness.event_loop.frames import innermost_line
 from .....harness.event_loop.schedule import CANCEL, ScheduleDecision
 from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import SessionDriver, StepBlocked
+from .....harness.lockstep.coverage import hidden_parts
 from .....harness.lockstep.session_run import BY_ENVIRONMENT
 from .....harness.user_errors import error_line, raised_by_code
 from .....language.instance import Instance
 from .....language.ir.nodes import Kind
-from .....language.values.core import State
+from .....language.values.core import State, Value
 from .....language.values.labels import Label
 from .....traces.differences import FieldDiff, state_differences
 from .....traces.formatting import step_text
@@ -243,6 +244,7 @@ class CrashInStep(FaultTrial):
         way = next((one for one in possible if not self._from_way(one, shown)), None)
         if way is None:
             return
+        is_known = self._is_predictable(way, shown)
         self._order, self._text = (*way, label), f"{self._text}, the step is taken again"
         self._is_answered = True
         try:
@@ -253,9 +255,27 @@ class CrashInStep(FaultTrial):
             if raised_by_code(error, self.subjects.adapter) and not isinstance(error, StepRefused):
                 raise
         else:
-            differences = partial(self._from_way, self._order)
-            if now := await self._agreeing(differences, "and the state is not the spec's"):
+            differences = partial(self._from_way, self._order) if is_known else lambda _: ()
+            now = await self._agreeing(differences, "and the state is not the spec's")
+            if now is not None and way == self.case.then:  # The step has happened just once.
                 await self._survive_a_crash(now)
+
+    def _is_predictable(self, way: Sequence[Label], shown: Named) -> bool:
+        """True unless a retry depends on a variable that the crash may have left ahead or behind.
+
+        Such are the adapter's own counts, and what it hides: the next value to write, for instance.
+        """
+        hidden = {name for name in self._step.changes if _hides(shown, name)}
+        unsure = hidden | self.probe.given | self.probe.answers
+        if not unsure or not self.subjects.instance.compiled:
+            return not unsure
+
+        def retried(other: Named) -> list[list[Value]]:
+            start = tuple(other[n] if n in unsure else x for n, x in self._ends(*way)[0].items())
+            ends = self._paths.ends(start, [self._step.label])
+            return [[value for name, value in one.items() if name not in unsure] for one in ends]
+
+        return retried(self._step.before) == retried(self._step.after)
 
     def _from_way(self, way: Sequence[Label], shown: Named) -> Differences:
         """The differences from the end of some steps, but for the adapter's own counts."""
@@ -414,6 +434,10 @@ class Cancellation(FaultTrial):
             self._diverge(f"and then {step_text(step.label)} is blocked: {blocked}")
         except StepRefused:
             pass
+
+
+def _hides(shown: Named, name: str) -> bool:
+    return shown.get(name, IGNORE) is IGNORE or any(hidden_parts(shown[name], name))
 
 
 def _is_held(error: Exception) -> bool:
