@@ -137,12 +137,13 @@ def assign(body: Builder, where: nodes.Path, value: nodes.Expr, node: ast.expr) 
     aliases.note_stored(body.unit, value)
     stored = body.coerce(value, where.type, node, place_name(where))
     stays = sharing.stays(body, where, value, node)
+    doubled = len(body.unit[sharing.CopyingAssignments].doubling)
     at = changed(body, where, node, in_place=bool(where.steps))
     if not stays:
         sharing.note_store(body, at, where.type, value, node)
     else:
         class_uses.note_classes(body, at, where.type, value, node)
-    return nodes.Assign(where, stored, body.span(node))
+    return nodes.Assign(where, stored, sharing.span_of_store(body, value, node, doubled))
 
 
 def changed(body: Builder, where: nodes.Path, node: ast.AST, *, in_place: bool) -> Position:
@@ -176,9 +177,12 @@ def mutate(body: Builder, where: nodes.Path, method: str, node: ast.expr) -> nod
     kind = _argument_type(change, where.type)
     if len(given) != (kind is not None):
         body.fail(Code.CALL, f"{method}() takes {int(kind is not None)} argument(s)", node)
+    doubled = len(body.unit[sharing.CopyingAssignments].doubling)
     args = [] if kind is None else [_changed_by(body, given[0], kind, where)]
     changed(body, where, node, in_place=True)
-    return nodes.Mutate(change, where, tuple(args), body.span(node))
+    appends = change is nodes.Change.APPEND
+    span = sharing.span_of_store(body, args[0], node, doubled) if appends else body.span(node)
+    return nodes.Mutate(change, where, tuple(args), span)
 
 
 def _calls(node: ast.Call, method: str) -> bool:

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from typing import NamedTuple
 
 from ...base.diagnostics import Code
@@ -90,6 +91,8 @@ class CopyingAssignments:
         self.conversions: set[tuple[Forms, Forms]] = set()
         # The stores that gave the objects of a token a further place.
         self.doubling: list[tuple[CopiedObjects, StoreSite]] = []
+        # The spans, each an object of its own, of the stores of locals that gave none.
+        self.single: list[SourceSpan] = []
         # The types of the objects in the state that are changed in place.
         self.changed: list[Type] = []
 
@@ -399,6 +402,21 @@ def note_store(body: Builder, at: Position, kind: Type, value: Expr, node: ast.A
         store.objects(at[:-1], _inner(kind, declared=True), gains)
     else:
         store.value(at[:-1] if in_place else at, kind, value)
+
+
+def span_of_store(body: Builder, value: Expr, node: ast.AST, doubled: int) -> SourceSpan:
+    """The span for a store that was noted when `doubling` had some length.
+
+    After `xs.remove(x)` a store of `x` is translated twice, and shares only in the arm in which an
+    equal element was removed in its place. The span tells the other arm apart.
+    """
+    stores = body.unit[CopyingAssignments]
+    if len(stores.doubling) > doubled or not (
+        isinstance(bare(value), Local) and forms_in(value.type)
+    ):
+        return body.span(node)
+    stores.single.append(replace(body.span(node)))
+    return stores.single[-1]
 
 
 def _is_read(node: ast.expr) -> bool:

@@ -39,6 +39,7 @@ _CONTENTS = {types.NodeType: "nodes", types.EnumType: "names", types.RecordType:
 _CONTENTS |= {types.UnionType: "records", types.IntType: "ints", types.BoolType: "ints"}
 _NAMES = {"list": "list", "deque": "list", "set": "set", "dict": "dict"}  # of an `_ObjectType`
 _MUTABLE = *_NAMES, "mutable"
+_Stores = dict[UnsafeStore, list[SourceSpan]]  # with the spans of statements that need no trap
 
 
 class _ObjectType(NamedTuple):
@@ -89,8 +90,16 @@ def _statements(step: Any) -> tuple[Stmt, ...]:
     return step.body if isinstance(step, Action) else step
 
 
-def _stores_at(body: Iterable[Stmt], variable: str, span: SourceSpan | None) -> list[Stmt]:
-    """The statements for a store at a place; if none is there, all that store into its variable."""
+def _stores_at(
+    body: tuple[Stmt, ...],
+    variable: str,
+    span: SourceSpan | None,
+    single: Iterable[SourceSpan] = (),
+) -> list[Stmt]:
+    """The statements for a store at a place; if none is there, all that store into its variable.
+
+    Those with one of the `single` spans are left out, unless a loop may run them again.
+    """
 
     def is_there(own: SourceSpan | None) -> bool:
         if own is None or span is None:
@@ -101,7 +110,10 @@ def _stores_at(body: Iterable[Stmt], variable: str, span: SourceSpan | None) -> 
 
     every = (one for one in statements_of(body) if isinstance(one, Assign | Mutate))
     stores: list[Stmt] = [one for one in every if one.place.var == variable]
-    return [one for one in stores if is_there(one.span)] or stores
+    there = [one for one in stores if is_there(one.span)]
+    loops = (one.body for one in statements_of(body) if isinstance(one, nodes.For))
+    spared = {*map(id, single)} - {id(one.span) for loop in loops for one in statements_of(loop)}
+    return [one for one in there if id(one.span) not in spared] or there or stores
 
 
 class UnsafeStoreReport:
@@ -111,11 +123,13 @@ class UnsafeStoreReport:
         self._shape = shape
         self._changed: list[tuple[types.Type, bool]] = []  # and whether it is that of a local
         self._stores: dict[int, tuple[object, list[sharing.StoreSite], list[UnsafeStore]]] = {}
+        self._single: list[SourceSpan] = []
 
     def note(self, body: Builder, result: object) -> None:
         """Take note of a translated unit."""
         unit, table = body.unit, body.unit[AliasTable]
         self._changed += [(kind, False) for kind in unit[CopyingAssignments].changed]
+        self._single += unit[CopyingAssignments].single
         if table.removed or unit.lost is not None:  # Or else no local has left the state.
             for at in {at for at, _ in table.changes if not in_variable(at)}:
                 self._changed += [(kind, True) for kind in sharing.kinds_along(body, at[:-1])]
@@ -127,16 +141,16 @@ class UnsafeStoreReport:
         inserting = ((one, False) for one in every if getattr(one, "family", "") == "defaultdict")
         changed = {one for pair in (*self._changed, *inserting) for one in self._types_of(*pair)}
 
-        def unsafe(step: object, first: Iterable[_Candidate] = ()) -> list[UnsafeStore]:
+        def unsafe(step: object, first: Iterable[_Candidate] = ()) -> _Stores:
             _, sites, recast = self._stores.get(id(step), (None, [], []))
             shared = (self._candidate(one, changed) for one in sites)
-            stores = dict.fromkeys(
-                store
+            stores = {
+                store: [] if objects is None else self._single
                 for store, objects in (*first, *shared, *map(_Candidate, recast))
                 if objects is None or any(one.meets(changed) for one in objects)
-            )
-            self._shape.unsafe.update(stores)
-            return list(stores)
+            }
+            self._shape.unsafe.update(dict.fromkeys(stores))
+            return stores
 
         starting = unsafe(spec.start, self._initial_values(spec))
         steps = [(one, unsafe(one)) for one in spec.actions]
@@ -232,7 +246,7 @@ def _objects_in(
         yield from _objects_in(one, seen, (*at, step))
 
 
-def _watched(action: Action, stores: list[UnsafeStore], kind: nodes.TrapKind) -> Action:
+def _watched(action: Action, stores: _Stores, kind: nodes.TrapKind) -> Action:
     """An action whose stores trap, also in its form before encoding, which symmetry reads."""
     forms = action, dicts.unencoded(action)
     made, plain = (replace(one, body=_all_trapping(one.body, stores, kind)) for one in forms)
@@ -241,18 +255,22 @@ def _watched(action: Action, stores: list[UnsafeStore], kind: nodes.TrapKind) ->
 
 
 def _all_trapping(
-    body: tuple[Stmt, ...], stores: list[UnsafeStore], kind: nodes.TrapKind
+    body: tuple[Stmt, ...], stores: _Stores, kind: nodes.TrapKind
 ) -> tuple[Stmt, ...]:
-    for number, store in enumerate(stores):
-        body = _trapping(body, store, kind, nodes.Local(types.BOOL, f"unsafe_store_{number}"))
+    for number, (store, single) in enumerate(stores.items()):
+        own = [] if store.initial else _stores_at(body, store.variable, store.span, single)
+        body = _trapping(body, store, own, kind, nodes.Local(types.BOOL, f"unsafe_store_{number}"))
     return body
 
 
 def _trapping(
-    body: tuple[Stmt, ...], store: UnsafeStore, kind: nodes.TrapKind, flag: nodes.Local
+    body: tuple[Stmt, ...],
+    store: UnsafeStore,
+    own: list[Stmt],
+    kind: nodes.TrapKind,
+    flag: nodes.Local,
 ) -> tuple[Stmt, ...]:
     """A step that traps if a store has run. It does so at its end: a false guard undoes a store."""
-    own = [] if store.initial else _stores_at(body, store.variable, store.span)
     if not (own or store.initial):
         return body  # These parameters rule it out.
     ran = Bind(flag.name, flag.type, construct.truth(True), store.span)

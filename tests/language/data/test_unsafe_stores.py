@@ -8,6 +8,7 @@ from quorate.language import instantiate
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.evaluation.traps import UNSAFE
 from quorate.language.ir.capacity import OutOfCapacity
+from quorate.language.retries import with_capacity
 from quorate.language.values.labels import Trap
 from quorate.tests.checkers.specs.cpython.specs import source
 from quorate.tests.depth import by_depth
@@ -176,6 +177,33 @@ def test_the_advised_copy_makes_a_store_harmless(declarations, target, value):
     assert unsafe(f"{declarations}{GO}{target} = {advised}") == []
 
 
+@pytest.mark.parametrize(
+    ("taken", "store", "traps"),
+    [
+        ("min(self.q, key=lambda one: one.tries)", "self.r.append(x)", [False]),
+        ("choose(self.q)", "self.r.append(x)", [False, False, True]),
+        ("choose(self.q)", "self.j = x", [False, False, True]),
+        ("choose(self.q)", "self.r.append(x); self.j = x", [True] * 3),
+        ("choose(self.q)", "\n    for _ in range(2): self.r.append(x)", [True] * 3),
+    ],
+)
+def test_a_removed_record_traps_only_if_an_equal_one_went_in_its_place(taken, store, traps):
+    jobs = JOBS.replace("q: list[Job] = []", "q: list[Job] = [Job(1), Job(0), Job(0)]")
+    body = f"{jobs}\nstep go():\n    x = {taken}; self.q.remove(x); {store}"
+    with loaded(source(body, BEFORE)) as spec:
+        instance = instantiate(spec, {"nodes": 2}).watched()
+        steps = with_capacity(instance, lambda: first_steps(instance))
+    found = [
+        UNSAFE in getattr(one.target, "message", "") for one in steps if one.label.action == "go"
+    ]
+    assert sorted(found) == traps
+
+
+def first_steps(instance):
+    evaluator = instance.evaluator()
+    return list(evaluator.successors(evaluator.initial_states()[0]))
+
+
 HEAD = """a: dict[Node, list[int]] = each([])
 b: list[int] = []
 c: list[list[int]] = [[], []]
@@ -196,6 +224,7 @@ STATEMENTS = [
     *("x = {P}; {P} = {Q}; {Q} = x", "{P}, {Q}, self.a[m] = {Q}, self.a[m], {P}", "{P} = x"),
     *("x = self.a.get(n, []); x.append(1); self.a[n] = x", "x = self.a.get(n, {Q}); {P} = x"),
     *("self.a = self.a | {{n: []}}", "self.a = {{**self.a, m: {Q}}}", "self.a.clear()"),
+    *("x = self.c[-1]; self.c.remove(x); {P} = x", "x = self.c[0]; self.c.remove(x); {P} = x"),
 ]
 LOOPS = "for n in sorted(self.nodes): ", "for x in self.c: "
 
