@@ -106,6 +106,8 @@ UNSAFE_SPECS = [
     *steps(JOBS, EACH.format("i in range(-1, 1)", "self.q[i]", "self.q.clear()")),
     *steps(JOBS, EACH.format("i in [0, 0]", "self.q[i]", "self.q.clear()")),
     *steps(JOBS, EACH.format("i in range(2)", "self.q[i // 2]", "self.q.clear()")),
+    *steps(JOBS, "self.q += list(self.q); self.q = copy.deepcopy(self.q)[1:]"),
+    *steps(JOBS, "self.q.append(self.q[0]); x = copy.deepcopy(self.q); self.q = []; self.r = x"),
     "a: list[int] = ()",
     "a: dict[Node, set[int]] = each(frozenset())",
 ]

@@ -7,10 +7,12 @@ import copy
 
 from ....declare.computed import parts_of
 from ....declare.records import spelling
+from ....ir.capacity import parts
 from ....ir.nodes import Apply, Expr, Op
 from ....ir.types import Type
 from ....ir.walk import inner_types
 from ...analysis import aliases
+from ...checks.sharing import may_be_twice
 from ...core import symbols
 from ...core.alias_facts import DEQUE, FROZEN, UNKNOWN
 from ...core.builder import Builder
@@ -31,7 +33,7 @@ def _copied(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
         return value
     if body.called(node) is copy.copy:
         return aliases.copy_of(body, value, node, kept)
-    # A deep copy keeps the sharing among its own parts. The state has none.
+    # A deep copy keeps the sharing among its own parts. The state has only what this step made.
     if (table := symbols.constant_named(body, source)) is not None and not _repeats_object(table):
         return aliases.marked(body, value, node, kept)
     return aliases.marked(body, value, node, kept | {UNKNOWN} if _may_repeat(body, value) else kept)
@@ -40,8 +42,11 @@ def _copied(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
 def _may_repeat(body: Builder, value: Expr) -> bool:
     """True if a value may hold a mutable object in two places."""
     unit, own = body.unit, aliases.itself(getattr(value, "name", ""))
-    if not aliases.roots_in(aliases.facts_of(unit, value) - own) or aliases.state_path(body, value):
+    if not aliases.roots_in(aliases.facts_of(unit, value) - own):
         return False
+    if aliases.state_path(body, value):
+        inside = (part for one in inner_types(without_none(value.type)) for part in parts(one))
+        return any(may_be_twice(unit, part) for part in inside)
     if isinstance(value, Apply) and value.op in _ARRANGING and aliases.mark_of(unit, value) is None:
         held = [one for one in value.args if aliases.roots_in(aliases.facts_of(unit, one))]
         return len(held) != 1 or _may_repeat(body, held[0])
