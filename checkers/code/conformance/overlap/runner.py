@@ -183,6 +183,7 @@ class CaseRunner(ABC):
             return None
         case, ending = self._case_of(found.failure.schedule), found.ending
         _raise_if_ours(ending)
+        ending = replace(ending, text=ending.text.replace(self.overlap.__qualname__, "the code"))
         nearest = ending.data or ClosestOrder((*case.steps, *case.then * bool(case.fault)))
         taken = self._paths.taken(case.states[-1], nearest.order)
         reason = self._reason(

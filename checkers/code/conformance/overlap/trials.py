@@ -158,13 +158,19 @@ class FaultTrial(ABC):
         self.driver.loop.scheduler.take(decision, self._text)
 
     async def _take(self, steps: Sequence[OverlappingStep]) -> None:
-        """Take the steps of a recovery. If the adapter cannot, the run says nothing."""
+        """Take the steps of a recovery. If the adapter cannot, the run says nothing.
+
+        No code runs in a real crash, so none is to blame if the adapter's way to stop it raises.
+        """
         await self.driver.loop.idle()
         for step in steps:
             try:
                 await self.driver.step(*step, expected=step.before)
             except Exception as error:
-                if raised_by_code(error, self.subjects.adapter) and not _is_held(error):
+                is_stop = step.label.kind is Kind.CRASH and len(self.case.then) > 1
+                if raised_by_code(error, self.subjects.adapter) and not (
+                    is_stop or _is_held(error)
+                ):
                     raise
                 raise NondeterministicStep(f"{step.label.action}: {error_line(error)}") from None
 

@@ -48,7 +48,10 @@ def test_right_code_survives_a_crash_at_each_await(tested, server, disk):
     assert (coverage.crashes >= 10, coverage.omissions) == (True, ())
 
 
-@pytest.mark.parametrize(("server", "disk"), [("Listens", "SlowToWrite"), ("Right", "WithAWorker")])
+@pytest.mark.parametrize(
+    ("server", "disk"),
+    [("Listens", "SlowToWrite"), ("StopsItsWorker", "SlowToWrite"), ("Right", "WithAWorker")],
+)
 def test_a_crash_leaves_listeners_closable_and_other_services_running(tested, server, disk):
     coverage, group = tested(server, disk)
     assert group is None, group.first.reason

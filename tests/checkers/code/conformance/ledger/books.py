@@ -114,6 +114,13 @@ class Listens(Right):
             self.listener.close()
 
 
+class StopsItsWorker(Worker):
+    """It cannot be stopped before it has started."""
+
+    def stop(self):
+        self.task.cancel()
+
+
 class Journal(Right):
     """It writes twice, and its recovery completes a payment."""
 
