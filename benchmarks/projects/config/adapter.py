@@ -2,7 +2,7 @@ import json
 
 import service
 import spec
-from quorate.harness import Control, StepRefused
+from quorate.harness import IGNORE, Control, StepRefused
 
 
 def shown(entry):
@@ -81,6 +81,11 @@ class Session:
         found = [service.Entry(*json.loads(text)) for name, text in self.disk.files.items() if name.startswith(prefix)]
         return sorted(found, key=lambda entry: entry.version)
 
+    def history(self, key):  # the store prunes old versions, and the spec keeps all
+        found = self.versions(key)
+        pruned = found[0].version - 1 if found else 0
+        return (IGNORE,) * pruned + tuple(int(entry.value) for entry in found)
+
     def current(self, key):  # of a node that is down, we show the disk
         if self.store:
             return self.store.get(str(key))
@@ -98,7 +103,7 @@ class Session:
             "crashes": self.crashes,
             "store_up": self.store is not None,
             "up": {node: self.watchers[name] is not None for name, node in self.nodes.items()},
-            "history": {key: tuple(int(entry.value) for entry in self.versions(key)) for key in self.keys},
+            "history": {key: self.history(key) for key in self.keys},
             "current": {key: shown(self.current(key)) for key in self.keys},
             "subscribed": {self.nodes[name] for name in subscribed},
             "cache": {
