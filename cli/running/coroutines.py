@@ -9,7 +9,15 @@ from functools import partial
 from typing import TypeVar
 
 from ...checkers.errors import SpecProblem
-from ...checkers.result import PYTHON, CheckResult, CoroutineOpinion, PropertyVerdict, Violation
+from ...checkers.result import (
+    PYTHON,
+    CheckResult,
+    CoroutineOpinion,
+    PropertyVerdict,
+    Violation,
+    conclusion,
+)
+from ...language.base.failures import UNFOLLOWED_WORDS
 from ...language.declare.processes import UNWINDING, expansion_of, variables_of
 from ...language.instance import Instance
 from ...language.outline import SpecOutline
@@ -52,6 +60,7 @@ def decided_with_coroutines(
         instance, result = run()
         if result.interrupted:
             return instance, result
+        result = _open_if_unfollowed(result)
         if not (variant := unwound(model, instance, result, seconds)):
             if not search:
                 return instance, result
@@ -62,6 +71,20 @@ def decided_with_coroutines(
             )
     model = _unwinding(model)
     return decided_with_coroutines(PYTHON, model, variant, settings, limits, quiet=quiet)
+
+
+def _open_if_unfollowed(result: CheckResult) -> CheckResult:
+    """A change that a loop cannot follow is a limit of the translation, and no error."""
+    limits = [one for one in result.violations if UNFOLLOWED_WORDS in one.message]
+    if not limits:
+        return result
+    rest = tuple(one for one in result.violations if one not in limits)
+    failed = {one.property for one in rest}
+    known = {name: one for name, one in result.properties.items() if name in failed}
+    properties = dict.fromkeys(result.properties, PropertyVerdict.INCONCLUSIVE) | known
+    result = replace(result.stopped(limits[0].message), properties=properties, violations=rest)
+    verdict, reason = conclusion(rest, result.reason)
+    return replace(result, verdict=verdict, reason=reason)
 
 
 def unwound(

@@ -2,10 +2,8 @@
 
 UNFOLLOWED = "a changed collection"
 """The subject of the trap for an `UnfollowedChange`."""
-WHY_UNFOLLOWED = (
-    "a collection has changed while a loop waits, which cannot be followed through this iterator; "
-    "loop over the collection itself, or over a copy with `list(...)`"
-)
+UNFOLLOWED_WORDS = "while a loop waits, which cannot be followed through this iterator"
+WHY_UNFOLLOWED = f"a collection has changed {UNFOLLOWED_WORDS}; loop over a copy, `list(...)`"
 
 
 class ActionDisabled(Exception):

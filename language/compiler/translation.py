@@ -6,18 +6,20 @@ Errors are collected over the whole spec and raised together.
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from ..base.diagnostics import Code, DiagnosticSink
 from ..declare.declarations import property_mark
 from ..declare.members import DeclarationError, DeclarationErrors, DeclaredMethod
 from ..declare.parts import members_of
+from ..declare.processes import expansion_of
 from ..declare.temporal import fairness_of, progress_of
 from ..ir.nodes import Op, Property, Refinement, SpecIR
 from ..schema.shape import SpecSchema, shape_of
 from ..spec import Spec
 from ..syntax.source import SourceCache
+from .checks.waiting_loops import CompiledLoop, apart
 from .core import construct
 from .core.context import CompileUnit
 from .declarations import fairness, units
@@ -74,9 +76,19 @@ def build_ir(
             for one in fair
         ),
     )
+    loops = list(_waiting_loops(builder))
     builder.needs.learn(sink)
     builder.ledger.judge(sink)
-    return with_abstract_claims(builder.stores.judged(made))
+    return with_abstract_claims(builder.stores.judged(made, loops))
+
+
+def _waiting_loops(builder: units.UnitTranslator) -> Iterator[CompiledLoop]:
+    for loop in expansion_of(builder.shape.spec).waiting:
+        running, changed = (
+            builder.predicate(one, None) for one in (loop.is_running, loop.is_changed)
+        )
+        if running is not None and changed is not None:
+            yield CompiledLoop(loop, apart(running), apart(changed))
 
 
 def _restricted(found: Property, actions: set[str]) -> Property:

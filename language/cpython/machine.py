@@ -8,9 +8,11 @@ from collections import deque
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
-from ..base.failures import ActionDisabled, BeyondBound
+from ..base.failures import UNFOLLOWED, ActionDisabled, BeyondBound
 from ..base.kinds import TrapKind
 from ..declare.members import DeclarationError
+from ..declare.processes import expansion_of
+from ..undone_changes import UndoneChanges
 from ..values.core import Value
 from ..values.labels import Label, Trap, Trapped
 from .arguments import ArgProbeOutcome, ArgumentEnumerator, Binding
@@ -54,6 +56,12 @@ class SpecMachine(PropertyEvaluator):
         self._returned: object = None
         self._arguments: dict[ActionRule, ArgumentEnumerator] = {}
         self._labels: dict[tuple[ActionRule, Binding], Label] = {}
+        loops = expansion_of(program.spec).waiting
+        self._undone = UndoneChanges(loops)
+        self._trials = {
+            rule: dataclasses.replace(rule, function=self._undone.trial(rule.function))
+            for rule in (self.rules.actions.values() if loops else ())
+        }
 
     def initial_states(self, cuts: list[PrunedStep] | None = None) -> list[Snapshot | Trap]:
         """The states after `@start`. Raises DeclarationError if a variable has no value there."""
@@ -174,7 +182,9 @@ class SpecMachine(PropertyEvaluator):
     ) -> list[MachineStep]:
         """The steps of an action with some arguments."""
         found, unordered = self._outcomes(rule, state, binding, cuts)
-        if not unordered:
+        if found and (trial := self._trials.get(rule)):
+            found = self._outcomes(trial, state, binding, None, self._undone)[0] or found
+        if not unordered or any(map(_is_unfollowed, found)):
             return found
         tried = self._in_other_orders(
             lambda sets: self._outcomes(rule, state, binding, None, sets)[0]
@@ -304,6 +314,10 @@ class SpecMachine(PropertyEvaluator):
             self._runs += 1
             probing.either = probing.raised = None
             run.rewind()
+
+
+def _is_unfollowed(step: MachineStep) -> bool:
+    return isinstance(step.target, Trap) and step.target.subject == UNFOLLOWED
 
 
 def _changes(state: Snapshot, target: Snapshot | Trap) -> list[tuple[int, FrozenObject]] | None:

@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
@@ -107,6 +108,29 @@ def move_of(
     return None
 
 
+class WaitingLoop(NamedTuple):
+    """A `for` with a point, whose iterator notices a change even if that is undone.
+
+    The variable `keys` has its elements exactly while it runs. `is_running` tests if it does for
+    some instance, and `is_changed` if that may have other elements now. `announce` calls
+    `watch_loop` for one instance.
+    """
+
+    process: ProcessTable
+    keys: str
+    variables: frozenset[str]  # those with its collection, or `keys` if it changes a local's
+    line: int
+    text: str
+    may_overflow: bool  # True if the spec may have a deque with `maxlen`
+    is_running: Callable[..., bool]
+    is_changed: Callable[..., bool]
+    announce: Callable[..., object]
+
+
+WATCHED_LOOPS: ContextVar[dict[tuple[str, Any], Callable[[], list[Any]]]] = ContextVar("loops")
+"""In a trial of a step: the elements that each loop has now, by its `keys` and its instance."""
+
+
 @dataclass
 class ProcessExpansion:
     """The result of the pass for one class. It holds for that class, and not for its subclasses."""
@@ -118,6 +142,7 @@ class ProcessExpansion:
     actions: set[str] = field(default_factory=set)
     untyped: set[str] = field(default_factory=set)  # the variables of locals without annotation
     loops: set[str] = field(default_factory=set)  # the variables with the object of a `for`
+    waiting: list[WaitingLoop] = field(default_factory=list)
     primed: set[str] = field(default_factory=set)  # the processes that begin at a point
     # By process: the variables that say if its node is up, with the position of that argument.
     hosts: dict[str, list[tuple[str, int]]] = field(default_factory=dict)
@@ -158,6 +183,12 @@ def has_fixed_keys(source: object) -> bool:
     if isinstance(source, Iterator):
         raise TypeError("an iterator cannot be kept across a point: loop over `list(...)` of it")
     return isinstance(source, dict | set | deque)
+
+
+def watch_loop(keys: str, instance: object, elements: Callable[[], list[Any]]) -> bool:
+    """Tell a trial of the step, if this is one, what a loop runs over. Return True."""
+    WATCHED_LOOPS.get({})[keys, instance] = elements
+    return True
 
 
 def is_assigned(flag: bool | None, name: str) -> bool:

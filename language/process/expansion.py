@@ -21,7 +21,14 @@ from ..base.kinds import Kind
 from ..declare.declarations import InitialValue, MethodRole, marker
 from ..declare.flaws import GENERATED
 from ..declare.members import spec_classes, type_variables, value_of
-from ..declare.processes import ALL_ENDED, ENDED, EXPANSIONS, ProcessExpansion, expansion_of
+from ..declare.processes import (
+    ALL_ENDED,
+    ENDED,
+    EXPANSIONS,
+    ProcessExpansion,
+    WaitingLoop,
+    expansion_of,
+)
 from ..values.core import Node
 from .call_graph import names_in, reached
 from .calls import require_right_calls
@@ -37,6 +44,7 @@ from .source import (
     code,
     expression,
     name_of,
+    origin,
 )
 from .translation import ProcessTranslator
 
@@ -171,6 +179,17 @@ class _ProcessClassExpander:
         actions = list(one.actions(vars(expansion.owners[one.name])[one.name].kind, alive))
         methods = [*dict(actions), *one.helpers(place for _, place in former)]
         self._add_methods(one, methods, {action.name: kind for action, kind in actions})
+        expansion.waiting += self._waiting_loops(one)
+
+    def _waiting_loops(self, one: ProcessTranslator) -> Iterator[WaitingLoop]:
+        calls = (o for o in self.syntax if isinstance(o, ast.Call) and (o.args[1:] or o.keywords))
+        may_overflow = bool(one.noted) and any("deque" in ast.unparse(o.func) for o in calls)
+        for noted in {o.keys: o for o in one.noted}.values():
+            keys, at = one.table.variable(noted.keys), origin(noted.loop.iter)
+            methods = compiled(one.loop_methods(noted), one.main, one.graph.names.enclosed)
+            variables = noted.variables | ({keys} if noted.is_edited else set())
+            place = at.line if at else 0, ast.unparse(noted.loop.iter)
+            yield WaitingLoop(one.table, keys, variables, *place, may_overflow, **methods)
 
     def _add_methods(
         self, one: ProcessTranslator, methods: list[Any], kinds: dict[str, Kind]

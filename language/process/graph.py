@@ -24,6 +24,7 @@ from .nodes import (
     ExceptHandler,
     FlowNode,
     FunctionEntry,
+    LoopEntry,
     LoopHeader,
 )
 from .places import Mentions, Places
@@ -236,17 +237,19 @@ class ControlFlowGraph:
             lowering = loops.LoopLowering(
                 node, self.names, self._places, context.body, context.calls
             )
-            first, test, taking, rounds, checks, is_exact = lowering.lowered(self._is_stable)
+            first, test, taking, rounds, checks, limits = lowering.lowered(self._is_stable)
             self.loops |= lowering.held
+            noted = lowering.noted
         else:
-            first, test, taking, rounds, checks, is_exact = loops.LoweredLoop([], node.test, [])
+            first, test, taking, rounds, checks, limits = loops.LoweredLoop([], node.test, [])
+            noted = []
         head = LoopHeader(statement=node, outer=context.heads, rounds=rounds)
         inner = replace(context, breaks=then, continues=head, heads=(*context.heads, head))
         body = self.block(node.body, head, inner)
         arms = [self.block(taking, body, inner), self.block(node.orelse, then, context)]
-        checking = inner if is_exact else replace(inner, handlers=())
-        head.successors = [self.block([*checks], self._branch(test, arms, inner), checking)]
-        return self.block(first, head, context)
+        checked = self.block([*checks], self._branch(test, arms, inner), inner)
+        head.successors = [self.block([*limits], checked, replace(inner, handlers=()))]
+        return self.block(first, LoopEntry([head], noted=noted) if noted else head, context)
 
     def _try(self, node: ast.Try, then: FlowNode, context: JumpTargets) -> FlowNode:
         inner = context

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import re
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import partial
 from typing import NamedTuple
@@ -12,7 +12,8 @@ from typing import NamedTuple
 from ..base.failures import UnfollowedChange
 from ..declare.processes import has_fixed_keys
 from .awaits import assignment, waits
-from .places import VIEWS, WRAPPERS, Places
+from .nodes import NotedElements
+from .places import VIEWS, WRAPPERS, Mentions, Places
 from .source import (
     SCOPES,
     ProcessScope,
@@ -114,7 +115,7 @@ class LoweredLoop(NamedTuple):
     taking: list[ast.stmt]
     rounds: ast.expr | None = None  # a constant that bounds their number
     checks: Sequence[ast.stmt] = ()  # before each test
-    is_exact: bool = True  # False if a check that fails is a limit, which no handler catches
+    limits: Sequence[ast.stmt] = ()  # before the checks; no handler catches their failure
 
 
 class LoopLowering:
@@ -133,6 +134,7 @@ class LoopLowering:
         self._word = next(filter(None, map(name_of, ast.walk(node.target))), "").strip("_")
         self._word = self._word or "round"
         self.held: set[str] = set()  # the locals that only the loop has, with what it runs over
+        self.noted: list[NotedElements] = []
 
     def _local(self, role: str) -> str:
         return self._names.local((origin(self._node), role), f"{self._word}_{role}")
@@ -174,16 +176,16 @@ class LoopLowering:
         whole = rebuilt(self._node.iter.args[0] if backwards else self._node.iter)  # type: ignore[attr-defined]
         assigned = set().union(*map(bound_in, (self._node.target, *self._node.body)))
         found = dict(self._places.operands(whole, self._body))
-        first, checks = list[ast.stmt](), list[ast.stmt]()
+        first, checks, limits = list[ast.stmt](), list[ast.stmt](), list[ast.stmt]()
         inner = {part for one in found for part in ast.walk(one)}
         wrappers = {_called(one) for one in ast.walk(whole) if one not in inner} & WRAPPERS
         # A local that is read nowhere else need not be kept: the loop keeps its object.
         names = (one for part in self._body for one in ast.walk(part) if isinstance(one, ast.Name))
         reads = Counter(one.id for one in names if isinstance(one.ctx, ast.Load))
         assigned |= {name_of(one) for one in found if reads[name_of(one)] == 1}
-        is_exact, always = wrappers <= _BY_POSITION, bool(wrappers - _BY_POSITION - {"islice"})
+        always = bool(wrappers - _BY_POSITION - {"islice"})
         has_own = any(found[one] and self._places.is_of_own_class(one, self._body) for one in found)
-        is_exact &= not has_own
+        asked = [one for one in found if found[one]][:1]  # `zip` may end before it asks the others.
         for number, (one, is_source) in enumerate(found.items()):
             if isinstance(one, ast.Constant):
                 continue
@@ -194,36 +196,61 @@ class LoopLowering:
             before, place = self._places.pinned(rebuilt(one), self._body, assigned, self._word)
             first += before
             self.held |= {name_of(place)} if before else set()
-            if not has_own and (always or self._places.class_of(one, self._body) is not list):
+            cls = self._places.class_of(one, self._body)
+            if not has_own and (always or cls is not list):
                 keys = self._local(f"keys{number or ''}")
-                noting, check = self._unchanged(place, keys, always=always, is_exact=is_exact)
-                first, checks = first + noting, checks + check
+                certain = "elements" if cls is deque and self._places.keeps_items(one) else "size"
+                certain = certain if wrappers <= _BY_POSITION and one in asked else ""
+                noting, check, limit = self._unchanged(place, keys, always=always, certain=certain)
+                first, checks, limits = first + noting, checks + check, limits + limit
+                if cls is not list:
+                    self._note(keys, place)
             vars(one)["place"] = place
         items = _listed(rebuilt(whole, lambda one: vars(one).get("place", one)))
         if has_own:  # Nothing is known of its iterator, so any change of the items counts.
-            noting, checks = self._unchanged(
-                items, self._local("keys"), always=True, is_exact=False
-            )
+            noting, _, limits = self._unchanged(items, self._local("keys"), always=True, certain="")
             first += noting
+            self._note(self._local("keys"), items)
         size = expression(f"{self._names.constant('len', len)}(ALL)", ALL=items)
         first += code(f"{at} = SIZE - 1" if backwards else f"{at} = 0", SIZE=size)
         test = expression(f"{'0 <= ' * backwards}{at} < SIZE", SIZE=rebuilt(size))
         taking = code(f"{item} = ALL[{at}]; {at} = {at} {'+-'[backwards]} 1", ALL=rebuilt(items))
-        return LoweredLoop(first, test, [*taking, target], checks=checks, is_exact=is_exact)
+        return LoweredLoop(first, test, [*taking, target], checks=checks, limits=limits)
 
     def _unchanged(
-        self, place: ast.expr, keys: str, *, always: bool, is_exact: bool
-    ) -> tuple[list[ast.stmt], list[ast.stmt]]:
-        """Statements that note the keys of a dict, a set or a deque, and that fail on a change."""
+        self, place: ast.expr, keys: str, *, always: bool, certain: str
+    ) -> tuple[list[ast.stmt], list[ast.stmt], list[ast.stmt]]:
+        """Statements that note the keys of a dict, a set or a deque, and the checks and limits.
+
+        Python surely raises for a change of what is `certain`: the "size", the "elements", or "".
+        """
         name, text = self._names.constant, ast.unparse(self._node.iter)
         fixed = "True" if always else f"{name('has_fixed_keys', has_fixed_keys)}(PLACE)"
-        message = f"what `{text}` runs over has changed during the loop"
         noting = code(f"{keys} = ALL if {fixed} else []", ALL=_listed(place), PLACE=place)
-        failure = f"raise {name('RuntimeError', RuntimeError)}({message!r})"
-        failure = failure if is_exact else f"raise {name('UnfollowedChange', UnfollowedChange)}"
-        (check,) = code(f"if {fixed} and ALL != {keys}: {failure}", ALL=_listed(place), PLACE=place)
-        standing_for(check.body[0], self._node.iter)  # type: ignore[attr-defined]
-        return noting, [standing_for(check, self._node.iter)]
+
+        def failing(test: str, raised: str) -> list[ast.stmt]:
+            line = f"if {fixed} and {test}: raise {raised}"
+            (check,) = code(line, ALL=_listed(place), PLACE=place)
+            standing_for(check.body[0], self._node.iter)  # type: ignore[attr-defined]
+            return [standing_for(check, self._node.iter)]
+
+        message = f"what `{text}` runs over has changed during the loop"
+        changed, size = f"ALL != {keys}", name("len", len)
+        checks = failing(changed, f"{name('RuntimeError', RuntimeError)}({message!r})")
+        unknown = f"{size}(ALL) == {size}({keys}) and {changed}" if certain else changed
+        limits = failing(unknown, name("UnfollowedChange", UnfollowedChange))
+        return noting, checks if certain else [], [] if certain == "elements" else limits
+
+    def _note(self, keys: str, place: ast.expr) -> None:
+        """Have the steps watched for a change that the comparison with `keys` cannot see."""
+        body = Mentions(part for one in self._node.body for part in ast.walk(one))
+        own = self._places.own
+        names = {name_of(one) for one in ast.walk(self._node.iter)} - {"", own}
+        uses = (use for name in names for use in body.of_local(name))
+        parts = (one for one in ast.walk(place) if isinstance(one, ast.Attribute))
+        variables = frozenset(one.attr for one in parts if name_of(one.value) == own)
+        is_edited = not variables and not all(map(body.only_reads, uses))
+        self.noted.append(NotedElements(keys, _listed(place), self._node, variables, is_edited))
 
 
 def _listed(node: ast.expr) -> ast.expr:

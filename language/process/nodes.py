@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from ..base.kinds import Kind, SourceSpan
 
@@ -69,6 +70,26 @@ class LoopHeader(FlowNode):
     statement: ast.stmt
     outer: tuple[FlowNode, ...]
     rounds: ast.expr | None
+
+
+class NotedElements(NamedTuple):
+    """The local `keys` has the `elements` as they were when a `loop` began.
+
+    They lie in the `variables`. `is_edited` is True if the loop may change a local that has them.
+    """
+
+    keys: str
+    elements: ast.expr
+    loop: ast.For
+    variables: frozenset[str]
+    is_edited: bool
+
+
+@dataclass(eq=False, kw_only=True)
+class LoopEntry(FlowNode):
+    """The way into a loop, after it has noted the elements of its collections."""
+
+    noted: list[NotedElements]
 
 
 @dataclass(eq=False, kw_only=True)

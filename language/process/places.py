@@ -48,6 +48,9 @@ _COPYING_METHODS = {"copy", "union", "intersection", "difference", "split", "mos
 VIEWS = {"items", "keys", "values"}
 WRAPPERS = {"enumerate", "zip", "reversed", "chain", "islice", "pairwise", "zip_longest"}
 _READING_METHODS = {*_COPYING_METHODS, *VIEWS, "get", "index", "count"}
+_RESIZING = {"append", "appendleft", "extend", "extendleft", "insert", "rotate"}
+_RESIZING |= {"pop", "popleft", "remove", "clear"}
+"""The methods of a deque after which its iterators fail."""
 _OPERATIONS = ast.Compare, ast.BinOp, ast.UnaryOp, ast.Starred, ast.FormattedValue
 _HEADS = ast.For, ast.comprehension, ast.If, ast.While, ast.Assert
 
@@ -118,7 +121,7 @@ class Places:
     """The expressions of one process. `spec_code` is all the syntax of its class."""
 
     def __init__(self, spec: type, names: ProcessScope, own: str, spec_code: Mentions) -> None:
-        self._spec, self._names, self._own, self._code = spec, names, own, spec_code
+        self._spec, self._names, self.own, self._code = spec, names, own, spec_code
         self._held: dict[str, Any] = {}
 
     @cached_property
@@ -154,10 +157,21 @@ class Places:
         known = list, dict, set, deque, Map, *_VALUES
         return cls is not MISSING and cls.__module__ not in _ABSTRACT and not issubclass(cls, known)
 
+    def keeps_items(self, node: ast.expr) -> bool:
+        """True for an attribute in whose object no code replaces an item or reverses the items."""
+        code = self._code
+
+        def is_harmless(one: ast.AST) -> bool:
+            method = getattr(code.parents.get(one), "attr", "")
+            return code.only_reads(one) or method in _RESIZING or code.constructs(one)
+
+        uses = code.of_attribute(node.attr) if isinstance(node, ast.Attribute) else []
+        return bool(uses) and not self._is_opaque and all(map(is_harmless, uses))
+
     def _hint(self, node: ast.expr | None, body: Mentions, open_: set[str]) -> Any:
         found: Any = MISSING
         match node:
-            case ast.Name(self._own):
+            case ast.Name(self.own):
                 found = self._spec
             case ast.Name(name) if name in self._held:
                 found = self._held[name]
@@ -332,7 +346,7 @@ class Places:
                 return self._is_new(first, depth) and self._is_new(second, depth)
             case ast.Subscript(_, key):
                 return isinstance(key, ast.Slice)
-            case ast.Call(ast.Attribute(ast.Name(self._own), name)):
+            case ast.Call(ast.Attribute(ast.Name(self.own), name)):
                 return depth < 4 and self._gives_new(value_of(self._spec, name), depth + 1)
             case ast.Call(ast.Name("choose"), [ast.List(options) | ast.Tuple(options)]):
                 return all(self._is_new(one, depth) for one in options)
@@ -392,7 +406,7 @@ class Places:
         while isinstance(node, ast.Subscript):
             node, levels = node.value, levels + 1
         match node:
-            case ast.Attribute(ast.Name(self._own), name):
+            case ast.Attribute(ast.Name(self.own), name):
                 if isinstance(member := value_of(self._spec, name), property):
                     return not levels and depth < 4 and self._gives_new(member, depth + 1)
                 return self._is_unchanged(name, levels)

@@ -24,12 +24,18 @@ DEEPEST = 24
 
 
 class StepCodeWriter:
-    """`arrive` gives the statements for reaching a point or the end, from the names used so far."""
+    """`arrive` gives the statements for reaching a point or the end, from the names used so far.
+
+    `enter` gives those that come before any other node.
+    """
 
     def __init__(
-        self, names: ProcessScope, arrive: Callable[[FlowNode, Used], list[ast.stmt]]
+        self,
+        names: ProcessScope,
+        arrive: Callable[[FlowNode, Used], list[ast.stmt]],
+        enter: Callable[[FlowNode], list[ast.stmt]],
     ) -> None:
-        self.names, self.arrive = names, arrive
+        self.names, self.arrive, self.enter = names, arrive, enter
         self.next = names.local("next", "next_block")
         self._numbers: dict[FlowNode, int] = {}
         self.targets: set[FlowNode] = set()  # the nodes that come after a test of a number
@@ -116,7 +122,9 @@ class _AcyclicRegion:
         return jump
 
     def _from(self, node: FlowNode, used: Used) -> list[ast.stmt]:
-        used |= mentioned(node)
+        return [*self._step.enter(node), *self._written(node, used | mentioned(node))]
+
+    def _written(self, node: FlowNode, used: Used) -> list[ast.stmt]:
         if isinstance(node, LoopHeader) and (cycle := self._step.cycle(node)):
             return self._loop(node, cycle, used.union(*map(mentioned, cycle)))
         if isinstance(node, BranchNode):

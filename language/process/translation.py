@@ -15,11 +15,20 @@ from ..base.kinds import Kind, SourceSpan
 from ..declare.declarations import each, require
 from ..declare.members import evaluated
 from ..declare.parts import written_in
-from ..declare.processes import ENDED, START, ProcessTable, ProgramPoint
+from ..declare.processes import ENDED, START, ProcessTable, ProgramPoint, watch_loop
 from ..runtime.collections import Map
 from .graph import ControlFlowGraph
 from .liveness import live_locals
-from .nodes import AwaitNode, BasicBlock, FlowNode, FunctionEntry, LoopHeader, reachable
+from .nodes import (
+    AwaitNode,
+    BasicBlock,
+    FlowNode,
+    FunctionEntry,
+    LoopEntry,
+    LoopHeader,
+    NotedElements,
+    reachable,
+)
 from .source import MEMBERS, Untranslatable, code, expression, origin, rebuilt, standing_for
 from .steps import StepCodeWriter, mentioned
 
@@ -62,6 +71,12 @@ class ProcessTranslator:
         stops.sort(key=lambda one: [(at.line, at.column) for at in one.calls])
         self.live = {one: live.get(one, set()) | self.watched for one in (first, *stops)}
         self.locals = sorted(set().union(*self.live.values()))
+        noted = (one for node in live if isinstance(node, LoopEntry) for one in node.noted)
+        self.noted = [one for one in noted if one.keys in self.locals]
+        self._ending: dict[FlowNode, set[str]] = {}  # the `keys` of the loops that are left there
+        for node, keys in itertools.product(live, {one.keys for one in self.noted}):
+            for after in (one for one in node.edges() if keys in live[node] - live[one]):
+                self._ending.setdefault(after, set()).add(keys)
         self.counters: dict[FlowNode, str] = {graph.end: ENDED}
         self.table = ProcessTable(
             name,
@@ -122,7 +137,9 @@ class ProcessTranslator:
         for stop, live in self.live.items():
             counter = self.counters[stop]
             place = self.table.places[counter]
-            step = StepCodeWriter(self.graph.names, partial(self._arrive, stop))
+            step = StepCodeWriter(
+                self.graph.names, partial(self._arrive, stop), partial(self._enter, stop)
+            )
             body = [self.guard(rebuilt(stop.until))] if stop.until else []
             if self._during(stop) != counter:
                 body += code(f"{self.slot()} = {_RUNNING!r}")
@@ -142,11 +159,44 @@ class ProcessTranslator:
     def _during(self, left: AwaitNode) -> str:
         return _RUNNING if self.moves_itself and left is self.first else self.counters[left]
 
+    def _enter(self, left: AwaitNode, node: FlowNode) -> list[ast.stmt]:
+        """Statements that show in the state, within a step too, which loops are running."""
+        made = code("\n".join(f"{self.slot(o)} = None" for o in sorted(self._ending.get(node, ()))))
+        stays = f"{self.slot()} == {self._during(left)!r} and " * self.moves_itself
+        for one in node.noted if isinstance(node, LoopEntry) else ():
+            if one in self.noted:
+                line = f"if {stays}WATCH: {self.slot(one.keys)} = [*{one.keys}]"
+                made += code(line, WATCH=self._watching(one))
+        return made
+
+    def _watching(self, noted: NotedElements) -> ast.expr:
+        call, key = self.graph.names.constant("watch_loop", watch_loop), self.graph.parameters
+        given = f"{self.table.variable(noted.keys)!r}, ({', '.join(key)})"
+        return expression(f"{call}({given}, lambda: ALL)", ALL=rebuilt(noted.elements))
+
+    def loop_methods(self, noted: NotedElements) -> list[ast.FunctionDef]:
+        """The functions of a `WaitingLoop`."""
+        read = sorted(mentioned(BasicBlock([], [ast.Expr(noted.elements)])) & {*self.locals})
+        loads = code("\n".join(f"{name} = {self.slot(name)}" for name in read))
+        made: list[Any] = [self.method("announce", [*loads, ast.Expr(self._watching(noted))])]
+        kept, key = self.slot(noted.keys), ", ".join(self.graph.parameters)
+        every = f"for {key} in {self.own}.{self.table.variable()}"
+        # Within a step, the state does not show the locals that the place may need.
+        tests = {"is_running": kept, "is_changed": kept if read else f"{kept} and ALL != {kept}"}
+        for name, test in tests.items():
+            value = f"(True if {test} else False)"
+            value = f"{self.graph.names.constant('any', any)}({value} {every})" if key else value
+            made += code(f"def {name}({self.own}): return {value}", ALL=rebuilt(noted.elements))
+        return made
+
     def _arrive(self, left: AwaitNode, node: FlowNode, used: frozenset[str]) -> list[ast.stmt]:
         before = self.live[left]
         after = self.live[node] if isinstance(node, AwaitNode) else self.watched
         lines = [f"{self.slot(name)} = {name}" for name in sorted(after & used)]
-        lines += [f"{self.slot(name)} = None" for name in sorted(before - after)]
+        lines += [
+            f"{self.slot(name)} = None"
+            for name in sorted(before - after | self._ending.get(node, set()))
+        ]
         made = code("\n".join([*lines, f"{self.slot()} = {self.counters[node]!r}", "return"]))
         if self.moves_itself:
             made[:0] = code(f"if {self.slot()} != {self._during(left)!r}: return")

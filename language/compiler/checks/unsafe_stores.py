@@ -8,11 +8,13 @@ has this class already, and each mutable object in it
 - has a type that no step changes in place.
 
 Any other store is unsafe. As long as none has run, no change can show in two places.
+
+A removal from a collection is unsafe too while a process loops over it (`waiting_loops.py`).
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any, NamedTuple
 
@@ -34,12 +36,28 @@ from ..core.typing_rules import typed_dict, without_none
 from . import class_uses, moves, sharing
 from .class_uses import CollectionUses
 from .sharing import CopyingAssignments
+from .waiting_loops import CompiledLoop
 
 _CONTENTS = {types.NodeType: "nodes", types.EnumType: "names", types.RecordType: "records"}
 _CONTENTS |= {types.UnionType: "records", types.IntType: "ints", types.BoolType: "ints"}
 _NAMES = {"list": "list", "deque": "list", "set": "set", "dict": "dict"}  # of an `_ObjectType`
 _MUTABLE = *_NAMES, "mutable"
-_Stores = dict[UnsafeStore, list[SourceSpan]]  # with the spans of statements that need no trap
+
+
+class _Exemptions(NamedTuple):
+    """The spans of a store's statements that need no trap, and the tests of a conditional one.
+
+    With `tests`, it traps only if one of them is true before or after it.
+    """
+
+    single: Sequence[SourceSpan] = ()
+    tests: tuple[nodes.Expr, ...] = ()
+
+    def unencoded(self) -> _Exemptions:
+        return self._replace(tests=tuple(map(dicts.unencoded, self.tests)))
+
+
+_Stores = dict[UnsafeStore, _Exemptions]
 
 
 class _ObjectType(NamedTuple):
@@ -135,7 +153,7 @@ class UnsafeStoreReport:
                 self._changed += [(kind, True) for kind in sharing.kinds_along(body, at[:-1])]
         self._stores[id(result)] = result, unit[SharingStores].found, unit[CollectionUses].recast
 
-    def judged(self, spec: SpecIR) -> SpecIR:
+    def judged(self, spec: SpecIR, loops: Sequence[CompiledLoop]) -> SpecIR:
         """Enter the unsafe stores in the shape. If that is `watched`, return IR where they trap."""
         every = (part for one in spec.variables for part in parts(one.type))
         inserting = ((one, False) for one in every if getattr(one, "family", "") == "defaultdict")
@@ -145,7 +163,7 @@ class UnsafeStoreReport:
             _, sites, recast = self._stores.get(id(step), (None, [], []))
             shared = (self._candidate(one, changed) for one in sites)
             stores = {
-                store: [] if objects is None else self._single
+                store: _Exemptions(() if objects is None else self._single)
                 for store, objects in (*first, *shared, *map(_Candidate, recast))
                 if objects is None or any(one.meets(changed) for one in objects)
             }
@@ -153,7 +171,13 @@ class UnsafeStoreReport:
             return stores
 
         starting = unsafe(spec.start, self._initial_values(spec))
-        steps = [(one, unsafe(one)) for one in spec.actions]
+        steps: list[tuple[Action, _Stores]] = []
+        for action in spec.actions:
+            stores: _Stores = {}
+            for store, test in (pair for one in loops for pair in one.removals(action.body)):
+                stores[store] = _Exemptions((), (*stores.get(store, _Exemptions()).tests, test))
+            steps.append((action, unsafe(action) | stores))
+            self._shape.unsafe.update(dict.fromkeys(stores))
         if (kind := self._shape.watched) is None:
             return spec
         actions = tuple(_watched(one, stores, kind) if stores else one for one, stores in steps)
@@ -248,8 +272,9 @@ def _objects_in(
 
 def _watched(action: Action, stores: _Stores, kind: nodes.TrapKind) -> Action:
     """An action whose stores trap, also in its form before encoding, which symmetry reads."""
-    forms = action, dicts.unencoded(action)
-    made, plain = (replace(one, body=_all_trapping(one.body, stores, kind)) for one in forms)
+    unencoded = {store: one.unencoded() for store, one in stores.items()}
+    forms = (action, stores), (dicts.unencoded(action), unencoded)
+    made, plain = (replace(one, body=_all_trapping(one.body, own, kind)) for one, own in forms)
     dicts.remember(made, plain)
     return made
 
@@ -257,9 +282,10 @@ def _watched(action: Action, stores: _Stores, kind: nodes.TrapKind) -> Action:
 def _all_trapping(
     body: tuple[Stmt, ...], stores: _Stores, kind: nodes.TrapKind
 ) -> tuple[Stmt, ...]:
-    for number, (store, single) in enumerate(stores.items()):
+    for number, (store, (single, when)) in enumerate(stores.items()):
         own = [] if store.initial else _stores_at(body, store.variable, store.span, single)
-        body = _trapping(body, store, own, kind, nodes.Local(types.BOOL, f"unsafe_store_{number}"))
+        flag = nodes.Local(types.BOOL, f"unsafe_store_{number}")
+        body = _trapping(body, store, own, when, kind, flag)
     return body
 
 
@@ -267,6 +293,7 @@ def _trapping(
     body: tuple[Stmt, ...],
     store: UnsafeStore,
     own: list[Stmt],
+    when: Sequence[nodes.Expr],
     kind: nodes.TrapKind,
     flag: nodes.Local,
 ) -> tuple[Stmt, ...]:
@@ -274,9 +301,10 @@ def _trapping(
     if not (own or store.initial):
         return body  # These parameters rule it out.
     ran = Bind(flag.name, flag.type, construct.truth(True), store.span)
+    tests: list[Stmt] = [nodes.If(one, (ran,)) for one in when]
 
     def noting(stmt: Assign | Mutate) -> Stmt | tuple[Stmt, ...]:
-        return (stmt, ran) if any(one is stmt for one in own) else stmt
+        return (*tests, stmt, *(tests or [ran])) if any(one is stmt for one in own) else stmt
 
     # The guards stay in front, where engines look for the values of the parameters.
     first = next((at for at, one in enumerate(body) if store.variable in state_written([one])), 0)

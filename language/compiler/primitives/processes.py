@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 
-from ...declare.processes import has_fixed_keys, is_assigned
+from ...declare.processes import has_fixed_keys, is_assigned, watch_loop
 from ...ir.nodes import Expr
 from ...ir.types import DictType, MapType, SetType, Type
 from ...syntax.templates import written
@@ -19,6 +19,11 @@ def _has_fixed_keys(body: Builder, node: ast.Call, expected: Type | None) -> Exp
     kind = none_checks.operand(body, node.args[0]).type
     keyed = isinstance(kind, DictType | MapType | SetType)
     return construct.truth(keyed or getattr(kind, "spelled", "") == "deque")
+
+
+@FUNCTIONS.entry(watch_loop)
+def _watch_loop(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+    return construct.truth(True)
 
 
 @FUNCTIONS.entry(is_assigned)

@@ -153,7 +153,7 @@ def test_a_change_under_a_chain_is_no_violation(quorate, command):
         Path.cwd(), "example.py", HEAD + CHAINED.replace("LOOP", "itertools.chain(self.log, [4])")
     )
     ran = quorate(*command.split(), "example.py")
-    assert ran.status == (3 if command == "review" else 2), ran
+    assert ran.status == 3, ran
     assert "cannot be followed through this iterator" in " ".join(ran.out.split())
 
 
@@ -201,3 +201,35 @@ def test_right_translations_are_confirmed(spec):
     machine = under_cpython(spec, {}).ir.semantics.machine
     opinion = CoroutineCrossCheck(machine).searched(float("inf"))
     assert (opinion.difference, opinion.whole, opinion.states > 3) == ("", True, True)
+
+
+QUEUES = """\
+from collections import deque
+from quorate.language import *
+
+
+class Example(Spec):
+    nodes: Nodes = parameter(2)
+    inbox: dict[Node, deque[int]] = each(deque([1, 2]))
+
+    @process
+    async def reader(self, me: Node):
+        for n in self.inbox[me]:
+            await point()
+        self.inbox[me].append(self.inbox[me].pop())
+
+    @process
+    async def writer(self, me: Node):
+        await point(until=lambda: WHEN)
+        self.inbox[me].append(self.inbox[me].pop())
+"""
+
+
+@pytest.mark.parametrize(("when", "status"), [("True", 3), ("self.reader.ended(me)", 0)])
+def test_the_check_names_the_loop_and_the_copy(quorate, tmp_path, when, status):
+    write(tmp_path, "example.py", QUEUES.replace("WHEN", when))
+    ran = quorate("check", tmp_path / "example.py", "--workers", 1, "--confirm", "all")
+    said = " ".join(ran.out.split())
+    assert ran.status == status, ran
+    assert ("in line 11" in said and "`list(self.inbox[me])`" in said) is bool(status), ran
+    assert ("CPython decides" in said) is bool(status), ran

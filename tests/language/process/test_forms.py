@@ -11,7 +11,7 @@ from quorate.tests.language.process.coroutines import FAILS, both_graphs
 from quorate.tests.language.process.generated import loaded
 
 HEAD = """\
-from collections import defaultdict, deque
+from collections import OrderedDict, defaultdict, deque
 from contextlib import asynccontextmanager, contextmanager, suppress
 from dataclasses import dataclass, field
 from itertools import chain, islice
