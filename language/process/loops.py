@@ -238,8 +238,18 @@ class LoopLowering:
         changed, size = f"ALL != {keys}", name("len", len)
         checks = failing(changed, f"{name('RuntimeError', RuntimeError)}({message!r})")
         unknown = f"{size}(ALL) == {size}({keys}) and {changed}" if certain else changed
-        limits = failing(unknown, name("UnfollowedChange", UnfollowedChange))
-        return noting, checks if certain else [], [] if certain == "elements" else limits
+        limit = name("UnfollowedChange", UnfollowedChange)
+        limits = [] if certain == "elements" else failing(unknown, limit)
+        if certain and (end := self._unchecked_end(keys, is_deque=certain == "elements")):
+            limits += failing(f"{self._local('next')} == {end} and {changed}", limit)
+        return noting, checks if certain else [], limits
+
+    def _unchecked_end(self, keys: str, *, is_deque: bool) -> str:
+        """The position after the last element, if the iterator may end there without a check."""
+        if _called(self._node.iter) == "reversed":
+            return "-1"
+        may_be_ordered = self._places.has_ordered_dict and not is_deque
+        return f"{self._names.constant('len', len)}({keys})" if may_be_ordered else ""
 
     def _note(self, keys: str, place: ast.expr) -> None:
         """Have the steps watched for a change that the comparison with `keys` cannot see."""

@@ -157,6 +157,12 @@ class Places:
         known = list, dict, set, deque, Map, *_VALUES
         return cls is not MISSING and cls.__module__ not in _ABSTRACT and not issubclass(cls, known)
 
+    @cached_property
+    def has_ordered_dict(self) -> bool:
+        """True if the spec's code names `OrderedDict`."""
+        fields = (getattr(one, f, "") for one in self._code.nodes for f in ("id", "attr", "name"))
+        return "OrderedDict" in fields
+
     def keeps_items(self, node: ast.expr) -> bool:
         """True for an attribute in whose object no code replaces an item or reverses the items."""
         code = self._code

@@ -34,6 +34,10 @@ UNFOLLOWED_CHANGES = {
     "a deleted key": (LOOP, "del self.it[2]\nself.it[2] = 0", TABLE),
     "one of several": (LOOP.replace("it", "it[True]", 1), AGAIN.replace("it", "it[True]"), EACH),
     "a local's": (f"q = deque([1, 2])\n{LOOP}\n    {AGAIN}".replace("self.it", "q"), "", ""),
+    "after the last key": (f"{LOOP}\n    if n == 2: self.it[3] = 0", "", TABLE),
+    "after the first item": (
+        "for n in reversed(self.it):\n    await point()\n    if n == 1: self.it.pop()", "", RING
+    ),
     "an item": (LOOP, "self.it[0] = 4", RING),
     "another key": (LOOP, "del self.it[2]\nself.it[3] = 0", TABLE),
     "in a zip": (LOOP.replace("self.it", "zip([1], self.it)"), "self.it.append(3)", RING),
