@@ -22,7 +22,7 @@ class Growth(NamedTuple):
     """The increase of each node set, each bound and each other number, and the longest run.
 
     The best runs of a size that `is_reused` serve the stages with crashes and overlaps. With a
-    name in `only`, the other numbers stay as they are.
+    name in `only`, the other numbers and counts stay as they are.
     """
 
     nodes: int
@@ -48,6 +48,8 @@ The long ones reach numbers of two digits, and the sizes of batches.
 """
 _ALONE, _MOST_ALONE = Growth(0, 4, 80, numbers=8), 3
 """The first few numbers also grow alone: a pool lasts no longer if its portions grow too."""
+_TWO_DIGITS = Growth(0, 12, 200)
+"""So do the first few declared sizes and counts, up to two digits, which together they cannot."""
 _LOSSY = Growth(1, 1, 60)
 """With losses: a set of messages shows that one is sent again only if the first has gone."""
 _MORE_VALUES = 6
@@ -100,6 +102,7 @@ class InstanceSizes:
             for name in bounds
             if name in numbers
         }
+        self._counts = [name for name, most in self._bounds.items() if most == _MORE_VALUES]
         self.numbers = sorted(numbers - {*self.node_sets, *self._bounds})
         """The numbers that belong to the protocol, such as a quorum or a balance."""
         self.ceilings: dict[str, int] = {}
@@ -138,7 +141,8 @@ class InstanceSizes:
         """A size for each growth, from the small instances in turn; some may be the same."""
         small = sorted(self._small, key=lambda one: repr(sorted(one.items())))
         alone = [_ALONE._replace(only=name) for name in self.numbers[:_MOST_ALONE]]
-        growths = *GROWTHS, *(alone if alone[1:] else ())
+        counts = [_TWO_DIGITS._replace(only=name) for name in self._counts[:_MOST_ALONE]]
+        growths = *GROWTHS, *(alone if alone[1:] else ()), *counts
         found = [self._grown(small[at % len(small)], one) for at, one in enumerate(growths)]
         lossy = {**small[0], **dict.fromkeys(self.losses, True)}
         if self.losses and self._is_valid(lossy):
@@ -153,6 +157,8 @@ class InstanceSizes:
         """Raise all parameters or, if that is not allowed, each as nearly as it is."""
         more = dict.fromkeys(self.node_sets, growth.nodes)
         more |= {name: min(growth.bounds, most) for name, most in self._bounds.items()}
+        if growth.only in self._counts:
+            more |= {**dict.fromkeys(self._counts, 0), growth.only: growth.bounds}
         numbers = [growth.only] if growth.only else self.numbers
         more |= dict.fromkeys(numbers if growth.numbers else (), growth.numbers)
         # Each parameter starts from its highest value in any small instance.

@@ -301,7 +301,7 @@ def test_sizes_respect_ranges_and_assumptions():
     names = "servers", "rounds", "values", "quorum", "max_plain"
     found = [tuple(one.parameters[name] for name in names) for one in sizes]
     assert found[:2] == [(3, 2, 2, 2, 2), (5, 2, 2, 2, 2)]
-    assert found[-1] == (7, 3, 7, 2, 13)
+    assert found[-2:] == [(7, 3, 7, 2, 13), (3, 3, 13, 2, 13)]
 
 
 def test_each_of_several_numbers_also_grows_alone():
