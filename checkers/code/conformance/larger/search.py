@@ -29,7 +29,7 @@ from .drawing import LONG, RunDrawer, RunPlan, SpecRun, drawn_plans
 from .driving import CodeUnderTest, RunCounts, RunFailure
 from .fixed_sizes import fixed_parameter, rests_on_loss
 from .shrinking import FailureShrinker, followed, smallest_spec_failure
-from .sizes import InstanceSizes, Parameters, Size
+from .sizes import GROWTHS, InstanceSizes, Parameters, Size
 from .steppers import InterpretedStepper, NativeStepper, Stepper, claims_of
 
 RUNS = 360
@@ -237,7 +237,7 @@ class _Search:
                 # One turn is enough for an instance that is no larger.
                 later = (one.parameters for one in sizes[at + 1 :])
                 is_left_out = not sizes[at].raised and sizes[at].parameters in later
-                plans = () if is_left_out else self.plans[at :: len(sizes)]
+                plans = () if is_left_out else self._plans_of(at)
                 found.append(self._tried(sizes[at], plans, counting))
                 if found[-1].failure or found[-1].stopped:
                     break
@@ -254,6 +254,11 @@ class _Search:
             yield size, (result := shares[at % workers][at // workers])
             if result.failure:
                 return
+
+    def _plans_of(self, size: int) -> Sequence[RunPlan]:
+        """The usual sizes divide the plans. A further one is for one parameter, and gets fewer."""
+        usual = len(GROWTHS)
+        return self.plans[size % usual :: usual * (1 if size < usual else 2)]
 
     def _tried(
         self, size: Size, plans: Sequence[RunPlan], tell: Callable[[int], None]
