@@ -1,0 +1,1 @@
+"""Specs in everyday Python, written without a thought of speed."""
