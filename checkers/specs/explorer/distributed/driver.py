@@ -24,6 +24,7 @@ from ..store.interface import (
     SavedRecordKind,
     SavedStateBlock,
     StateStoreError,
+    cut_at_levels,
 )
 from ..threads.workers import RAW_LIMIT, Candidates, Words, least_candidates
 from .actors import ActorLostError, ShardHosts
@@ -136,6 +137,23 @@ class DistributedStateStore:
         """See `StateStore`."""
         self._initial = states
         return ExpandStatus.MORE
+
+    def adopt(
+        self, sizes: Sequence[int], states: Iterable[bytes], counters: ExpandCounters
+    ) -> None:
+        """See `StateStore`. The states go to disk first, since they may come from this team."""
+        disk = SpillFile(self._disk.folder)
+        levels = cut_at_levels(sizes, states, self._program.functions.words)
+        for places in [[(disk.append(one), len(one)) for one in level] for level in levels]:
+            self._surely(partial(self._adopt_level, disk, places))
+        self._closed, self._found = counters, {}
+        self._sent, self._reports, self._is_ready = self.exchanged(), [], False
+
+    def _adopt_level(self, disk: SpillFile, places: Sequence[tuple[int, int]]) -> None:
+        for place in places:
+            self._one(0, "add", disk.read(*place))
+            self._reports = self._team.exchange(expand=False)
+        self._end_level()
 
     def advance(self, states: int, levels: int, most: int | None) -> ExpandStatus:
         """See `StateStore`."""

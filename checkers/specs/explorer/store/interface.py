@@ -60,6 +60,23 @@ class StateStoreError(Exception):
     """A disk or a cluster has failed to hold states. The text says which, and why."""
 
 
+def cut_at_levels(
+    sizes: Iterable[int], states: Iterable[bytes], words: int
+) -> Iterator[Iterator[bytes]]:
+    """The pieces of each level. Those of a level have to be taken before the next."""
+    pieces, rest = iter(states), memoryview(b"")
+
+    def level(left: int) -> Iterator[bytes]:
+        nonlocal rest
+        while left:
+            rest = rest or memoryview(next(pieces))
+            piece, rest = rest[:left], rest[left:]
+            left -= len(piece)
+            yield bytes(piece)
+
+    return (level(8 * words * size) for size in sizes)
+
+
 class StateStore(Protocol):
     """The states of a search. They are numbered level by level; levels count from 1.
 
@@ -82,6 +99,14 @@ class StateStore(Protocol):
 
     def start(self, states: Sequence[Words], most: int | None) -> ExpandStatus:
         """Add the initial states."""
+
+    def adopt(
+        self, sizes: Sequence[int], states: Iterable[bytes], counters: ExpandCounters
+    ) -> None:
+        """Begin with closed levels in place of initial states. The last is expanded next.
+
+        `states` are as `every_state` gives them. They are put in canonical form, and not checked.
+        """
 
     def advance(self, states: int, levels: int, most: int | None) -> ExpandStatus:
         """Expand about so many states a worker, or until so many levels are closed.

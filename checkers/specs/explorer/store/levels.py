@@ -109,11 +109,16 @@ class FinishedBfsLevels:
         for segment in (segment for level in self.runs.levels for segment in level):
             at += 8 * self.sorter.unpack(segment, at).size
         first[c.COUNT] = first[c.LEVEL_END] = self.total
-        self._ends = [[0] * (1 + len(self.sizes)) for _ in self._ends]
-        self._ends[0] = list(accumulate(self.sizes, initial=0))
         self._renew_runs()
         self.packed = False
-        return KeyArray(at - 8 * self.sizes[-1], self.sizes[-1])
+        return self.divide(self.sizes)
+
+    def divide(self, sizes: Sequence[int]) -> KeyArray:
+        """Take the keys of the first arena for all levels, and return the last of them."""
+        self.sizes = list(sizes)
+        self._ends = [[0] * (1 + len(sizes)) for _ in self._ends]
+        self._ends[0] = list(accumulate(sizes, initial=0))
+        return self._in_arenas(len(sizes), len(sizes))[0]
 
     def _renew_runs(self) -> None:
         spilled = self.runs.spilled

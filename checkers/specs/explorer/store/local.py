@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 
 from .....support.limits import Deadline
@@ -23,12 +24,20 @@ from ..threads.workers import (
     SearchWorker,
     Words,
     least_candidates,
+    packed,
 )
 from . import table as tables
 from .budget import StoreMemoryBudget
 from .disk import spill_folder
 from .frontier import PackedFrontier
-from .interface import ExpandCounters, ExpandStatus, SavedCounts, SavedStateBlock, StateStoreError
+from .interface import (
+    ExpandCounters,
+    ExpandStatus,
+    SavedCounts,
+    SavedStateBlock,
+    StateStoreError,
+    cut_at_levels,
+)
 from .levels import FinishedBfsLevels
 from .reorganizing import BfsLevelCompactor
 from .table import KeyArray, VisitedTable
@@ -93,7 +102,15 @@ class LocalStateStore:
 
     def start(self, states: Sequence[Words], most: int | None) -> ExpandStatus:
         """See `StateStore`."""
-        pool, step = self._pool, self._pool[c.RAW_LIMIT]
+        return self.add(packed(states), most)
+
+    def add(self, states: bytes, most: int | None = None) -> ExpandStatus:
+        """Add packed states to the next level, in place of the successors of the last."""
+        self._review()
+        pool = self._pool
+        step = 8 * pool.functions.words * pool[c.RAW_LIMIT]
+        for worker in pool.workers:
+            pool.kernels["offer"](worker.address, 0, 0)
         pool[c.OPEN] = 1
         for first in range(0, len(states), step):
             pool.workers[0].hold(states[first : first + step])
@@ -101,7 +118,33 @@ class LocalStateStore:
                 if outcome is ExpandStatus.OUT_OF_STATES:
                     return outcome
         pool[c.OPEN] = int(self._stored.packed)
+        self._frontier.is_idle = True
         return ExpandStatus.MORE
+
+    def adopt(
+        self, sizes: Sequence[int], states: Iterable[bytes], counters: ExpandCounters
+    ) -> None:
+        """See `StateStore`. Thin levels are added as one, which is divided afterwards."""
+        pool, functions = self._pool, self._pool.functions
+        as_one = self._reorganizer.are_thin(sizes)
+        pool.use(replace(functions, predicates=0, constraint=0))
+        try:
+            for level in cut_at_levels([sum(sizes)] if as_one else sizes, states, functions.words):
+                for piece in level:
+                    self.add(piece)
+                if self._stored.packed:
+                    self._flush(self._table.fresh(), None)
+                    self._close_level()
+                else:
+                    self._work(0, 1, None)
+                self._just_closed = True
+        finally:
+            pool.use(functions)
+        if self._stored.total != sum(sizes):
+            raise RuntimeError(f"{self._stored.total} of {sum(sizes)} adopted states are distinct")
+        if as_one:
+            pool.kernels["offer"](pool.workers[0].address, *self._stored.divide(sizes))
+        self._count_from(counters)
 
     def advance(self, states: int, levels: int, most: int | None) -> ExpandStatus:
         """See `StateStore`."""
@@ -326,16 +369,22 @@ class LocalStateStore:
 
     def resume(self, levels: int, counters: ExpandCounters) -> SavedCounts:
         """Get ready to expand the last of so many restored levels."""
-        pool, stored = self._pool, self._stored
+        stored = self._stored
         stored.close_up_to(levels)
-        pool.reserve_successors(counters.successors)
-        pool[c.OPEN], pool.workers[0][c.CUT] = 1, counters.cut
-        for field in (c.COVERAGE, c.CLOSED_COVERAGE):
-            pool.workers[0].put(field, counters.coverage)
+        self._pool[c.OPEN] = 1
         if levels:
             self._frontier.begin_level()
         self._table.empty(self._memory.next_capacity(stored.sizes[-1] if levels else 0))
-        self._expanded = stored.total - self.frontier()
+        self._count_from(counters)
         self._just_closed = levels > 0
         self._reorganizer.note_resumption()
         return stored.saved()
+
+    def _count_from(self, counters: ExpandCounters) -> None:
+        """Go on counting, with all levels but the last expanded."""
+        first = self._pool.workers[0]
+        self._pool.reserve_successors(counters.successors)
+        first[c.CUT] = counters.cut
+        for field in (c.COVERAGE, c.CLOSED_COVERAGE):
+            first.put(field, counters.coverage)
+        self._expanded = sum(self.levels[:-1])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from .. import control as c
@@ -25,6 +26,7 @@ DEEP = 96
 """Levels after which a search that has become thin goes back to the table, if that has room."""
 
 _LEVEL = 4000  # keys that are unpacked in the time that a packed level takes at least
+_UNSHARED = 80  # bytes that a tree may set aside for a word of a state
 _AGAIN = 8  # times the states at which the shape of the tree is looked at again
 _REMEMBERED = 1 << 19, 1 << 24  # bytes of a worker's cache of right steps in a large search
 
@@ -82,8 +84,16 @@ class BfsLevelCompactor:
         if len(sizes) <= DEEP or 4 * BROAD * sizes[-1] > total:
             return False
         paid = BROAD * (total - sum(sizes[: DEEP // 2])) + _LEVEL * len(sizes)
-        fits = self._table.holds(2 * total) and 3 * tables.COST * total < self._memory.available()
-        return fits and paid >= total
+        return paid >= total and self._fit(total, 3 * tables.COST)
+
+    def _fit(self, states: int, size: int) -> bool:
+        """True if the table has ample room for so many states, and the memory for a size each."""
+        return self._table.holds(2 * states) and size * states < self._memory.available()
+
+    def are_thin(self, sizes: Sequence[int]) -> bool:
+        """True if levels are best kept in the table, and fit even if their states share nothing."""
+        total, size = sum(sizes), 3 * tables.COST + _UNSHARED * self._pool.functions.words
+        return total < _LEVEL * len(sizes) and self._fit(total, size)
 
     def _unpack(self) -> None:
         last = self._stored.unpack()

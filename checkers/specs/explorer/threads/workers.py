@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import ctypes
 import struct
-from collections.abc import Callable, Iterator, Sequence
+from array import array
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from .. import control as c
@@ -42,6 +43,11 @@ def least_candidates(every: Sequence[Candidates]) -> Candidates:
     """The least candidate for each finding."""
     keys = {key for found in every for key in found}
     return {key: min(found[key] for found in every if key in found) for key in keys}
+
+
+def packed(states: Iterable[Words]) -> bytes:
+    """The bytes of states."""
+    return array("Q", (word for state in states for word in state)).tobytes()
 
 
 def unpacked(states: bytes, words: int) -> list[Words]:
@@ -146,11 +152,12 @@ class SearchWorker:
         self.put(c.HELD_LIST, moved)
         self._buffer(c.HASHES, successors + c.BATCH + c.AHEAD)
 
-    def hold(self, states: Sequence[Words]) -> None:
-        """Take states as if they were the successors of one."""
-        self.put(c.RAW, [word for state in states for word in state])
-        self.put(c.HELD_LIST, [self[c.RAW] + 8 * self._words * k for k in range(len(states))])
-        self[c.HELD] = len(states)
+    def hold(self, states: bytes) -> None:
+        """Take packed states as if they were the successors of one."""
+        ctypes.memmove(self[c.RAW], states, len(states))
+        places = array("q", range(self[c.RAW], self[c.RAW] + len(states), 8 * self._words))
+        ctypes.memmove(self[c.HELD_LIST], places.tobytes(), 8 * len(places))
+        self[c.HELD] = len(places)
 
     def put(self, field: int, words: Sequence[int]) -> None:
         """Write packed states to the start of a buffer."""

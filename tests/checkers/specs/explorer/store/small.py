@@ -6,6 +6,7 @@ import math
 
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.bfs import search
+from quorate.checkers.specs.explorer.control import ALWAYS_MASK, STEP_MASK
 from quorate.checkers.specs.explorer.store import (
     levels,
     local,
@@ -92,3 +93,23 @@ def checker(name):
         witness_traces=True,
         workers=1,
     )
+
+
+def move_store(monkeypatch, depth, new_store):
+    """Let another store adopt the closed levels of each search, once these are so many."""
+    advance, moved = search.BreadthFirstSearch._advance, []
+
+    def moving(self):
+        old = self.space
+        if len(old.levels) == depth and self not in moved:
+            moved.append(self)
+            self.space = new_store(self)
+            self.space.adopt(old.levels, old.every_state(), old.counters(closed=True))
+            old.close()
+            self.space.look_for({ALWAYS_MASK: self.goals.always, STEP_MASK: self.goals.steps})
+            self._look_for_witnesses()
+        return advance(self)
+
+    monkeypatch.setattr(local, "MOST_LEVELS", 1)
+    monkeypatch.setattr(search.BreadthFirstSearch, "_advance", moving)
+    return moved

@@ -11,14 +11,17 @@ from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.distributed import actors as team
 from quorate.checkers.specs.explorer.distributed import shard
+from quorate.checkers.specs.explorer.distributed.driver import DistributedStateStore
 from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
 from quorate.support.ray import connection
+from quorate.tests.checkers.specs.explorer.bfs.test_search import counts
 from quorate.tests.checkers.specs.explorer.store.small import (
     checker,
     facts,
     fast_instances,
     instance,
+    move_store,
     squeeze,
     widened,
 )
@@ -112,3 +115,14 @@ def test_a_checkpoint_keeps_its_parts(tmp_path, monkeypatch):
 def test_partial_order_reduction_is_refused_before_the_search():
     with pytest.raises(UsageError, match="one machine only: add --no-partial-order"):
         explore(instance(), cluster="local", partial_order=True)
+
+
+def test_parts_go_on_from_adopted_levels(monkeypatch):
+    plain = explore(instance(wide=True))
+    moved = move_store(
+        monkeypatch,
+        4,
+        lambda s: DistributedStateStore(s.space._team, s.space._program, None, None, None),
+    )
+    assert counts(explore(instance(wide=True), cluster="local", actors=2)) == counts(plain)
+    assert moved

@@ -22,6 +22,7 @@ from quorate.tests.checkers.specs.explorer.store.small import (
     checker,
     facts,
     fast_instances,
+    move_store,
     squeeze,
     widened,
 )
@@ -222,3 +223,17 @@ def test_a_save_that_runs_out_of_memory_stops_no_worker(monkeypatch, tmp_path, c
 def test_a_tree_that_does_not_fit_is_named():
     result = checker("zab/three-epochs")(properties=[], max_memory=1 << 20)
     assert result.reason.endswith("at 1 MiB: the parts that states share cannot go to disk")
+
+
+@pytest.mark.parametrize("wide", [False, True])
+@pytest.mark.parametrize("small", [False, True])
+def test_a_store_goes_on_from_adopted_levels(wide, small, monkeypatch, tmp_path):
+    subject = instance(4, wide=wide)
+    plain = explore(subject)
+    if small:
+        squeeze(monkeypatch)
+    moved = move_store(monkeypatch, 6, lambda s: local.LocalStateStore(s.functions, 2, s.budget))
+    assert counts(explore(subject)) == counts(plain)
+    explore(subject, checkpoint=tmp_path, max_depth=8)
+    assert counts(explore(subject, resume=tmp_path)) == counts(plain)
+    assert len(moved) == 2
