@@ -91,6 +91,11 @@ class OmissionKind(Enum):
         f"{_COPIED}, or run with QUORATE_CONFIRM=all",
     )
     SHARED_IN_OTHER_SIZES = _DOUBT, "objects that Python may share in other sizes: {}", _COPIED
+    UNSAFE_STORE = (
+        _DOUBT,
+        "what Python does after an unsafe store: {}",
+        "make that change, or run with QUORATE_CONFIRM=all",
+    )
     UNCONFIRMED = _DOUBT, "{}", "check with --engine python"
 
     # Of code that is compared with a spec

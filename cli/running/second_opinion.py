@@ -87,11 +87,12 @@ def decided(
         else:
             if result.interrupted and not store:
                 return instance, result
-            if store and not quiet:
+            if store and allowed and not quiet:
                 say(f"note: CPython decides, since {store}")
             with doing("asking CPython for a second opinion"):
                 opinion = asking.opinion(None if store else result)
-    if store and opinion.whole and engine != PROVE:  # Copies make no difference in any state.
+    # Copies make no difference in any state, or the user vouches for that.
+    if store and (opinion.whole or not allowed) and engine != PROVE:
         in_memory = replace(limits, checkpoint=None, checkpoint_every=None, resume=None)
         result, store = run(instance, in_memory), ""
     if store:
@@ -147,13 +148,15 @@ def _searched(
     engine: str, instance: Instance, run: _Run, seconds: float
 ) -> tuple[CheckResult, str, bool]:
     """An engine's result, an unsafe store that runs, and whether the whole search was watched."""
-    if not seconds:
-        return run(instance), "", False
     try:
+        if not seconds:
+            return run(instance), "", False
         return *(proof_and_store if engine == PROVE else _watching)(instance, run), True
-    except CheckpointOfOtherCode:  # It may be that of a search without traps.
+    except CheckpointOfOtherCode:  # The saved search may differ from this one only in its traps.
         if not may_differ(instance):
             raise
+    if not seconds:
+        return *_watching(instance, run), False
     result = run(instance)
     return result, "" if result.interrupted else _short_search(instance, seconds)[1], False
 
@@ -181,21 +184,18 @@ def require_same(
 ) -> tuple[Omission, ...]:
     """Raise UsageError if CPython differs from a compiled instance; return the doubts that stay.
 
-    An unsafe store that is seen to run counts as a difference, unless CPython has compared all
-    states, or the one run that the command is about `is_unaffected`.
+    An unsafe store that is seen to run is a doubt, unless CPython has compared all states, or the
+    one run that the command is about `is_unaffected`.
     """
     if not may_differ(instance):
         return ()
     python = partial(under_python, model, stored(instance.parameters), instance.flaws)
     opinion = _compared(instance, python)
-    needs = "this command needs the spec compiled, and compiled code"
     if opinion.difference:
-        raise UsageError(f"{needs} differs from CPython: {opinion.difference}")
+        needs = "this command needs the spec compiled, and compiled code differs from CPython"
+        raise UsageError(f"{needs}: {opinion.difference}")
     if opinion.store:
-        if is_unaffected():
-            return ()
-        ways = "Or set QUORATE_CONFIRM: `all` compares every state, `none` vouches for the spec"
-        raise UsageError(f"{needs} may differ from CPython: {opinion.store}. {ways}")
+        return () if is_unaffected() else (OmissionKind.UNSAFE_STORE.of(opinion.store),)
     return located(model, opinion.doubts())
 
 

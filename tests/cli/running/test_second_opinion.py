@@ -464,6 +464,15 @@ def test_a_search_that_was_saved_without_traps_is_resumed_with_a_doubt(
     assert (changed.status, "its code has changed" in " ".join(changed.err.split())) == (2, True)
 
 
+@pytest.mark.parametrize("stored", ["self.a", "self.a; require(self.b)"])
+def test_a_watched_search_is_resumed_without_a_second_opinion(check, stored):
+    body, vouching = LATE.format(stored), ("--confirm", "none", "--json", "-")
+    assert check(body, *BRIEFLY, "--max-depth", 3, "--checkpoint", "saved").status == 3
+    resumed, fresh = check(body, *vouching, "--resume", "saved"), check(body, *vouching)
+    assert resumed.status == 0, resumed
+    assert all(resumed.json[key] == fresh.json[key] for key in ("distinct_states", "doubts"))
+
+
 @pytest.mark.parametrize("stored", ["list(self.a)", "self.a; require(self.b)"])
 def test_there_is_no_doubt_if_no_sharing_store_has_run(check, stored):
     ran = check(LATE.format(stored), *BRIEFLY, "--json", "-")
@@ -505,18 +514,19 @@ def unseen_difference(check, monkeypatch):
 
 @pytest.mark.usefixtures("unseen_difference")
 @pytest.mark.parametrize("words", [("export", "--to", "tla"), ("review",), ("infer",)], ids=str)
-def test_other_commands_refuse_a_store_that_is_seen_to_run(quorate, words):
+def test_other_commands_doubt_a_store_that_is_seen_to_run(quorate, words):
     ran = quorate(*words, "jobs.py", "--set", "nodes=2")
-    assert (ran.status, "`list(self.a)`" in " ".join(ran.err.split())) == (2, True)
+    told = " ".join((ran.out + ran.err).split())
+    assert (ran.status != 2, "after an unsafe store: jobs.py:23" in told) == (True, True), ran
 
 
 @pytest.mark.usefixtures("unseen_difference")
-@pytest.mark.parametrize(("more", "status"), [((), 0), (("snap", "put"), 2)])
-def test_a_log_is_refused_only_if_it_needs_the_store(quorate, more, status):
+@pytest.mark.parametrize("more", [(), ("snap", "put")])
+def test_a_log_has_a_doubt_only_if_it_needs_the_store(quorate, more):
     events = *["wait"] * 6, *more
     write(Path(), "log.ndjson", "".join(f'{{"event": "{one}"}}\n' for one in events))
     ran = quorate("validate", "log.ndjson", "--model", "jobs.py", "--set", "nodes=2")
-    assert (ran.status, "Python may share" in ran.out) == (status, False)
+    assert (ran.status, "unsafe store" in ran.out) == (0, bool(more))
 
 
 def test_a_log_is_validated_on_a_spec_whose_stores_cannot_be_searched_for(check, quorate):
