@@ -28,12 +28,15 @@ def main() -> None:
     _fix_hash_seed()
     hold()
     gc.set_threshold(20_000)  # imports and translation make many objects, but few cycles
+    gc.disable()  # until `commands/table.py` has loaded the command
     limited = True
     try:
         from ..support.memory import free_addresses
 
         limited = free_addresses() is not None
-        with _native_code(limited=limited):
+        from .generated_code import reusing_dataclass_code
+
+        with _native_code(limited=limited), reusing_dataclass_code():
             from ..language.base.stack import on_large_stack
             from .commands.table import run
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import gc
 import importlib
 import io
 import itertools
@@ -14,7 +15,8 @@ from typer.core import TyperCommand, TyperGroup
 
 from ...support.results import Status
 from ...support.version import VERSION
-from ..terminal.options import with_detail
+from ..terminal.interrupts import is_quorate_command
+from ..terminal.options import with_detail, with_plain_conversion
 from ..terminal.status import outcome, prepare_process, quit_with, say
 from ..watch_mode.option import with_watch
 
@@ -84,6 +86,11 @@ _WITHOUT_VERDICT = ("init", "serve", "cluster", "explore", "export")
 _HELP = {"help_option_names": ["-h", "--help"]}
 
 
+class _Command(TyperCommand):
+    def get_params(self, ctx: Any) -> list[Any]:
+        return with_plain_conversion(super().get_params(ctx))
+
+
 @functools.cache
 def load_command(name: str) -> Any:
     """Import a command's module and build its parser."""
@@ -92,7 +99,7 @@ def load_command(name: str) -> Any:
     epilog = getattr(module, "EPILOG", None)
     function = module.command if name in _WITHOUT_VERDICT else with_detail(module.command)
     function = with_watch(function) if COMMANDS[name].watches else function
-    single.command(name, epilog=epilog, context_settings=_HELP)(function)
+    single.command(name, cls=_Command, epilog=epilog, context_settings=_HELP)(function)
     return typer.main.get_command(single)
 
 
@@ -124,12 +131,19 @@ class _LazyCommandGroup(TyperGroup):
         for name in COMMANDS:
             self.add_command(TyperCommand(name))
 
+    def get_params(self, ctx: Any) -> list[Any]:
+        return with_plain_conversion(super().get_params(ctx))
+
     def format_help(self, ctx: Any, formatter: Any) -> None:
         formatter.write(_overview())
 
     def resolve_command(self, ctx: Any, args: list[str]) -> tuple[str | None, Any, list[str]]:
         name, _, rest = super().resolve_command(ctx, args)
-        return name, name and load_command(name), rest
+        command = name and load_command(name)
+        if is_quorate_command():  # Modules stay to the end: no collection has to scan them.
+            gc.freeze()
+            gc.enable()
+        return name, command, rest
 
 
 app = typer.Typer(

@@ -106,6 +106,32 @@ def parse_confirm(text: str) -> float:
         raise typer.BadParameter(f"{error.message}, `all` or `none`") from None
 
 
+def with_plain_conversion(parameters: list[Any]) -> list[Any]:
+    """Have parameters convert the usual values themselves: Typer would import Pydantic for it."""
+    for one in parameters:
+        if hasattr(one, "type_descriptor"):  # earlier versions of Typer do without Pydantic
+            one.process_value = functools.partial(_converted, one)
+    return parameters
+
+
+def _converted(parameter: Any, context: Any, value: Any) -> Any:
+    """The value of a parameter. Errors and unusual cases are left to Typer."""
+    general = functools.partial(type(parameter).process_value, parameter)
+    described = parameter.type_descriptor
+    is_text = described.annotation in (str, list[str])
+    parser: Any = described.parameter_info.parser or (str if is_text else None)
+    many = parameter.multiple or parameter.nargs == -1
+    given = list(value or ()) if many else [] if value is None else [value]
+    if (given and parser is None) or (parameter.required and not given):
+        return general(context, value)
+    try:
+        parsed = [parser(one) for one in given]
+    except (typer.BadParameter, ValueError):
+        return general(context, value)
+    value = parsed if many else next(iter(parsed), None)
+    return parameter.callback(context, parameter, value) if parameter.callback else value
+
+
 def with_switches(
     command: Callable[..., None], run: Callable[..., None], **switches: Any
 ) -> Callable[..., None]:

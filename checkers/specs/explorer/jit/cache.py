@@ -21,6 +21,7 @@ LIMIT = 512 << 20
 
 _ENTRY = re.compile(
     r"[0-9a-f]{40}\.(obj|json|verdict)|kernels-(narrow|wide|graph)-[0-9a-f]{24}\.(o|bc)"
+    r"|dataclasses-[0-9a-f]{8}\.code"
 )
 _NO_HOME = Path(os.devnull)  # under which nothing can be kept
 _UNFINISHED = ".new-"
@@ -81,26 +82,28 @@ def read(path: Path) -> bytes | None:
     return content
 
 
-def write(path: Path, content: bytes) -> None:
+def write(path: Path, content: bytes, *, quietly: bool = False) -> None:
     """Keep an entry, and remove old ones where that makes too many."""
     try:
-        path.parent.mkdir(parents=True, exist_ok=True)
-        handle, name = tempfile.mkstemp(dir=path.parent, prefix=_UNFINISHED)
+        _replace(path, content)
     except OSError as error:
-        _say(path.parent, error)
-        return
+        if not quietly:
+            _say(path.parent, error)
+    else:
+        _shrink(path.parent)
+
+
+def _replace(path: Path, content: bytes) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    handle, name = tempfile.mkstemp(dir=path.parent, prefix=_UNFINISHED)
     try:
         with os.fdopen(handle, "wb") as file:
             file.write(content)
         os.replace(name, path)
-    except BaseException as error:  # an interrupt leaves nothing behind either
+    except BaseException:  # an interrupt leaves nothing behind either
         with contextlib.suppress(OSError):
             os.unlink(name)
-        if not isinstance(error, OSError):
-            raise
-        _say(path.parent, error)
-        return
-    _shrink(path.parent)
+        raise
 
 
 def _shrink(folder: Path) -> None:
