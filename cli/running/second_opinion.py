@@ -7,6 +7,7 @@ import os
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
+from importlib import import_module
 
 import typer
 
@@ -89,6 +90,8 @@ def decided(
                 return instance, result
             if store and allowed and not quiet:
                 say(f"note: CPython decides, since {store}")
+            if not quiet:  # The wait is long enough to load what prints the result.
+                import_module(".present", __package__)
             with doing("asking CPython for a second opinion"):
                 opinion = asking.opinion(None if store else result)
     # Copies make no difference in any state, or the user vouches for that.

@@ -26,6 +26,13 @@ def test_a_check_needs_no_other_engine_and_no_replay():
     assert found & others == set()
 
 
+def test_a_small_check_with_its_second_opinion_needs_no_large_library():
+    words = "check", "two-phase-commit", "--set", "rms=1", "--workers", "1", "--confirm", "1"
+    found = imported("-c", "from quorate.cli.main import main; main()", *words)
+    assert "quorate.checkers.specs.explorer.queries.shortest_runs" in found
+    assert found & {"numpy", "pydantic"} == set()
+
+
 def test_the_function_replay_stays_when_its_module_is_imported():
     script = "import quorate.traces.replay; from quorate.traces import *; assert callable(replay)"
     subprocess.run([sys.executable, "-c", script], check=True)

@@ -2,20 +2,50 @@
 
 from __future__ import annotations
 
+import ctypes
 from bisect import bisect_right
 from collections.abc import Iterator
 from itertools import accumulate
 
-import numpy as np
-
 from .....support.limits import Deadline
 from ....result import ShortestRun
-from ..bfs.expansion import StateExpander, rows_of
 from ..bfs.search import BreadthFirstSearch, initial_states
 from ..compiled import CompiledCheck
-from ..threads.workers import Words
+from ..jit.native import NativeSpec
+from ..threads.workers import EXPAND, RAW_LIMIT, Words, packed, unpacked
 
-_PART = 1 << 11  # states that are expanded at once
+_PART = 1 << 11  # states that are read at once
+
+
+class _CountingExpander:
+    """Takes the steps out of one state. Unlike `StateExpander` it needs no NumPy, which takes
+    longer to import than a small check to run.
+    """
+
+    def __init__(self, native: NativeSpec) -> None:
+        self._call, self._words = EXPAND(native.addresses["expand"]), native.words
+        self._limit = RAW_LIMIT
+        self._out = (ctypes.c_uint64 * (self._limit * self._words))()
+        self._given = (ctypes.c_char * (8 * self._words))()
+        self._counts, self._trap = (ctypes.c_int64 * native.counters)(), ctypes.c_int64()
+        self._found = 0
+
+    def counts(self, state: bytes) -> ctypes.Array[ctypes.c_int64]:
+        """Expand a packed state, and return its counters. The next call overwrites them."""
+        self._given.raw, at = state, ctypes.addressof
+        while True:
+            ctypes.memset(self._counts, 0, ctypes.sizeof(self._counts))
+            self._trap.value = 0
+            given = at(self._given), at(self._out), self._limit, at(self._counts), at(self._trap)
+            self._found = self._call(*given)
+            if self._found >= 0:
+                return self._counts
+            self._limit *= 4
+            self._out = (ctypes.c_uint64 * (self._limit * self._words))()
+
+    def successors(self) -> list[Words]:
+        """The successors of the last state, action by action."""
+        return unpacked(ctypes.string_at(self._out, 8 * self._words * self._found), self._words)
 
 
 class ShortestRunFinder:
@@ -23,7 +53,7 @@ class ShortestRunFinder:
 
     def __init__(self, compiled: CompiledCheck, search: BreadthFirstSearch) -> None:
         self._compiled, self._search, native = compiled, search, compiled.native
-        self._expand = StateExpander(native)
+        self._expand = _CountingExpander(native)
         self._names = [one.name for one in native.spec.actions]
         first = len(self._names) + len(native.bounds)
         actions = dict(enumerate(self._names)) | dict(enumerate(native.branches, first))
@@ -47,21 +77,20 @@ class ShortestRunFinder:
 
     def _first_states(self, deadline: Deadline) -> Iterator[tuple[str, Words, int]]:
         """For each counter, its action, and the first state that it counts in with its level."""
-        left, start = dict(self._taken), 0
+        left, start, words = dict(self._taken), 0, self._compiled.native.words
         while left and not deadline.is_over:
             start = max(start, min(self._search.uncounted.get(one, 0) for one in left))
             if start >= self._ends[-1]:
                 return
-            packed = self._search.space.states(range(start, min(start + _PART, self._ends[-1])))
-            rows = rows_of(packed, self._compiled.native.words)
-            counts = np.hstack([self._expand(rows)[1], self._expand.cuts]) > 0
-            hits = sorted(
-                (int(counts[:, one].argmax()), one) for one in left if counts[:, one].any()
-            )
-            for row, counter in hits:
-                level = 1 + bisect_right(self._ends, start + row)
-                yield left.pop(counter), tuple(rows[row].tolist()), level
-            start += len(rows)
+            part = self._search.space.states(range(start, min(start + _PART, self._ends[-1])))
+            for offset in range(0, len(part), 8 * words):
+                state = part[offset : offset + 8 * words]
+                for counter in list(filter(self._expand.counts(state).__getitem__, left)):
+                    level = 1 + bisect_right(self._ends, start)
+                    yield left.pop(counter), unpacked(state, words)[0], level
+                start += 1
+                if not left:
+                    return
 
     def _reach(self, target: Words, level: int, deadline: Deadline) -> bool:
         """Enter a run to a stored state, unless the time runs out."""
@@ -73,10 +102,9 @@ class ShortestRunFinder:
             path.append(before)
         states, actions = self._runs[path.pop()]
         for wanted in reversed(path):
-            targets, counts = self._expand(np.array([states[-1]], np.uint64))
-            steps = zip(np.repeat(self._names, counts[0]).tolist(), targets.tolist(), strict=True)
-            name, after = next(
-                (name, one) for name, one in steps if self._compiled.canonical(tuple(one)) == wanted
-            )
-            states, actions = self._runs[wanted] = (*states, tuple(after)), (*actions, name)
+            counts = self._expand.counts(packed([states[-1]]))
+            names = [name for at, name in enumerate(self._names) for _ in range(counts[at])]
+            steps = zip(names, self._expand.successors(), strict=True)
+            name, after = next(one for one in steps if self._compiled.canonical(one[1]) == wanted)
+            states, actions = self._runs[wanted] = (*states, after), (*actions, name)
         return True
