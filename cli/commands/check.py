@@ -9,6 +9,7 @@ from typing import Annotated, Any
 import typer
 
 from ...checkers.result import INTERRUPTED
+from ...checkers.specs.explorer.jit.background import builds_finished_last
 from ...reports.json_objects import check_json
 from ...reports.summaries import CheckSummary, RunInputs
 from ...support.results import CommandResult
@@ -132,9 +133,17 @@ def command(
     require_options(engine, settings, limits)
     output = JsonOutput(json)
     require_trace_dir(trace_dir)
-    report = run(
-        found, settings, engine=engine, limits=limits, trace_dir=trace_dir, quiet=output.on_stdout
-    )
+    with builds_finished_last():
+        quiet = output.on_stdout
+        report = run(
+            found, settings, engine=engine, limits=limits, trace_dir=trace_dir, quiet=quiet
+        )
+        return _published(report, output, trace_dir)
+
+
+def _published(
+    report: CheckReport, output: JsonOutput, trace_dir: Path | None
+) -> CommandResult[CheckReport]:
     from ..running.present import check_details, check_result  # `--help` does without rich
     from ..terminal.screen import publish
 

@@ -3,6 +3,10 @@
 Fast code takes a second or more to make, which most checks never earn back. One that is not done
 after a while has it made in another process, searching on meanwhile, and takes it over between two
 calls of the kernels. Both do the same, so a check comes to the same whenever that happens.
+
+Most specs are edited before their next check, so a first search gives up fast code that comes too
+late for it. The seconds of searches on the same code add up in the cache, and a search that is not
+the first finishes what it has begun. So no code is given up twice.
 """
 
 from __future__ import annotations
@@ -12,6 +16,7 @@ from dataclasses import replace
 
 from ....support.limits import Deadline
 from .compiled import CompiledCheck
+from .jit.background import Build, postpone
 from .jit.codegen import FAST
 from .jit.functions import SpecEntryPoints
 from .jit.kernel_code import BackgroundKernelBuild
@@ -23,10 +28,12 @@ takes, so that no check costs more than twice what it had to. On a machine that 
 things the clock would say so too early.
 """
 LONGER = 0.25
-"""Extra time to wait for nearly finished fast code, which the next check can reuse.
+"""Extra time for which a first search waits for nearly finished fast code.
 
 A multiple of the time taken so far.
 """
+_USUAL_SIZE = 100_000  # bytes of quickly made code, beyond which patience grows with the size
+_BRIEF = 0.2  # of `PATIENCE`: a shorter search does not count, and a longer one gets fast kernels
 _POLL_SECONDS = 0.01
 
 
@@ -39,6 +46,9 @@ class JitTierUpgrade:
         self._todo = [spec for spec in specs if spec.level < FAST]
         self._made: dict[int, NativeSpec] = {}
         self._started: float | None = None
+        self._used = 0.0
+        self._earlier = max((spec.source.seconds_searched() for spec in self._todo), default=0)
+        self._patience = PATIENCE * max(1, sum(spec.size for spec in self._todo) / _USUAL_SIZE)
         self._under_way: BackgroundSpecBuild | None = None
         self._wide = compiled.native.words > 1
         self._kernels: BackgroundKernelBuild | None = None
@@ -46,13 +56,14 @@ class JitTierUpgrade:
 
     def __call__(self) -> SpecEntryPoints | None:
         """New functions for the search to switch to, or None to keep the current ones."""
-        used = time.process_time()
+        now = time.process_time()
         if self._started is None:
-            self._started = used
-        if used - self._started < PATIENCE:
+            self._started = now
+        self._used = now - self._started
+        if self._used < _BRIEF * PATIENCE:
             return None
-        if not self._todo:
-            self._renew_kernels()
+        self._renew_kernels()
+        if not self._todo or self._earlier + self._used < self._patience:
             return None
         if self._under_way is None:
             self._since = time.perf_counter()
@@ -67,7 +78,6 @@ class JitTierUpgrade:
         """The search finds faster kernels by itself, once they are there."""
         if self._kernels is None:
             if BackgroundKernelBuild.wanted(self._wide):
-                self._since = time.perf_counter()
                 self._kernels = BackgroundKernelBuild(self._wide)
         elif self._kernels.done():
             self._kernels.finish()
@@ -81,22 +91,30 @@ class JitTierUpgrade:
         return self._compiled.functions()
 
     def settle(self) -> None:
-        """Wait a little for what was begun: if the cache has it, the next check starts fast."""
-        begun = self._under_way or self._kernels
-        if begun is None:
-            return
-        deadline = Deadline(LONGER * (time.perf_counter() - self._since))
-        while not begun.done():
-            if deadline.is_over:
-                return
-            time.sleep(_POLL_SECONDS)
-        begun.finish()
+        """Finish what was begun, if later checks will use it: all do so with the kernels."""
+        begun = (self._kernels, True), (self._under_way, self._earlier > 0)
+        for build, is_awaited in begun:
+            if build is None or postpone(build, is_awaited=is_awaited):
+                continue
+            if is_awaited or self._ends_soon(build):
+                build.finish()
+            else:
+                build.give_up()
         self._under_way = self._kernels = None
 
+    def _ends_soon(self, build: Build) -> bool:
+        deadline = Deadline(LONGER * (time.perf_counter() - self._since))
+        while not (build.done() or deadline.is_over):
+            time.sleep(_POLL_SECONDS)
+        return build.done()
+
     def close(self) -> None:
-        """Give up what is not done."""
+        """Give up what is not done, and note the time that the search has spent on slow code."""
         if self._under_way is not None:
             self._under_way.give_up()
         if self._kernels is not None:
             self._kernels.give_up()
+        if self._used and self._used >= _BRIEF * PATIENCE:
+            for spec in self._todo:
+                spec.source.note_searched(self._earlier + self._used)
         self._todo = []

@@ -6,12 +6,16 @@ leaves this one free to search and to handle Ctrl-C.
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import json
+import os
 import subprocess
 import sys
 import tempfile
+from collections.abc import Iterator
 from importlib import import_module
+from typing import Protocol
 
 from .....support import lifeline
 from .....support.programs import SupervisedProcess
@@ -70,6 +74,48 @@ class SubprocessCall:
             self._process.stop()
             self._process = None
             self._answer.close()
+
+
+class Build(Protocol):
+    """Code that another process is making."""
+
+    def done(self) -> bool:
+        """True if no compilation is pending."""
+
+    def finish(self) -> object:
+        """Wait for the code, and keep it in the cache."""
+
+    def give_up(self) -> None:
+        """Do without."""
+
+
+_postponed: dict[int, list[tuple[Build, bool]]] = {}  # by process: a fork never ends the block
+
+
+@contextlib.contextmanager
+def builds_finished_last() -> Iterator[None]:
+    """Keep the searches in the block from waiting for code that only later checks will use.
+
+    It is waited for when the block ends without an error. An interrupt ends only that wait.
+    """
+    builds = _postponed[os.getpid()] = []
+    try:
+        yield
+        with contextlib.suppress(KeyboardInterrupt, MemoryError):
+            for build, is_awaited in builds:
+                if is_awaited or build.done():
+                    build.finish()
+    finally:
+        del _postponed[os.getpid()]
+        for build, _ in builds:
+            build.give_up()
+
+
+def postpone(build: Build, *, is_awaited: bool) -> bool:
+    """Leave a build to `builds_finished_last`. False outside that block."""
+    if (builds := _postponed.get(os.getpid())) is not None:
+        builds.append((build, is_awaited))
+    return builds is not None
 
 
 def answer(function: str) -> None:

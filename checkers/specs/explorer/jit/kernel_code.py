@@ -1,7 +1,7 @@
 """Machine code of the kernels: made from their bitcode with llvmlite alone, and kept on disk.
 
 As with the code of specs (`jit_tiers.py`), code that is made quickly serves first, and fast code
-where a search lasts: it runs a third faster, and takes seven times as long to make. Both do the
+once a search has lasted: it runs a third faster, and takes seven times as long to make. Both do the
 same in the same memory, so a search goes on with the other between any two calls.
 """
 

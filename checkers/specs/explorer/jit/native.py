@@ -88,6 +88,8 @@ class NativeSpec:
     subsets: tuple[tuple[str, ...], ...]
     addresses: Mapping[str, int]
     level: int
+    size: int
+    """Bytes of object code."""
     from_cache: bool
     source: _CompilationInput = field(repr=False, compare=False)
     _code: object = field(repr=False, compare=False)
@@ -310,6 +312,17 @@ class _CompilationInput:
             return None
         return self._native(level, entry, code, from_cache=True)
 
+    def seconds_searched(self) -> float:
+        """The processor time of earlier searches on the quickly made code."""
+        try:
+            return float(read(self.folder / f"{self.key(QUICK)}.json") or 0)
+        except ValueError:
+            return 0
+
+    def note_searched(self, seconds: float) -> None:
+        """Keep a new value of `seconds_searched`."""
+        write(self.folder / f"{self.key(QUICK)}.json", f"{seconds:.3f}".encode())
+
     def compiled(self, level: int, *, kept: bool = True) -> NativeSpec:
         """The code of a level, made now."""
         text = self.text
@@ -340,6 +353,7 @@ class _CompilationInput:
             subsets=self.subsets,
             addresses=code.addresses,
             level=level,
+            size=len(entry.code),
             from_cache=from_cache,
             source=self,
             _code=code,

@@ -45,6 +45,7 @@ def plain_search(
     with closing(search), closing(upgrade):
         if (reason := search.run()) is SearchEnd.INTERRUPTED:
             raise KeyboardInterrupt
+        upgrade.settle()
         yield search, reason
 
 

@@ -8,6 +8,8 @@ import os
 import subprocess
 import sys
 import time
+from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -18,7 +20,7 @@ from quorate.checkers.result import CheckResult, Verdict
 from quorate.checkers.specs.explorer import SearchProgress, explore, jit_tiers
 from quorate.checkers.specs.explorer.compiled import CompiledCheck
 from quorate.checkers.specs.explorer.jit import kernel_code
-from quorate.checkers.specs.explorer.jit.background import SubprocessCall
+from quorate.checkers.specs.explorer.jit.background import SubprocessCall, builds_finished_last
 from quorate.checkers.specs.explorer.jit.codegen import FAST, QUICK
 from quorate.checkers.specs.explorer.jit.functions import SpecEntryPoints
 from quorate.checkers.specs.explorer.jit.native import compile_instance, compile_quickly
@@ -159,6 +161,7 @@ def impatient(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("QUORATE_CACHE", str(tmp_path))
     monkeypatch.setattr(jit_tiers, "PATIENCE", 0.0)
     monkeypatch.setattr(jit_tiers, "LONGER", 1e9)
+    kernel_code._ready.update(KERNELS[1])
 
 
 @pytest.mark.usefixtures("impatient")
@@ -285,19 +288,80 @@ print(compile_quickly(two_phase_commit(3)).from_cache)
 
 
 @pytest.mark.usefixtures("impatient")
-def test_fast_kernels_are_made_when_the_spec_has_its_code() -> None:
+def test_fast_kernels_that_a_search_has_begun_are_finished(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(jit_tiers, "LONGER", 0.0)
     kernel_code._ready.update(KERNELS[0])
-    before = compiled()
     quick = kernel_code.load_kernels(wide=False)
-    upgrade = JitTierUpgrade(before)
-    taken_over(upgrade)
-    assert kernel_code.load_kernels(wide=False) is quick
+    upgrade = JitTierUpgrade(compiled())
     upgrade()
+    assert kernel_code.load_kernels(wide=False) is quick
     upgrade.settle()
     assert kernel_code.load_kernels(wide=False) is not quick
     kernel_code._ready.clear()
     kernel_code.load_kernels(wide=False)
     assert kernel_code._ready["narrow"].level == FAST, "the cache has them"
+
+
+class SlowBuild:
+    """Fast code that is never done unless it is waited for."""
+
+    def __init__(self, events: list[str]) -> None:
+        self.events = events
+        events.append("begun")
+
+    def done(self) -> bool:
+        return False
+
+    def finish(self) -> None:
+        self.events.append("finished")
+
+    def give_up(self) -> None:
+        if "finished" not in self.events:
+            self.events.append("given up")
+
+
+@pytest.fixture
+def searching(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[str]]:
+    """Plays a search of some seconds on one spec, and returns what becomes of its fast code."""
+    monkeypatch.setenv("QUORATE_CACHE", str(tmp_path))
+    monkeypatch.setattr(jit_tiers, "LONGER", 0.0)
+    kernel_code._ready.update(KERNELS[1])
+    code = compiled()
+
+    def search(seconds: float) -> list[str]:
+        events: list[str] = []
+        clock = SimpleNamespace(perf_counter=float, process_time=iter((0, seconds)).__next__)
+        monkeypatch.setattr(jit_tiers, "time", clock)
+        monkeypatch.setattr(jit_tiers.BackgroundSpecBuild, "start", lambda _: SlowBuild(events))
+        upgrade = JitTierUpgrade(code)
+        assert (upgrade(), upgrade()) == (None, None)
+        upgrade.settle()
+        upgrade.close()
+        return events
+
+    return search
+
+
+def test_fast_code_is_not_given_up_twice(searching: Callable[..., list[str]]) -> None:
+    assert searching(1.5) == ["begun", "given up"]
+    assert searching(1.5) == ["begun", "finished"]
+
+
+def test_short_searches_add_up_and_brief_ones_do_not(searching: Callable[..., list[str]]) -> None:
+    assert not any(searching(0.1) for _ in range(20))
+    assert [searching(0.4) for _ in range(3)] == [[], [], ["begun", "finished"]]
+
+
+def test_a_command_waits_for_code_after_its_result(searching: Callable[..., list[str]]) -> None:
+    searching(0.9)
+    with builds_finished_last():
+        events = searching(0.9)
+        assert events == ["begun"]
+    assert events == ["begun", "finished"]
+    with suppress(KeyboardInterrupt), builds_finished_last():
+        events = searching(0.9)
+        raise KeyboardInterrupt
+    assert events == ["begun", "given up"]
 
 
 def test_patience_does_not_run_out_while_others_have_the_processor(
