@@ -86,7 +86,7 @@ def contains(fn: LlvmFunction, collection: LlvmValue, element: LlvmValue) -> Bit
     inside, item = fitted(fn, element, element_layout(collection.layout))
     match collection.layout:
         case BitLayout():
-            return fn.both(inside, _bit(fn, collection, ordinal(fn, item)))
+            return fn.both(inside, has_bit(fn, collection, ordinal(fn, item)))
         case ArrayLayout(kind=SeqType()):
             found = fn.masked(_scan(fn, collection, item), 1)
             return fn.both(inside, fn.compare("ne", found, 0))
@@ -116,7 +116,8 @@ def copies_of(fn: LlvmFunction, bag: LlvmValue, element: LlvmValue) -> Word:
     return fn.load(result)
 
 
-def _bit(fn: LlvmFunction, bits: LlvmValue, position: Word) -> Bit:
+def has_bit(fn: LlvmFunction, bits: LlvmValue, position: Word) -> Bit:
+    """Emit the test that a dense set has the element of an ordinal."""
     if bits.layout.small:
         word = bits.raw
     else:
@@ -325,7 +326,7 @@ def remove(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue) -> Bit:
     match place.layout:
         case BitLayout():
             position = ordinal(fn, element)
-            there = _bit(fn, read(fn, place), position)
+            there = has_bit(fn, read(fn, place), position)
             pointer, shift = place.pointer, fn.add(place.shift, position)
             if not place.layout.small:
                 pointer = fn.offset(pointer, fn.right(position, 6))

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from dataclasses import dataclass
 from functools import cache, partial
 
 from .....language.ir.types import (
     BagType,
+    IntType,
     MapType,
     NodeSort,
     NodeType,
@@ -45,7 +47,7 @@ from .llvm_builder import LlvmFunction, Pointer, Word, signed
 from .order import from_ordinal, ordinal
 
 UNROLLED = 128
-"""Elements of a dense set that are renamed one by one, without a loop, at most."""
+"""Items of a small map or bag that are moved one by one, without a loop, at most."""
 
 
 @cache
@@ -143,16 +145,46 @@ class NodePermutationEmitter:
         assert isinstance(layout, BitLayout)
         assert isinstance(layout.kind, SetType)
         images = self.images(layout.kind.element)
-        if images is None or not layout.small or layout.count > UNROLLED:
+        if images is None:
             return self._sparse(fn, value, permutation)
-        fixed = sum(1 << i for i, image in enumerate(images) if not image.nodes)
-        result = fn.masked(code(fn, value), signed(fixed))
+        if not layout.small:
+            return self._by_table(fn, value, images, permutation)
+        # Elements that name the same nodes in the same fields move by the same distance.
+        groups: dict[tuple[tuple[tuple[int, int], ...], int], int] = defaultdict(int)
         for position, image in enumerate(images):
-            if image.nodes:
-                bit = fn.masked(fn.right(value.raw, position), 1)
-                target = self._target(fn, image, permutation)
-                result = fn.either(result, fn.left(bit, target))
+            groups[image.nodes, position - image.base] |= 1 << image.base
+        result: Word = 0
+        for (nodes, shift), mask in groups.items():
+            bits = fn.masked(fn.right(value.raw, shift), signed(mask))
+            distance = self._target(fn, PermutedElementIndex(0, nodes), permutation)
+            result = fn.either(result, fn.left(bits, distance))
         return decoded(fn, layout, result)
+
+    def _by_table(
+        self,
+        fn: LlvmFunction,
+        value: LlvmValue,
+        images: list[PermutedElementIndex],
+        permutation: Pointer,
+    ) -> LlvmValue:
+        """A wide dense set as a set of ordinals, whose images are looked up."""
+        ordinals = layout_of(SetType(IntType(0, len(images) - 1)))
+        place = temporary(fn, ordinals)
+        most = max(len(image.nodes) for image in images)
+        padded = [(*image.nodes, *[(0, 0)] * (most - len(image.nodes))) for image in images]
+
+        def move(element: LlvmValue, _after: str) -> None:
+            def look_up(column: list[int]) -> Word:
+                return fn.load(fn.offset(fn.module.table(column), element.raw))
+
+            target = look_up([image.base for image in images])
+            for pairs in zip(*padded, strict=True):
+                number = fn.load(fn.offset(permutation, look_up([node for _, node in pairs])))
+                target = fn.add(target, fn.mul(number, look_up([factor for factor, _ in pairs])))
+            collections.insert(fn, place, LlvmValue(element.layout, target), _never)
+
+        collections.iterate(fn, LlvmValue(ordinals, value.raw), move)
+        return LlvmValue(value.layout, place.pointer)
 
     def _target(self, fn: LlvmFunction, image: PermutedElementIndex, permutation: Pointer) -> Word:
         target: Word = image.base
@@ -240,24 +272,25 @@ class NodePermutationEmitter:
         """A set or bag, element by element."""
         place = temporary(fn, value.layout)
 
-        def never() -> None:
-            return  # As many elements as before: there is room.
-
         if isinstance(value.layout.kind, BagType):
 
             def copy(element: LlvmValue, copies: Word, _after: str) -> None:
                 renamed = self.value(fn, element, permutation)
-                collections.add_copies(fn, place, renamed, copies, never)
+                collections.add_copies(fn, place, renamed, copies, _never)
 
             collections.iterate_counts(fn, value, copy)
         else:
 
             def move(element: LlvmValue, _after: str) -> None:
                 renamed = self.value(fn, element, permutation)
-                collections.insert(fn, place, renamed, never)
+                collections.insert(fn, place, renamed, _never)
 
             collections.iterate(fn, value, move)
         return read(fn, place)
+
+
+def _never() -> None:
+    """Refuse nothing: a collection has room for as many elements as before."""
 
 
 def _shifted(image: PermutedElementIndex | None, by: int) -> PermutedElementIndex | None:

@@ -1,39 +1,39 @@
 """Signatures of nodes: numbers that say what a state holds about a node, however nodes are named.
 
-Where the sort is *unary* (each part of a state names one node at most), the signature is those
-parts themselves, side by side: two nodes of equal signature are interchangeable in that state.
-Elsewhere it is a hash, in which another node is but its colour.
+A node's *key* is cheap: what stands about it at fixed places, such as its entries of maps. Where
+that is all that a state can say of it, the key is *exact*, and nodes of equal keys are
+interchangeable in that state. *Colour refinement* tells more nodes apart: it reads the whole state.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from dataclasses import dataclass
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
 from functools import partial
 
 from .....language.ir import types
 from ..states.layout import (
+    TAG,
+    WORD,
     ArrayLayout,
     BitLayout,
     NullableLayout,
     ScalarLayout,
     StateLayout,
     StructLayout,
-    ValueLayout,
+    bits_for,
     layout_of,
 )
 from . import collections, shapes
-from .access import LlvmValue, argument, code, item_of, length_of, parameter, part_named, read
+from .access import LlvmValue, code, item_of, length_of, part_named, read
 from .context import state_places
 from .llvm_builder import LlvmFunction, Word, signed
-from .order import from_ordinal
+from .order import constant_word, from_ordinal
 from .renaming import NodePermutationEmitter, mentions
 
 _ODD = signed(0x9E3779B97F4A7C15)
 _MIX = signed(0xBF58476D1CE4E5B9)
-
-Extract = Callable[[LlvmFunction, LlvmValue, Word], Word]
-"""Writes code that reads, from the value of a variable, bits about the node of an index."""
+_FEW_ITEMS = 8  # of a map that a key reads one by one
 
 
 def mixed(fn: LlvmFunction, word: Word) -> Word:
@@ -43,208 +43,240 @@ def mixed(fn: LlvmFunction, word: Word) -> Word:
     return fn.op("xor", word, fn.right(word, 31))
 
 
-@dataclass(frozen=True)
-class SymmetrySignatureBits:
-    """Bits about one node in one variable."""
-
-    variable: str
-    width: int
-    extract: Extract
+def _chained(fn: LlvmFunction, hashed: Word, word: Word) -> Word:
+    return fn.add(fn.mul(hashed, _ODD), word)
 
 
-def unary_facts(
-    layout: StateLayout, sort: types.NodeSort, renaming: NodePermutationEmitter
-) -> list[SymmetrySignatureBits] | None:
-    """Everything a state says about a node of the sort; None where it is not that simple.
-
-    The state is then, up to the names of nodes, what is said of each node.
-    """
-    facts: list[SymmetrySignatureBits] = []
-    for name, part in layout.parts.items():
-        if not mentions(part.layout.kind, sort):
-            continue
-        found = _facts_in(part.layout, sort, renaming)
-        if found is None:
-            return None
-        facts += [SymmetrySignatureBits(name, width, extract) for width, extract in found]
-    return facts if sum(fact.width for fact in facts) <= 64 else None
+def _words(fn: LlvmFunction, value: LlvmValue) -> list[Word]:
+    if value.layout.small:
+        return [code(fn, value)]
+    return [constant_word(fn, value, index) for index in range(value.layout.words)]
 
 
-def _facts_in(
-    layout: ValueLayout, sort: types.NodeSort, renaming: NodePermutationEmitter
-) -> list[tuple[int, Extract]] | None:
-    match layout:
-        case ScalarLayout(kind=types.NodeType()):
-            return [(1, lambda fn, value, node: fn.word(fn.compare("eq", value.raw, node)))]
-        case NullableLayout(kind=types.OptionType(types.NodeType())):
-            return [(1, lambda fn, v, node: fn.word(fn.compare("eq", v.raw, fn.add(node, 1))))]
-        case ArrayLayout(header=None, kind=types.MapType(types.NodeType(own), value)) if (
-            own == sort
-        ):
-            if mentions(value) or not layout.item.small:
-                return None
-            return [(layout.item.width, lambda fn, v, node: code(fn, item_of(fn, v, node)))]
-        case BitLayout(kind=types.SetType(element)):
-            return _element_facts(layout, element, sort, renaming)
-    return None
+def _variables(fn: LlvmFunction, layout: StateLayout) -> Iterator[LlvmValue]:
+    """The variables of the state at `%state` that can name nodes."""
+    places = state_places(layout, "%state", fn).values()
+    return (read(fn, place) for place in places if mentions(place.layout.kind))
 
 
-def _element_facts(
-    layout: BitLayout, element: types.Type, sort: types.NodeSort, renaming: NodePermutationEmitter
-) -> list[tuple[int, Extract]] | None:
-    """A bit for each group of elements that differ in one node only."""
-    images = renaming.images(element)
-    if images is None or any(len(image.nodes) > 1 for image in images):
-        return None
-    first = renaming.starts[sort.name]
-    single = [(image.base, *image.nodes[0]) for image in images if image.nodes]
-    own = range(first, first + sort.size)
-    groups = sorted({(base, factor) for base, factor, node in single if node in own})
+@dataclass
+class NodeKeyEmitter:
+    """Writes the key of the node `%node` of a sort: facts side by side, hashed beyond a word."""
 
-    def bit(base: int, factor: int) -> Extract:
-        def extract(fn: LlvmFunction, value: LlvmValue, node: Word) -> Word:
-            position = fn.add(fn.mul(node, factor), base)
-            if layout.small:
-                return fn.masked(fn.right(value.raw, position), 1)
-            word = fn.load(fn.offset(value.address, fn.right(position, 6)))
-            return fn.masked(fn.right(word, fn.masked(position, 63)), 1)
+    fn: LlvmFunction
+    sort: types.NodeSort
+    renaming: NodePermutationEmitter
+    exact: bool = True
+    _key: Word = 0
+    _width: int = 0
 
-        return extract
+    def key(self, layout: StateLayout) -> Word:
+        """The key in the state at `%state`. Afterwards, `exact` says whether keys are."""
+        for value in _variables(self.fn, layout):
+            self._read(value, own=False)
+        return self._key
 
-    return [(1, bit(base, factor)) for base, factor in groups]
+    def _note(self, bits: Word, width: int) -> None:
+        fn = self.fn
+        self._width += width
+        if self._width <= WORD:
+            self._key = fn.either(fn.left(self._key, width), bits)
+        else:
+            self._key, self.exact = _chained(fn, self._key, bits), False
 
-
-def write_exact(
-    fn: LlvmFunction, layout: StateLayout, facts: list[SymmetrySignatureBits], node: Word
-) -> Word:
-    """The facts about a node in the state at `%state`, side by side."""
-    places = state_places(layout, "%state", fn)
-    result: Word = 0
-    for fact in facts:
-        bits = fact.extract(fn, read(fn, places[fact.variable]), node)
-        result = fn.either(fn.left(result, fact.width), bits) if fact.width < 64 else bits
-    return result
-
-
-@dataclass(frozen=True)
-class SymmetricHashEmitter:
-    """Writes code that hashes values in which nodes have colours.
-
-    `starts`: where each sort begins in the table of colours at `%colours`.
-    """
-
-    starts: dict[str, int]
-
-    def state(self, fn: LlvmFunction, layout: StateLayout) -> Word:
-        """The hash of what names nodes in the state at `%state`."""
-        places = state_places(layout, "%state", fn)
-        total: Word = 0
-        for name, part in layout.parts.items():
-            if mentions(part.layout.kind):
-                hashed = self._hash(fn, read(fn, places[name]))
-                total = mixed(fn, fn.add(fn.mul(total, _ODD), hashed))
-        return total
-
-    def _hash(self, fn: LlvmFunction, value: LlvmValue) -> Word:
-        layout = value.layout
-        match layout:
-            case _ if not mentions(layout.kind):
-                return self._plain(fn, value)
-            case ScalarLayout(kind=types.NodeType(sort)):
-                index = fn.add(value.raw, self.starts[sort.name])
-                return fn.load(fn.offset("%colours", index))
-
-        def make(helper: LlvmFunction) -> None:
-            helper.give(self._composite(helper, LlvmValue(layout, "%value")))
-
-        parameters = f"{parameter(layout, 'value')}, ptr %colours"
-        name = fn.module.helper(("hash", layout), parameters, "i64", make)
-        return fn.call(name, f"{argument(value)}, ptr %colours")
-
-    def _plain(self, fn: LlvmFunction, value: LlvmValue) -> Word:
-        if value.layout.small:
-            return mixed(fn, fn.add(value.raw, 1))
-        total: Word = 0
-        for index in range(value.layout.words):
-            word = fn.load(fn.offset(value.address, index))
-            total = mixed(fn, fn.add(fn.mul(total, _ODD), word))
-        return total
-
-    def _composite(self, fn: LlvmFunction, value: LlvmValue) -> Word:
-        layout = value.layout
+    def _read(self, value: LlvmValue, *, own: bool) -> None:
+        """Note the facts in a value. `own`: it is, or is in, the node's entry of a map."""
+        fn, layout = self.fn, value.layout
+        if not own and not mentions(layout.kind, self.sort):
+            return
+        if not mentions(layout.kind):
+            for word in _words(fn, value):
+                self._note(word, layout.width if layout.small else WORD)
+            return
         match layout:
             case StructLayout(kind=types.RecordType(_, fields)):
-                total: Word = len(fields)
                 for name, _ in fields:
-                    hashed = self._hash(fn, part_named(fn, value, name))
-                    total = mixed(fn, fn.add(fn.mul(total, _ODD), hashed))
-                return total
-            case StructLayout() | NullableLayout():
-                return self._alternative(fn, value)
-            case ArrayLayout(kind=types.MapType(key), header=None):
-                return self._map(fn, value, layout_of(key), layout.count)
-            case ArrayLayout(kind=types.BagType()):
-                return self._bag(fn, value)
-            case ArrayLayout(kind=types.SetType()) | BitLayout():
-                return self._set(fn, value)
-        return self._sequence(fn, value)
+                    self._read(part_named(fn, value, name), own=own)
+                return
+            case ArrayLayout(kind=types.MapType(types.NodeType(sort))) if sort == self.sort:
+                self._read(item_of(fn, value, "%node"), own=True)
+            case ArrayLayout(kind=types.MapType(key), count=count) if (
+                count <= _FEW_ITEMS and not mentions(key)
+            ):
+                for index in range(count):
+                    self._read(item_of(fn, value, index), own=own)
+                return
+            case ScalarLayout() | NullableLayout() if mentions(layout.kind, self.sort):
+                itself = fn.add("%node", int(isinstance(layout, NullableLayout)))
+                self._note(fn.word(fn.compare("eq", value.raw, itself)), 1)
+            case BitLayout() if mentions(layout.kind, self.sort):
+                self._elements(value, layout)
+            case _:
+                self.exact = False
+        if own:  # it names other nodes, of which a key says nothing
+            self.exact = False
+            self._shape(value)
 
-    def _alternative(self, fn: LlvmFunction, value: LlvmValue) -> Word:
-        result = fn.variable(1)
+    def _shape(self, value: LlvmValue) -> None:
+        """Note the size or the variant of a value."""
+        fn = self.fn
+        match value.layout:
+            case NullableLayout():
+                self._note(fn.word(shapes.is_none(fn, value)), 1)
+            case StructLayout(parts=parts):
+                self._note(part_named(fn, value, TAG).raw, parts[TAG].layout.width)
+            case BitLayout(count=count):
+                self._note(collections.size(fn, value), bits_for(count + 1))
+            case ArrayLayout(header=header) if header is not None:
+                self._note(length_of(fn, value), header.layout.width)
 
-        def hashed(number: int, inner: LlvmValue) -> None:
-            fn.store(result, mixed(fn, fn.add(self._hash(fn, inner), number)))
+    def _elements(self, value: LlvmValue, layout: BitLayout) -> None:
+        """Note which elements of a dense set name the node; if some name two, how many do."""
+        fn, first = self.fn, self.renaming.starts[self.sort.name]
+        images = self.renaming.images(layout.element.kind)
+        if images is None:
+            self.exact = False
+            return
+        own = range(first, first + self.sort.size)
+        if all(len(image.nodes) <= 1 for image in images):
+            groups = {(one.base, step) for one in images for step, node in one.nodes if node in own}
+            if len(groups) <= WORD:
+                for base, step in sorted(groups):
+                    position = fn.add(fn.mul("%node", step), base)
+                    self._note(fn.word(collections.has_bit(fn, value, position)), 1)
+                return
+        self.exact = False
+        masks = [0] * (len(own) * layout.size)
+        for position, image in enumerate(images):
+            for node in (node - first for _, node in image.nodes if node in own):
+                masks[node * layout.size + position // WORD] |= 1 << position % WORD
+        row = fn.offset(fn.module.table(masks), fn.mul("%node", layout.size))
+        total: Word = 0
+        for index, word in enumerate(_words(fn, value)):
+            total = fn.add(total, fn.ones(fn.masked(word, fn.load(fn.offset(row, index)))))
+        self._note(total, bits_for(layout.count + 1))
 
-        def variant(number: int, name: str) -> None:
-            hashed(number, shapes.variant(fn, value, name))
 
-        kind = value.layout.kind
-        if isinstance(kind, types.UnionType):
-            for tag, record in enumerate(kind.variants):
-                here = shapes.has_variant(fn, value, record.name)
-                fn.when(here, partial(variant, tag, record.name))
-        else:
-            there = fn.negated(shapes.is_none(fn, value))
-            fn.when(there, lambda: hashed(7, shapes.unwrapped(fn, value)))
-        return fn.load(result)
+@dataclass(frozen=True)
+class _Context:
+    """The way from a variable to a part of it: the hash of what was passed, and the nodes.
 
-    def _summed(self, fn: LlvmFunction, walk: Callable[[Callable[[Word], None]], None]) -> Word:
-        """The sum of what the walk hands over: the order does not count."""
-        total = fn.variable(0)
-        walk(lambda word: fn.store(total, fn.add(fn.load(total), mixed(fn, word))))
-        return fn.load(total)
+    Nodes are positions in the table of colours. `in_set`: the way leads through a set or bag.
+    """
 
-    def _map(self, fn: LlvmFunction, value: LlvmValue, key: ValueLayout, count: int) -> Word:
-        def walk(add: Callable[[Word], None]) -> None:
-            def entry(index: Word, _after: str) -> None:
-                name = self._hash(fn, from_ordinal(fn, key, index))
-                add(fn.add(fn.mul(name, _ODD), self._hash(fn, item_of(fn, value, index))))
+    hashed: Word
+    nodes: tuple[Word, ...] = ()
+    in_set: bool = False
 
-            fn.count(0, count, entry)
 
-        return self._summed(fn, walk)
+@dataclass(frozen=True)
+class ColourRefinementEmitter:
+    """Writes one round of colour refinement, for all nodes in one pass over the state.
 
-    def _bag(self, fn: LlvmFunction, value: LlvmValue) -> Word:
-        def walk(add: Callable[[Word], None]) -> None:
-            def entry(element: LlvmValue, copies: Word, _after: str) -> None:
-                add(fn.add(fn.mul(self._hash(fn, element), _ODD), copies))
+    A state is read as tuples of plain values and nodes, such as a message, or the keys and the
+    value of an entry of nested maps. A tuple is hashed with the `%colours` of its nodes, and the
+    hash is added to the `%sums` of each. In both tables, sorts begin at `starts`, and the position
+    `nobody` stands for None. With a `total`, all hashes are added to that slot instead.
+    """
 
-            collections.iterate_counts(fn, value, entry)
+    fn: LlvmFunction
+    starts: dict[str, int]
+    nobody: int
+    total: str = ""
 
-        return self._summed(fn, walk)
+    def state(self, layout: StateLayout) -> None:
+        """Add up the tuples of the state at `%state`."""
+        for number, value in enumerate(_variables(self.fn, layout), 1):
+            self._tuple(_Context(mixed(self.fn, number)), value)
 
-    def _set(self, fn: LlvmFunction, value: LlvmValue) -> Word:
-        def walk(add: Callable[[Word], None]) -> None:
-            collections.iterate(fn, value, lambda element, _: add(self._hash(fn, element)))
+    def _tuple(self, context: _Context, *values: LlvmValue) -> None:
+        """Add the tuple of these values, and those in their variants and collections."""
+        fn, before = self.fn, context.nodes
+        nested: list[LlvmValue] = []
+        for value in _fields(fn, values):
+            if not mentions(value.layout.kind):
+                context = self._with(context, *_words(fn, value))
+            elif isinstance(value.layout, ScalarLayout | NullableLayout):
+                context = self._with_node(context, value)
+            else:
+                nested.append(value)
+        lone_variant = len(nested) == 1 and isinstance(nested[0].layout, StructLayout)
+        if context.in_set and nested and not lone_variant and not self.total:
+            # Nothing else says which of the tuples inside belong to the same element.
+            total = fn.variable(0)
+            replace(self, total=total)._tuple(context, *nested)
+            context = self._with(context, fn.load(total))
+        if not nested or (context.nodes != before and not lone_variant):
+            self._add(context)
+        for number, value in enumerate(nested):
+            self._inside(self._with(context, number), value)
 
-        return self._summed(fn, walk)
+    def _with(self, context: _Context, *words: Word) -> _Context:
+        for word in words:
+            context = replace(context, hashed=_chained(self.fn, context.hashed, word))
+        return context
 
-    def _sequence(self, fn: LlvmFunction, value: LlvmValue) -> Word:
-        total = fn.variable(0)
+    def _with_node(self, context: _Context, value: LlvmValue) -> _Context:
+        """Hash the colour of a node, and which of the earlier nodes it is."""
+        fn, layout = self.fn, value.layout
+        kind = layout.inner.kind if isinstance(layout, NullableLayout) else layout.kind
+        assert isinstance(kind, types.NodeType)
+        node = fn.add(value.raw, self.starts[kind.sort.name])
+        if isinstance(layout, NullableLayout):
+            node = fn.select(shapes.is_none(fn, value), self.nobody, fn.sub(node, 1))
+        same = [fn.word(fn.compare("eq", node, other)) for other in context.nodes]
+        context = self._with(context, fn.load(fn.offset("%colours", node)), *same)
+        return replace(context, nodes=(*context.nodes, node))
+
+    def _add(self, context: _Context) -> None:
+        fn = self.fn
+        hashed = mixed(fn, context.hashed)
+        sums = [self.total] if self.total else [fn.offset("%sums", one) for one in context.nodes]
+        for place in sums:
+            fn.store(place, fn.add(fn.load(place), hashed))
+            hashed = fn.mul(hashed, _MIX)
+
+    def _inside(self, context: _Context, value: LlvmValue) -> None:
+        """Add the tuples in a union, an option or a collection."""
+        fn, layout = self.fn, value.layout
+        in_set = replace(context, in_set=True)
+
+        def variant(tag: int, take: Callable[[], LlvmValue]) -> None:
+            self._tuple(self._with(context, tag), take())
 
         def entry(index: Word, _after: str) -> None:
-            hashed = self._hash(fn, item_of(fn, value, index))
-            fn.store(total, mixed(fn, fn.add(fn.mul(fn.load(total), _ODD), hashed)))
+            item = item_of(fn, value, index)
+            if isinstance(layout.kind, types.MapType):
+                self._tuple(context, from_ordinal(fn, layout_of(layout.kind.key), index), item)
+            else:
+                self._tuple(self._with(context, index), item)
 
-        fn.count(0, length_of(fn, value), entry)
-        return fn.load(total)
+        def counted(element: LlvmValue, copies: Word, _after: str) -> None:
+            self._tuple(self._with(in_set, copies), element)
+
+        match layout.kind:
+            case types.UnionType(variants):
+                for tag, record in enumerate(variants):
+                    then = partial(variant, tag, partial(shapes.variant, fn, value, record.name))
+                    fn.when(shapes.has_variant(fn, value, record.name), then)
+            case types.OptionType():
+                some = partial(variant, 1, partial(shapes.unwrapped, fn, value))
+                fn.when(shapes.is_none(fn, value), partial(self._add, context), some)
+            case types.MapType(key):
+                fn.count(0, types.cardinality(key), entry)
+            case types.SeqType():
+                fn.count(0, length_of(fn, value), entry)
+            case types.BagType():
+                collections.iterate_counts(fn, value, counted)
+            case _:
+                collections.iterate(fn, value, lambda element, _: self._tuple(in_set, element))
+
+
+def _fields(fn: LlvmFunction, values: Sequence[LlvmValue]) -> Iterator[LlvmValue]:
+    """The values, with records that name nodes taken apart."""
+    for value in values:
+        kind = value.layout.kind
+        if isinstance(kind, types.RecordType) and mentions(kind):
+            yield from _fields(fn, [part_named(fn, value, name) for name, _ in kind.fields])
+        else:
+            yield value

@@ -2,15 +2,22 @@
 
 The canonical form of a state is the least (as words) of its renamings in which the nodes of each
 sort are ordered by signature. Signatures do not depend on names, so all renamings of a state have
-the same form. Nodes of equal signature are tried in all orders, except where swapping two of them
-changes nothing, which is found out first: a symmetric state costs no more than another.
+the same form. Each stage is only for the ties that the one before has left:
+
+1. Nodes are ordered by their cheap keys (`signatures.py`).
+2. While there are many ties, and they get fewer, colour refinement gives new signatures.
+3. Where many are left, nodes whose swap changes nothing are found, and not tried in both orders: a
+   symmetric state costs no more than another.
+4. Tied nodes are tried in all orders.
+
+Keys are made of codes, so which renaming is the form depends on the layout of states.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
+from itertools import pairwise
 
 from .....language.ir.types import NodeSort
 from ..states.layout import StateLayout
@@ -18,11 +25,13 @@ from .access import read, write
 from .context import state_places
 from .llvm_builder import Bit, LlvmFunction, LlvmModule, Pointer, Word
 from .renaming import NodePermutationEmitter, mentions
-from .signatures import SymmetricHashEmitter, SymmetrySignatureBits, mixed, unary_facts, write_exact
+from .signatures import ColourRefinementEmitter, NodeKeyEmitter, mixed
 from .statements import LlvmStateSlots
 
-_SELF = 0x51ED270B
-_OTHER = 0x3C6EF372
+FEW_TIES = 3
+"""So many tied pairs of nodes are cheaper to try in all orders than to tell apart."""
+
+_LESS, _GREATER = 1, 2
 
 
 @dataclass
@@ -40,16 +49,12 @@ class SymmetryEmitter:
             self.starts[sort.name] = self.total
             self.total += sort.size
         self.renaming = NodePermutationEmitter(self.starts)
-        self.facts = [unary_facts(self.layout, sort, self.renaming) for sort in self.sorts]
+        self.spans = [(self.starts[s.name], self.starts[s.name] + s.size) for s in self.sorts]
+        self.inexact: list[tuple[int, int]] = []  # the spans of the sorts whose ties matter
 
     def write_all(self) -> None:
         """The three functions; nothing where no nodes are interchangeable."""
         self._permute()
-        for number, facts in enumerate(self.facts):
-            if facts is None:
-                self._hash_of(number)
-            else:
-                self._exact_of(number, facts)
         self._signature()
         self._canonical()
 
@@ -69,37 +74,63 @@ class SymmetryEmitter:
         working.give(fn, "%state", "%out")
         fn.give()
 
+    def _rename(self, fn: LlvmFunction, order: Pointer, target: Pointer) -> None:
+        """Write the state with the nodes numbered in that order."""
+        permutation = fn.slot(self.total)
+        moved: Word = 0
+        for lo, hi in self.spans:
+            for position in range(lo, hi):
+                node = fn.load(fn.offset(order, position))
+                fn.store(fn.offset(permutation, fn.add(node, lo)), position - lo)
+                moved = fn.either(moved, fn.op("xor", node, position - lo))
+        fn.when(
+            fn.compare("eq", moved, 0),
+            lambda: fn.copy(target, "%state", self.layout.words),
+            lambda: fn.call_void("permute", f"ptr %state, ptr {permutation}, ptr {target}"),
+        )
+
     # Signatures
-
-    def _exact_of(self, number: int, facts: list[SymmetrySignatureBits]) -> None:
-        fn = self.module.function(f"signature.{number}", "ptr %state, i64 %node", "i64")
-        fn.give(write_exact(fn, self.layout, facts, "%node"))
-
-    def _hash_of(self, number: int) -> None:
-        """The hash of a state in which all nodes have one colour, but for the node itself."""
-        fn = self.module.function(f"signature.{number}", "ptr %state, i64 %node", "i64")
-        colours = fn.slot(self.total)
-        for index in range(self.total):
-            fn.store(fn.offset(colours, index), _OTHER)
-        start = self.starts[self.sorts[number].name]
-        fn.store(fn.offset(colours, fn.add("%node", start)), _SELF)
-        fn.give(fn.call(self._colouring(), f"ptr %state, ptr {colours}"))
-
-    def _colouring(self) -> str:
-        """The hash of a state in which nodes have the given colours."""
-
-        def make(fn: LlvmFunction) -> None:
-            fn.give(SymmetricHashEmitter(self.starts).state(fn, self.layout))
-
-        return self.module.helper(("colouring",), "ptr %state, ptr %colours", "i64", make)
 
     def _signature(self) -> None:
         parameters = "ptr noalias %state, i64 %sort, i64 %node"
         fn = self.module.function("signature", parameters, "i64", internal=False)
-        for number in range(len(self.sorts)):
-            here = fn.compare("eq", "%sort", number)
-            fn.when(here, partial(_answer, fn, f"signature.{number}"))
+        for number, sort in enumerate(self.sorts):
+            if sort.size == 1:
+                continue
+            own = self.module.function(f"signature.{number}", "ptr %state, i64 %node", "i64")
+            emitter = NodeKeyEmitter(own, sort, self.renaming)
+            own.give(emitter.key(self.layout))
+            if not emitter.exact:
+                self.inexact.append(self.spans[number])
+            fn.when(fn.compare("eq", "%sort", number), partial(_answer, fn, own.name))
         fn.give(0)
+
+    def _refine(self, fn: LlvmFunction, keys: Pointer, order: Pointer) -> None:
+        """Tell nodes apart by what the nodes they occur with are like."""
+        colours, sums = fn.slot(self.total + 1), fn.slot(self.total + 1)
+        fn.store(fn.offset(colours, self.total), 0)
+        fn.clear(sums, self.total + 1)
+
+        def of_node(table: Pointer, lo: int, position: Word) -> Pointer:
+            return fn.offset(table, fn.add(fn.load(fn.offset(order, position)), lo))
+
+        def colour(lo: int, position: Word, _after: str) -> None:
+            key = fn.load(fn.offset(keys, position))
+            fn.store(of_node(colours, lo, position), mixed(fn, fn.add(key, lo + 1)))
+
+        def recolour(lo: int, position: Word, _after: str) -> None:
+            old, more = (fn.load(of_node(table, lo, position)) for table in (colours, sums))
+            fn.store(fn.offset(keys, position), fn.add(old, more))
+
+        for lo, hi in self.spans:
+            fn.count(lo, hi, partial(colour, lo))
+        one_round = self.module.function("refine", "ptr %state, ptr %colours, ptr %sums", "void")
+        ColourRefinementEmitter(one_round, self.starts, self.total).state(self.layout)
+        one_round.give()
+        fn.call_void("refine", f"ptr %state, ptr {colours}, ptr {sums}")
+        for lo, hi in self.inexact:
+            fn.count(lo, hi, partial(recolour, lo))
+            self._sort(fn, keys, order, lo, hi)
 
     # The canonical form
 
@@ -107,137 +138,80 @@ class SymmetryEmitter:
         parameters = "ptr noalias %state, ptr noalias %out"
         fn = self.module.function("canonical", parameters, "void", internal=False)
         keys, order = fn.slot(self.total), fn.slot(self.total)
-        for number, sort in enumerate(self.sorts):
-            start = self.starts[sort.name]
+        for number, (lo, hi) in enumerate(self.spans):
+            for node in range(hi - lo):
+                alone = hi - lo == 1
+                key = 0 if alone else fn.call(f"signature.{number}", f"ptr %state, i64 {node}")
+                fn.store(fn.offset(keys, lo + node), key)
+                fn.store(fn.offset(order, lo + node), node)
+            self._sort(fn, keys, order, lo, hi)
+        ties = fn.variable(self._ties(fn, keys))
+        most = sum((hi - lo) * (hi - lo - 1) // 2 for lo, hi in self.inexact)
 
-            def sign(node: Word, _after: str, number: int = number, start: int = start) -> None:
-                key = fn.call(f"signature.{number}", f"ptr %state, i64 {node}")
-                fn.store(fn.offset(keys, fn.add(node, start)), key)
-                fn.store(fn.offset(order, fn.add(node, start)), node)
+        def many() -> Bit:
+            return most > FEW_TIES and fn.compare("slt", FEW_TIES, fn.load(ties))
 
-            fn.count(0, sort.size, sign)
-        self._sort_all(fn, keys, order)
-        hashed = [number for number, facts in enumerate(self.facts) if facts is None]
-        if not hashed:
-            self._rename(fn, order, "%out")
-            fn.give()
-            return
-        self._when_tied(fn, keys, hashed, lambda: self._refine(fn, keys, order, hashed))
+        def refine(after: str) -> None:
+            before = fn.load(ties)
+            self._refine(fn, keys, order)
+            fn.store(ties, self._ties(fn, keys))
+            fn.when(fn.compare("sle", before, fn.load(ties)), lambda: fn.jump(after))
+
+        if most > FEW_TIES:
+            fn.repeat(many, refine)
         self._rename(fn, order, "%out")
-        self._when_tied(fn, keys, hashed, lambda: self._search(fn, keys, order, hashed))
+        tied = most > 0 and fn.compare("ne", fn.load(ties), 0)
+        fn.when(tied, lambda: self._search(fn, keys, order, many()))
         fn.give()
 
-    def _when_tied(
-        self, fn: LlvmFunction, keys: Pointer, hashed: list[int], then: Callable[[], None]
-    ) -> None:
-        """Code for states in which nodes that may differ have equal signatures."""
-        tied: Bit = False
-        for number in hashed:
-            lo, hi = self._range(number)
-            for position in range(lo + 1, hi):
-                before = fn.load(fn.offset(keys, position - 1))
-                same = fn.compare("eq", before, fn.load(fn.offset(keys, position)))
-                if tied is not False:
-                    same = fn.compare("ne", fn.either(fn.word(tied), fn.word(same)), 0)
-                tied = same
-        fn.when(tied, then)
+    def _ties(self, fn: LlvmFunction, keys: Pointer) -> Word:
+        """The number of pairs of nodes that may differ and have equal signatures."""
+        pairs: Word = 0
+        for lo, hi in self.inexact:
+            equals: Word = 0  # of a node, among those before it
+            for before, key in pairwise(fn.load(fn.offset(keys, at)) for at in range(lo, hi)):
+                equals = fn.mul(fn.add(equals, 1), fn.word(fn.compare("eq", before, key)))
+                pairs = fn.add(pairs, equals)
+        return pairs
 
-    def _range(self, number: int) -> tuple[int, int]:
-        sort = self.sorts[number]
-        start = self.starts[sort.name]
-        return start, start + sort.size
-
-    def _sorting(self) -> str:
+    def _sort(self, fn: LlvmFunction, keys: Pointer, order: Pointer, lo: Word, hi: Word) -> None:
         parameters = "ptr %keys, ptr %items, i64 %lo, i64 %hi"
-        return self.module.helper(("sort",), parameters, "i64", _fill_sort)
+        name = self.module.helper(("sort",), parameters, "i64", _fill_sort)
+        fn.call(name, f"ptr {keys}, ptr {order}, i64 {lo}, i64 {hi}")
 
-    def _sort_all(self, fn: LlvmFunction, keys: Pointer, order: Pointer) -> None:
-        name = self._sorting()
-        for number in range(len(self.sorts)):
-            lo, hi = self._range(number)
-            if hi - lo > 1:
-                fn.call(name, f"ptr {keys}, ptr {order}, i64 {lo}, i64 {hi}")
+    def _compare(self, fn: LlvmFunction, a: Pointer, b: Pointer) -> Word:
+        """`_LESS`, `_GREATER` or 0, as the words of two states compare."""
+        fill = partial(_fill_compare, self.layout.words)
+        name = self.module.helper(("compare_states",), "ptr %a, ptr %b", "i64", fill)
+        return fn.call(name, f"ptr {a}, ptr {b}")
 
-    def _rename(self, fn: LlvmFunction, order: Pointer, target: Pointer) -> None:
-        """Write the state with the nodes numbered in that order."""
-        permutation = fn.slot(self.total)
-        for number in range(len(self.sorts)):
-            lo, hi = self._range(number)
-            for position in range(lo, hi):
-                node = fn.load(fn.offset(order, position))
-                fn.store(fn.offset(permutation, fn.add(node, lo)), position - lo)
-        fn.call_void("permute", f"ptr %state, ptr {permutation}, ptr {target}")
-
-    def _refine(self, fn: LlvmFunction, keys: Pointer, order: Pointer, hashed: list[int]) -> None:
-        """Tell nodes apart by what the nodes they occur with are like."""
-        colours, better = fn.slot(self.total), fn.slot(self.total)
-        for number in range(len(self.sorts)):
-            lo, hi = self._range(number)
-            for position in range(lo, hi):
-                node = fn.load(fn.offset(order, position))
-                key = fn.load(fn.offset(keys, position))
-                fn.store(fn.offset(colours, fn.add(node, lo)), mixed(fn, fn.add(key, number)))
-        name = self._colouring()
-        for number in hashed:
-            lo, hi = self._range(number)
-
-            def recolour(node: Word, _after: str, lo: int = lo) -> None:
-                own = fn.offset(colours, fn.add(node, lo))
-                colour = fn.load(own)
-                fn.store(own, fn.add(mixed(fn, fn.add(colour, _SELF)), 1))
-                hashed_state = fn.call(name, f"ptr %state, ptr {colours}")
-                fn.store(own, colour)
-                target = fn.offset(better, fn.add(node, lo))
-                fn.store(target, mixed(fn, fn.add(hashed_state, colour)))
-
-            fn.count(0, hi - lo, recolour)
-            for position in range(lo, hi):
-                fn.store(fn.offset(order, position), position - lo)
-                fn.store(fn.offset(keys, position), fn.load(fn.offset(better, position)))
-        self._sort_all(fn, keys, order)
-
-    def _search(self, fn: LlvmFunction, keys: Pointer, order: Pointer, hashed: list[int]) -> None:
+    def _search(self, fn: LlvmFunction, keys: Pointer, order: Pointer, many: Bit) -> None:
         """The least renaming over all orders of tied nodes; `%out` has the first."""
         words = self.layout.words
         labels, candidate = fn.slot(self.total), fn.slot(words)
-        relabel = self._relabelling()
         parameters = "ptr %keys, ptr %labels, ptr %order, i64 %lo, i64 %hi"
         advance = self.module.helper(("advance",), parameters, "i64", _fill_advance)
         tables = f"ptr {keys}, ptr {labels}, ptr {order}"
-        for number in hashed:
-            lo, hi = self._range(number)
-            fn.call(relabel, f"ptr %state, {tables}, i64 {lo}, i64 {hi}")
-        more = fn.bit_slot()
-        fn.store_bit(more, True)
+        for position in range(self.total):
+            fn.store(fn.offset(labels, position), position)
 
-        def next_order() -> None:
-            fn.store_bit(more, False)
-            done = fn.block()
-            for number in hashed:
-                lo, hi = self._range(number)
+        def relabel() -> None:
+            for lo, hi in self.inexact:
+                fn.call(self._relabelling(), f"ptr %state, {tables}, i64 {lo}, i64 {hi}")
+
+        def attempt(after: str) -> None:
+            found = fn.block()
+            for lo, hi in self.inexact:
                 moved = fn.compare("ne", fn.call(advance, f"{tables}, i64 {lo}, i64 {hi}"), 0)
+                fn.when(moved, lambda: fn.jump(found))
+            fn.jump(after)
+            fn.at(found)
+            self._rename(fn, order, candidate)
+            smaller = fn.compare("eq", self._compare(fn, candidate, "%out"), _LESS)
+            fn.when(smaller, lambda: fn.copy("%out", candidate, words))
 
-                def found() -> None:
-                    fn.store_bit(more, True)
-                    fn.jump(done)
-
-                fn.when(moved, found)
-            fn.begin(done)
-
-        def attempt(_after: str) -> None:
-            next_order()
-
-            def compare() -> None:
-                self._rename(fn, order, candidate)
-                name = self.module.helper(
-                    ("before", words), "ptr %a, ptr %b", "i64", _before(words)
-                )
-                smaller = fn.compare("ne", fn.call(name, f"ptr {candidate}, ptr %out"), 0)
-                fn.when(smaller, lambda: fn.copy("%out", candidate, words))
-
-            fn.when(fn.load_bit(more), compare)
-
-        fn.repeat(lambda: fn.load_bit(more), attempt)
+        fn.when(many, relabel)
+        fn.repeat(lambda: True, attempt)
 
     def _relabelling(self) -> str:
         """Gives tied nodes the same label where swapping them leaves the state as it is.
@@ -248,8 +222,7 @@ class SymmetryEmitter:
 
         def make(fn: LlvmFunction) -> None:
             identity, swapped = fn.slot(total), fn.slot(words)
-            for number in range(len(self.sorts)):
-                lo, hi = self._range(number)
+            for lo, hi in self.spans:
                 for index in range(lo, hi):
                     fn.store(fn.offset(identity, index), index - lo)
 
@@ -262,17 +235,11 @@ class SymmetryEmitter:
                 fn.call_void("permute", f"ptr %state, ptr {identity}, ptr {swapped}")
                 fn.store(left, one)
                 fn.store(right, two)
-                changed: Word = 0
-                for word in range(words):
-                    before = fn.load(fn.offset("%state", word))
-                    after = fn.load(fn.offset(swapped, word))
-                    changed = fn.either(changed, fn.op("xor", before, after))
-                return fn.compare("eq", changed, 0)
+                return fn.compare("eq", self._compare(fn, "%state", swapped), 0)
 
             def label(position: Word, _after: str) -> None:
                 own = fn.offset("%labels", position)
                 key = fn.load(fn.offset("%keys", position))
-                fn.store(own, position)
 
                 def earlier(other: Word, found: str) -> None:
                     theirs = fn.offset("%labels", other)
@@ -292,7 +259,7 @@ class SymmetryEmitter:
 
             fn.count("%lo", "%hi", label)
             # Labels are positions in their tie, so ordering by label keeps ties where they are.
-            fn.call(self._sorting(), "ptr %labels, ptr %order, i64 %lo, i64 %hi")
+            self._sort(fn, "%labels", "%order", "%lo", "%hi")
             fn.give(0)
 
         parameters = "ptr %state, ptr %keys, ptr %labels, ptr %order, i64 %lo, i64 %hi"
@@ -330,17 +297,14 @@ def _fill_sort(fn: LlvmFunction) -> None:
     fn.give(0)
 
 
-def _before(words: int) -> Callable[[LlvmFunction], None]:
-    """Fills a helper: 1 if the words at `%a` are less than those at `%b`."""
+def _fill_compare(words: int, fn: LlvmFunction) -> None:
+    def settle(word: Word, _after: str) -> None:
+        a, b = fn.load(fn.offset("%a", word)), fn.load(fn.offset("%b", word))
+        answer = fn.select(fn.compare("ult", a, b), _LESS, _GREATER)
+        fn.when(fn.compare("ne", a, b), lambda: fn.give(answer))
 
-    def make(fn: LlvmFunction) -> None:
-        for word in range(words):
-            a, b = fn.load(fn.offset("%a", word)), fn.load(fn.offset("%b", word))
-            fn.when(fn.compare("ult", a, b), lambda: fn.give(1))
-            fn.when(fn.compare("ult", b, a), lambda: fn.give(0))
-        fn.give(0)
-
-    return make
+    fn.count(0, words, settle)
+    fn.give(0)
 
 
 def _fill_advance(fn: LlvmFunction) -> None:

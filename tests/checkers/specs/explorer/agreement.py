@@ -18,6 +18,7 @@ from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import PropertyKind, SpecIR
 from quorate.language.values.core import FrozenMap, Node, State, Value
 from quorate.language.values.labels import Trap, Trapped
+from quorate.language.values.tuples import Row
 from quorate.language.values.universe import Universe
 from quorate.tests.checkers.specs.explorer.native_calls import LIMIT, Calls
 
@@ -181,6 +182,8 @@ def renamed(value: Value, names: dict[Node, Node]) -> Value:
     match value:
         case Node():
             return names.get(value, value)
+        case Row():
+            return Row(*(renamed(item, names) for item in value))
         case frozenset() | tuple():
             return type(value)(renamed(item, names) for item in value)
         case FrozenMap():
