@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 from dataclasses import replace
 from pathlib import Path
 from typing import Annotated, Any
@@ -19,6 +20,7 @@ from ..running.check import run
 from ..running.engines import CheckLimits, require_options
 from ..running.results import CheckReport
 from ..running.saving import say_unsaved
+from ..terminal.interrupts import is_quorate_command
 from ..terminal.options import (
     ClusterOption,
     ConfirmOption,
@@ -138,7 +140,10 @@ def command(
         report = run(
             found, settings, engine=engine, limits=limits, trace_dir=trace_dir, quiet=quiet
         )
-        return _published(report, output, trace_dir)
+        result = _published(report, output, trace_dir)
+    if is_quorate_command() and against is None:  # Only an implementation needs finalizers.
+        gc.freeze()  # or Python scans all objects several times as it exits
+    return result
 
 
 def _published(

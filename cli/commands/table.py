@@ -140,8 +140,9 @@ class _LazyCommandGroup(TyperGroup):
     def resolve_command(self, ctx: Any, args: list[str]) -> tuple[str | None, Any, list[str]]:
         name, _, rest = super().resolve_command(ctx, args)
         command = name and load_command(name)
-        if is_quorate_command():  # Modules stay to the end: no collection has to scan them.
+        if is_quorate_command():  # Modules stay: they go to the oldest generation without a scan.
             gc.freeze()
+            gc.unfreeze()  # the harness looks for objects through the collector
             gc.enable()
         return name, command, rest
 
