@@ -14,7 +14,7 @@ from .base.kinds import SourceSpan
 from .compiler.declarations.methods import check_methods
 from .declare.declarations import property_mark
 from .declare.members import assumptions_among, spec_classes
-from .declare.processes import UNWINDING
+from .declare.processes import CURSOR, UNWINDING
 from .declare.temporal import refined_claims
 from .implicit_parameters import with_parameters
 from .instance import Instance, check_flaws, declaration_errors
@@ -28,6 +28,7 @@ if TYPE_CHECKING:  # A check that holds may never need the plain engine.
     from .cpython.machine import SpecMachine
 
 _UNWINDS = "not compiled: an uncaught exception leads into a `finally`"
+_KEEPS_ITERATORS = "not compiled: a collection changes while a loop over it waits"
 
 
 class NotCompiled(SpecErrors):
@@ -81,6 +82,7 @@ def under_cpython(
         machine = SpecMachine(program, {**(properties or {}), **refined_claims(spec)})
         _require_meaning(machine)
     refusal = _UNWINDS if hasattr(spec, UNWINDING) else _refusal(refused) if refused else ""
+    refusal = _KEEPS_ITERATORS if hasattr(spec, CURSOR) else refusal
     return Instance(
         spec,
         spec.__name__,

@@ -31,6 +31,7 @@ from ..catalog.registry import Model, find
 from ..catalog.settings import assignments
 from ..judging.report_data import glossary_of
 from ..running import replay
+from ..running.coroutines import as_checked, has_variant
 from ..running.instances import runnable, under_python
 from ..running.saving import SUFFIX
 from ..running.second_opinion import confirmed_instance
@@ -51,6 +52,7 @@ class ExploreSession:
         else:
             given = options.instance, options.set_, options.flaws
             model, settings = select_layer(find(options.model or ""), *given, shown=True)
+            model = as_checked(model, settings, _QUICK)[0] if has_variant(model) else model
             instance, opinion = confirmed_instance(model, settings)
             first, self.doubts = _OpenedInstance(model, instance), located(model, opinion.doubts())
         self.model, self._opened = first.model, {"": first}

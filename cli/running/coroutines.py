@@ -18,7 +18,7 @@ from ...checkers.result import (
     conclusion,
 )
 from ...language.base.failures import UNFOLLOWED_WORDS
-from ...language.declare.processes import UNWINDING, expansion_of, variables_of
+from ...language.declare.processes import CURSOR, UNWINDING, expansion_of, variables_of
 from ...language.instance import Instance
 from ...language.outline import SpecOutline
 from ...support.limits import Limit
@@ -27,9 +27,9 @@ from ...support.processes import BackgroundTask
 from ...traces.trace import Setting, TraceMeta, stored
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings
-from .engines import EXPLORE, CheckLimits
+from .engines import EXPLORE, PROVE, CheckLimits
 from .instances import runnable, under_python
-from .second_opinion import budget, decided
+from .second_opinion import budget, decided, in_place_of, unproved
 
 _GRACE = 10.0
 """Times its budget that a comparison is waited for: a busy machine gives it a part of a core."""
@@ -60,8 +60,8 @@ def decided_with_coroutines(
         instance, result = run()
         if result.interrupted:
             return instance, result
-        result = _open_if_unfollowed(result)
         if not (variant := unwound(model, instance, result, seconds)):
+            result = _open_if_unfollowed(result)
             if not search:
                 return instance, result
             shown = [one for one in result.violations if _is_run_of(one, instance)]
@@ -69,8 +69,10 @@ def decided_with_coroutines(
             return instance, _held_against(
                 result, [_awaited(one, seconds) for one in tasks or [search]]
             )
-    model = _unwinding(model)
-    return decided_with_coroutines(PYTHON, model, variant, settings, limits, quiet=quiet)
+    model = _variant_like(model, variant)
+    limits = in_place_of(engine, limits)
+    other, own = decided_with_coroutines(PYTHON, model, variant, settings, limits, quiet=quiet)
+    return other, unproved(own) if engine == PROVE else own
 
 
 def _open_if_unfollowed(result: CheckResult) -> CheckResult:
@@ -90,14 +92,28 @@ def _open_if_unfollowed(result: CheckResult) -> CheckResult:
 def unwound(
     model: Model, instance: Instance, result: CheckResult, seconds: float = 1
 ) -> Instance | None:
-    """The variant of an instance, if a step that fails in a result goes on into a `finally`."""
-    if not _may_unwind(model) or hasattr(instance.spec, UNWINDING):
-        return None
+    """The variant of an instance that goes on where a result has a step of a process fail.
+
+    Its exception may lead into a `finally`, or its loop may need to keep the iterator.
+    """
     about = stored(instance.parameters), instance.flaws
+    ends = {UNFOLLOWED_WORDS in one.message for one in result.violations if one.kind != "sometimes"}
+    if ends == {True} and not hasattr(instance.spec, CURSOR):
+        return under_python(_unwinding(model, cursors=True), *about)
+    if not expansion_of(model.flawed).has_finally or hasattr(instance.spec, UNWINDING):
+        return None
     failures = (one for one in result.violations if _fails(one) and _is_run_of(one, instance))
     tasks = (BackgroundTask(partial(_compared, model, *about, one)) for one in failures)
     differs = any(_awaited(one, seconds).difference for one in tasks)
     return under_python(_unwinding(model), *about) if differs else None
+
+
+def as_checked(model: Model, settings: CheckSettings, seconds: float) -> tuple[Model, CheckResult]:
+    """The model, or the variant that a check of some seconds goes on with, and that result."""
+    bare, limits = replace(settings, properties=(), deadlock=False), CheckLimits(time_limit=seconds)
+    instance = runnable(model, settings.parameters, settings.flaws)
+    instance, result = decided_with_coroutines(EXPLORE, model, instance, bare, limits, quiet=True)
+    return _variant_like(model, instance), result
 
 
 def past_finally(model: Model, settings: CheckSettings, work: Callable[[Model], R]) -> R:
@@ -105,38 +121,38 @@ def past_finally(model: Model, settings: CheckSettings, work: Callable[[Model], 
     try:
         return work(model)
     except SpecProblem:
-        if not _may_unwind(model):
+        if not has_variant(model):
             raise
-        bare, limits = (
-            replace(settings, properties=(), deadlock=False),
-            CheckLimits(time_limit=_RECHECK),
-        )
-        instance = runnable(model, settings.parameters, settings.flaws)
-        instance, result = decided_with_coroutines(
-            EXPLORE, model, instance, bare, limits, quiet=True
-        )
-        if result.violations or not hasattr(instance.spec, UNWINDING):
+        variant, result = as_checked(model, settings, _RECHECK)
+        if result.violations or variant is model:
             raise
-    return work(_unwinding(model))
+    return work(variant)
 
 
 def model_of_trace(model: Model, meta: TraceMeta) -> Model:
-    """The model or, for a run through the `finally` of an uncaught exception, its variant."""
+    """The model or, for a run that only a variant of it has, that variant."""
     more = {name for table in meta.processes for name in table.variables}
-    if more and _may_unwind(model) and (more := more - variables_of(model.flawed)):
-        variant = _unwinding(model)
-        return model if more.isdisjoint(variables_of(variant.flawed)) else variant
+    if more and has_variant(model) and (more := more - variables_of(model.flawed)):
+        variants = (_unwinding(model, cursors=one) for one in (False, True))
+        return next((one for one in variants if more <= variables_of(one.flawed)), model)
     return model
 
 
-def _may_unwind(model: Model) -> bool:
-    return expansion_of(model.flawed).has_finally and not hasattr(model.spec, UNWINDING)
+def has_variant(model: Model) -> bool:
+    """True if a process has a `finally`, or a loop that may meet a change it cannot follow."""
+    expansion = expansion_of(model.flawed)
+    return (expansion.has_finally or expansion.has_limits) and not hasattr(model.spec, UNWINDING)
 
 
-def _unwinding(model: Model) -> Model:
+def _variant_like(model: Model, instance: Instance) -> Model:
+    is_variant = hasattr(instance.spec, UNWINDING)
+    return _unwinding(model, cursors=hasattr(instance.spec, CURSOR)) if is_variant else model
+
+
+def _unwinding(model: Model, *, cursors: bool = False) -> Model:
     from ...language.process.unwinding import unwinding
 
-    return replace(model, spec=unwinding(model.spec))
+    return replace(model, spec=unwinding(model.spec, cursors=cursors))
 
 
 def _is_run_of(violation: Violation, instance: Instance) -> bool:

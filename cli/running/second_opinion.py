@@ -112,15 +112,20 @@ def decided(
         if own.verdict is Verdict.INCONCLUSIVE:
             return instance, result
         return other, replace(own, not_compiled=f"not compiled: {result.stopped_by}; {SLOWER}")
-    if engine != EXPLORE:
-        limits = replace(limits, time_limit=limits.time_limit or _UNASKED)
+    limits = in_place_of(engine, limits)
     other, own = decided(PYTHON, model, python(), settings, limits, quiet=quiet)
     if result is not None and result.verdict is own.verdict is Verdict.ERROR:
         return instance, replace(result, second_opinion=SecondOpinion(opinion.states, failed=True))
-    return other, replace(_unproved(own) if engine == PROVE else own, second_opinion=opinion)
+    return other, replace(unproved(own) if engine == PROVE else own, second_opinion=opinion)
 
 
-def _unproved(own: CheckResult) -> CheckResult:
+def in_place_of(engine: str, limits: CheckLimits) -> CheckLimits:
+    """The limits of the plain engine when it takes over from another."""
+    seconds = limits.time_limit or (None if engine in (EXPLORE, PYTHON) else _UNASKED)
+    return replace(limits, time_limit=seconds)
+
+
+def unproved(own: CheckResult) -> CheckResult:
     """CPython's result for one size, in place of a proof for all."""
     if own.verdict is not Verdict.HOLDS:
         return own

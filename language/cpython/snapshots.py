@@ -378,8 +378,8 @@ def _python(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
         if thawing.sets and kind is defaultdict and parts[0] in (set, frozenset):
             parts = [thawing.sets[parts[0]], *parts[1:]]
         filling = kind, made, parts[: -len(names)] if names else parts, extra
-        waits = frozen.linked and thawing.objects and -1 not in thawing.objects and kind is not list
-        thawing.later.append(filling) if waits else _fill(*filling)
+        waits = frozen.linked and thawing.objects and -1 not in thawing.objects
+        thawing.later.append(filling) if waits and kind not in (list, deque) else _fill(*filling)
     for name, part in zip(names, parts[len(parts) - len(names) :], strict=True):
         if name == "__dict__" or name in slots_of(cls):
             object.__setattr__(made, name, part)

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from ..base.diagnostics import Diagnostic
+from ..base.kinds import TrapKind
 from ..values.labels import Label
 
 START, ENDED = "start", "ended"
@@ -24,6 +25,12 @@ EXPANSIONS = "__quorate_processes__"
 
 UNWINDING = "__quorate_unwinding__"
 """The attribute of a class in which an uncaught exception waits for its `finally` blocks."""
+
+FAILURE = "failure"
+"""The local that has such an exception meanwhile, as the fields of its `Trap`."""
+
+CURSOR = "__quorate_cursor__"
+"""The attribute of such a class whose loops also keep their iterators: the class of these."""
 
 
 @dataclass(frozen=True)
@@ -104,6 +111,9 @@ def move_of(
             reached = table.places.get(counter) if isinstance(counter, str) else None
             kept = reached.locals if reached else ()
             values = {name: table.read(after or {}, arguments, name) for name in kept}
+            match values.get(FAILURE):
+                case tuple([kind, str(), str(message), _]) if kind in [o.value for o in TrapKind]:
+                    values[FAILURE] = message
             return ProcessStep(table, arguments, left, reached, values)
     return None
 
@@ -147,6 +157,8 @@ class ProcessExpansion:
     # By process: the variables that say if its node is up, with the position of that argument.
     hosts: dict[str, list[tuple[str, int]]] = field(default_factory=dict)
     has_finally: bool = False
+    has_limits: bool = False  # True if a loop may meet a change that it cannot follow
+    unwinding: set[str] = field(default_factory=set)  # the actions of those whose `finally` waits
     errors: list[Diagnostic] = field(default_factory=list)
 
 

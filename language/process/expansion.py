@@ -164,6 +164,8 @@ class _ProcessClassExpander:
         expansion.loops |= set(map(table.variable, one.graph.loops))
         expansion.primed |= {one.name} if one.is_primed else set()
         expansion.has_finally |= one.graph.has_finally
+        expansion.has_limits |= one.graph.has_limits
+        expansion.unwinding |= {*table.actions} if one.graph.waits_in_finally else set()
         tables = (old.tables[one.name] for old in self.inherited if one.name in old.tables)
         former = [pair for old in tables for pair in old.places.items()]
         self._points[one.name] = {place.name for _, place in (*former, *table.places.items())}

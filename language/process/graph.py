@@ -13,7 +13,7 @@ from ..base.kinds import SourceSpan
 from ..base.origin import ENVIRONMENT
 from ..declare.members import MISSING
 from ..declare.parts import members_of
-from ..declare.processes import UNWINDING
+from ..declare.processes import CURSOR, FAILURE, UNWINDING
 from . import loops, managers
 from .awaits import AwaitHoister, assignment, waits
 from .declaration import ProcessMethod, kind_of, point
@@ -85,7 +85,7 @@ class ControlFlowGraph:
         self._parts = members_of(spec)
         self._places = Places(spec, self.names, self.own, spec_code)
         self.loops: set[str] = set()
-        self.has_finally = False
+        self.has_finally = self.waits_in_finally = self.has_limits = False
         self._awaits, self._size = AwaitHoister(self.names, self._is_stable), 0
         self.end = FlowNode()
         self.entry = FlowNode([self._body({}, JumpTargets((main,), (), self.end))])
@@ -237,8 +237,10 @@ class ControlFlowGraph:
             lowering = loops.LoopLowering(
                 node, self.names, self._places, context.body, context.calls
             )
-            first, test, taking, rounds, checks, limits = lowering.lowered(self._is_stable)
+            lowered = lowering.lowered(self._is_stable, getattr(self.spec, CURSOR, None))
+            first, test, taking, rounds, checks, limits = lowered
             self.loops |= lowering.held
+            self.has_limits |= bool(limits or lowering.noted)
             noted = lowering.noted
         else:
             first, test, taking, rounds, checks, limits = loops.LoweredLoop([], node.test, [])
@@ -263,6 +265,7 @@ class ControlFlowGraph:
                 return target and self.block(final, target, outside)
 
             then, self.has_finally = through(then), True
+            self.waits_in_finally |= waits(*final)
             handlers = (*context.handlers, *self._uncaught(context))
             inner = replace(
                 context,
@@ -281,7 +284,7 @@ class ControlFlowGraph:
         """A last handler that keeps the failure while the `finally` blocks run, if one is due."""
         if hasattr(self.spec, UNWINDING) and not any(one.first for one in context.handlers):
             noting, raising = getattr(self.spec, UNWINDING)()
-            caught, kept = (self.names.local((UNWINDING, one), one) for one in ("error", "failure"))
+            caught, kept = (self.names.local((UNWINDING, one), one) for one in ("error", FAILURE))
             constant = self.names.constant
             first = code(f"{kept} = {constant('failure_of', noting)}({caught})")
             last = BasicBlock([], code(f"raise {constant('error_of', raising)}({kept})"))

@@ -7,9 +7,11 @@ import re
 from collections import Counter, deque
 from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import partial
+from itertools import islice
 from typing import NamedTuple
 
 from ..base.failures import UnfollowedChange
+from ..declare.members import MISSING
 from ..declare.processes import has_fixed_keys
 from .awaits import assignment, waits
 from .nodes import NotedElements
@@ -139,8 +141,8 @@ class LoopLowering:
     def _local(self, role: str) -> str:
         return self._names.local((origin(self._node), role), f"{self._word}_{role}")
 
-    def lowered(self, is_stable: Callable[[ast.expr], bool]) -> LoweredLoop:
-        """Count through a `range`, keep what is left of a copy, or keep a position."""
+    def lowered(self, is_stable: Callable[[ast.expr], bool], cursor: type | None) -> LoweredLoop:
+        """Count through a `range`, or keep what is left of a copy, a position, or a `cursor`."""
         node, names = self._node, self._names
         if waits(node.target):
             raise Untranslatable(node.target, "`await` cannot stand in the target of a loop")
@@ -165,10 +167,30 @@ class LoopLowering:
                 raise Untranslatable(one, "an iterator cannot be kept across a point", advice)
         settled = partial(self._places.is_settled, loop=node, body=self._body, calls=self._calls)
         if not all(map(settled, sources)):
+            classes = (self._places.class_of(one, self._body) for one in sources)
+            has_keys = any(one is not MISSING and issubclass(one, dict | set) for one in classes)
+            inner = {part for one in sources for part in ast.walk(one)}
+            outer = {_called(one) for one in ast.walk(node.iter) if one not in inner}
+            if cursor and not has_keys and outer.isdisjoint({"reversed", *VIEWS}):
+                return self._with_cursors(cursor, at, item, target)
             return self._by_position(at, item, target)
         taking = [*code(f"{item} = {rest}[0]; {rest} = {rest}[1:]"), target]
         first = [assignment(rest, _listed(node.iter))]
         return LoweredLoop(first, expression(rest), taking)
+
+    def _with_cursors(self, cursor: type, at: str, item: str, target: ast.stmt) -> LoweredLoop:
+        """Keep the iterator of each source, and take the next element as Python does."""
+        whole, name, first = rebuilt(self._node.iter), self._names.constant, code(f"{at} = 0")
+        line = getattr(origin(self._node), "line", 0)
+        for number, (one, is_source) in enumerate([*self._places.operands(whole, self._body)]):
+            kept = self._local(f"cursor{number or ''}")
+            value = f"{name('Cursor', cursor)}(ONE, {line})" if is_source else "ONE"
+            first += code(f"{kept} = {value}", ONE=rebuilt(one))
+            vars(one)["place"] = expression(kept)
+        whole = rebuilt(whole, lambda one: vars(one).get("place", one))
+        (step,) = code(f"{item} = [*{name('islice', islice)}(ALL, {at}, {at} + 1)]", ALL=whole)
+        taking = [*code(f"{item} = {item}[0]; {at} = {at} + 1"), target]
+        return LoweredLoop(first, expression(item), taking, checks=[standing_for(step, whole)])
 
     def _by_position(self, at: str, item: str, target: ast.stmt) -> LoweredLoop:
         """Look at the objects again in every round, as Python's iterators do."""

@@ -6,10 +6,11 @@ form (`persistent.py`), so a step costs what it changes, whatever the state has 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, partial
 
+from ....language.base.kinds import TrapKind
 from ....language.evaluation.evaluator import IREvaluator
 from ....language.evaluation.traps import is_limit
 from ....language.ir.nodes import Action, Assign, Change, Choose, Key, Mutate, Require, SpecIR, Stmt
@@ -27,8 +28,9 @@ Step = Callable[..., State | None]
 class CompiledActions:
     """The steps of a spec over shared states."""
 
-    def __init__(self, ir: SpecIR, universe: Universe) -> None:
+    def __init__(self, ir: SpecIR, universe: Universe, unwinding: Container[str] = ()) -> None:
         self.ir = ir
+        self._unwinding = unwinding  # the actions whose exception may wait in a `finally`
         self.universe = universe
         self.actions = {action.name: action for action in ir.actions}
         self.limit = ""  # why a step that CPython may complete was given up
@@ -69,12 +71,15 @@ class CompiledActions:
         self, state: State, action: str, binding: Sequence[Value]
     ) -> Iterator[tuple[ChoiceSequence, State | Trap]]:
         """The outcomes of an action, each with a record of its choices and stores."""
-        function = self._function(action)
-        return _each_choice(lambda choices: function(state, choices, *binding), self._note)
+        function, note = self._function(action), partial(self._note, action)
+        return _each_choice(lambda choices: function(state, choices, *binding), note)
 
-    def _note(self, trap: Trap) -> None:
+    def _note(self, action: str, trap: Trap) -> None:
         if is_limit(trap):
             self.limit = trap.message
+        elif action in self._unwinding and trap.kind is not TrapKind.BOUND:
+            after = "a log is not followed into the `finally` of an uncaught exception"
+            self.limit = f"{action} fails ({trap.message}), and {after}"
 
     def _function(self, name: str) -> Step:
         if name not in self._functions:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from itertools import product
 
 from ....harness.log_map import LogMap
+from ....language.declare.processes import expansion_of
 from ....language.instance import Instance
 from ....language.ir.capacity import is_open
 from ....language.ir.nodes import Action
@@ -193,7 +194,7 @@ def _searched(
     if tried != wanted or ir != instance.ir or runs.order is not EventOrder.LOG:
         sizes = [growing.get(one.name, math.inf) for one in ir.variables]
         full = tuple((place, size) for place, size in enumerate(sizes) if size < math.inf)
-    steps = CompiledActions(ir, instance.universe)
+    steps = CompiledActions(ir, instance.universe, expansion_of(instance.spec).unwinding)
     search = LogMatchSearch(steps, runs, candidates, limits, full, growing, deadline)
     try:
         return search, search.run(), ""

@@ -6,7 +6,9 @@ from pathlib import Path
 import pytest
 
 from quorate.checkers.specs.second_opinion.coroutines import CoroutineCrossCheck
+from quorate.cli.explore_server.session import ExploreOptions, ExploreSession
 from quorate.language.cpython_fallback import under_cpython
+from quorate.language.declare.processes import variables_of
 from quorate.language.process.places import Places
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import when_deep
@@ -132,7 +134,7 @@ def test_others_see_the_finally_of_an_uncaught_exception(quorate, engine):
 def test_the_exception_fails_the_last_step_of_the_finally(quorate):
     ran = checked(quorate, FAILING, "--engine", "python", "--property", "is_empty")
     assert "KeyError in line 13" in ran.out, ran
-    assert "worker_start" in ran.out
+    assert "failure='KeyError in line 13" in " ".join(ran.out.split())
     assert "an uncaught exception leads into a `finally`" in ran.out
     (file,) = Path("quorate-traces").iterdir()
     assert "reproduced on spec" in quorate("replay", file).out
@@ -147,14 +149,42 @@ def test_no_command_sees_a_failure_whose_finally_never_ends(quorate, command):
     assert (ran.status, "KeyError" in ran.out + ran.err) == (3, False), ran
 
 
-@pytest.mark.parametrize("command", ["check", "check --engine python", "review"])
-def test_a_change_under_a_chain_is_no_violation(quorate, command):
-    write(
-        Path.cwd(), "example.py", HEAD + CHAINED.replace("LOOP", "itertools.chain(self.log, [4])")
-    )
+def test_the_stepper_goes_on_into_the_finally(quorate):
+    write(Path.cwd(), "example.py", HEAD + FAILING)
+    session = ExploreSession(ExploreOptions("example.py", None, (), (), None, Path("traces"), 1))
+    assert "worker_failure" in variables_of(session.model.spec)
+
+
+def test_a_log_through_a_finally_is_not_called_invalid(quorate):
+    write(Path.cwd(), "example.py", HEAD + FAILING)
+    write(Path.cwd(), "log.ndjson", '{"event": "worker_start"}\n')
+    assert quorate("validate", "log.ndjson", "--model", "example.py").status == 3
+
+
+CHAIN = CHAINED.replace("LOOP", "itertools.chain(self.log, [4])")
+
+
+@pytest.mark.parametrize(
+    ("command", "status"), [("check", 0), *when_deep(("review", 3))]
+)
+def test_a_change_under_a_chain_is_followed(quorate, command, status):
+    write(Path.cwd(), "example.py", HEAD + CHAIN)
     ran = quorate(*command.split(), "example.py")
-    assert ran.status == 3, ran
-    assert "cannot be followed through this iterator" in " ".join(ran.out.split())
+    assert (ran.status, "cannot be followed" in " ".join(ran.out.split())) == (status, False), ran
+
+
+def test_a_run_with_a_change_under_a_chain_is_replayed(quorate):
+    ran = checked(quorate, CHAIN.replace("not self.failed", "self.seen != [1, 3, 4]"))
+    assert (ran.status, "is_calm after 5 steps" in ran.out) == (1, True), ran
+    assert "reproduced on spec" in quorate("replay", "quorate-traces").out
+
+
+def test_a_change_under_a_generator_is_no_violation(quorate):
+    head = "class Lazy(list):\n    def __iter__(self):\n        yield from self[:]\n\nclass Example"
+    body = CHAIN.replace("log: list[int] = [1, 2, 3]", "log = Lazy([1, 2, 3])")
+    write(Path.cwd(), "example.py", HEAD.replace("class Example", head) + body)
+    ran = quorate("check", "example.py", "--engine", "python")
+    assert (ran.status, "cannot be followed" in " ".join(ran.out.split())) == (3, True), ran
 
 
 @pytest.mark.parametrize("made", ["Lock()", "Semaphore(1)"])
@@ -225,7 +255,7 @@ class Example(Spec):
 """
 
 
-@pytest.mark.parametrize(("when", "status"), [("True", 3), ("self.reader.ended(me)", 0)])
+@pytest.mark.parametrize(("when", "status"), [("True", 2), ("self.reader.ended(me)", 0)])
 def test_the_check_names_the_loop_and_the_copy(quorate, tmp_path, when, status):
     write(tmp_path, "example.py", QUEUES.replace("WHEN", when))
     ran = quorate("check", tmp_path / "example.py", "--workers", 1, "--confirm", "all")

@@ -14,7 +14,7 @@ HEAD = """\
 from collections import OrderedDict, defaultdict, deque
 from contextlib import asynccontextmanager, contextmanager, suppress
 from dataclasses import dataclass, field
-from itertools import chain, islice
+from itertools import chain, islice, pairwise
 from quorate.language import *
 from quorate.models.environment import Lock, Semaphore
 
