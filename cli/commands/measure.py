@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
@@ -53,23 +54,24 @@ EPILOG = (
 )
 _MODEL = f"{MODEL_HELP} Not needed for [dependencies] alone."
 _PER = "Give each counter per NAME: a counter, an action, a METHOD turning true, or a duration."
+_SHARE = "Long-run share of time in which it is true."
 _MEAN = "Long-run mean of a method or variable that is a number."
 _SWEEP = "Draw a curve over a parameter or a rate: servers=3,5,7 or 'restart=1 min..1 h'."
 _SYMMETRY = "Count states up to renaming of nodes, where that is exact."
+
+_Many = list[str] | None
 
 
 @guarded(doing="measuring")
 def command(
     model: Annotated[str | None, typer.Argument(metavar="[MODEL]", help=_MODEL)] = None,
     rates: Annotated[Path | None, path_option("FILE", "Rates. Default: the manifest's.")] = None,
-    share: Annotated[
-        str, text_option("METHOD", "Long-run share of time in which it is true.")
-    ] = "",
-    recovery: Annotated[str, text_option("METHOD", "Time until it is true again.")] = "",
-    reach: Annotated[str, text_option("METHOD", "Time until it is first true.")] = "",
+    share: Annotated[_Many, text_option("METHOD", _SHARE)] = None,
+    recovery: Annotated[_Many, text_option("METHOD", "Time until it is true again.")] = None,
+    reach: Annotated[_Many, text_option("METHOD", "Time until it is first true.")] = None,
     by: Annotated[str, text_option("DURATION", "Probability of --reach by this time.")] = "",
-    mean: Annotated[str, text_option("NAME", _MEAN)] = "",
-    per: Annotated[str, text_option("NAME", _PER)] = "",
+    mean: Annotated[_Many, text_option("NAME", _MEAN)] = None,
+    per: Annotated[_Many, text_option("NAME", _PER)] = None,
     sensitivity: Annotated[
         bool, typer.Option("--sensitivity", help="Rank the rates by their effect.")
     ] = False,
@@ -88,21 +90,32 @@ def command(
 ) -> CommandResult[Sequence[MarkovReport]]:
     """Compute availability, recovery times and costs of a model, as a Markov chain with rates."""
     output = JsonOutput(json)
-    asked = MeasureEntry(
-        "", "", instance or "", {}, share, recovery, reach, by, per, sensitivity, sweep, mean=mean
-    )
-    if export and sweep:
-        raise UsageError("--export writes one chain, so it cannot go with --sweep")
+    common = MeasureEntry("", "", instance or "", {}, sensitivity=sensitivity, sweep=sweep)
+    asked = _questions(common, by, share=share, recovery=recovery, reach=reach, mean=mean, per=per)
+    if export and (sweep or asked[1:]):
+        other = "--sweep" if sweep else "a repeated question"
+        raise UsageError(f"--export writes one chain, so it cannot go with {other}")
     exporter = _MarkovChainExporter(export) if export else None
     limits = MarkovLimits(symmetry, max_states, time_limit, seed, exporter)
     if model is None:
-        found = [_without_model(rates, asked)]
+        found = [_without_model(rates, asked[0])]
     else:
-        found = _measurements(model, asked, rates, set_ or [], flaw or [], limits)
-    result = publish(_result(found), output, _details, _document)
+        given = rates, set_ or [], flaw or [], limits
+        found = [report for one in asked for report in _measurements(model, one, *given)]
+    result = publish(_result(found), output, partial(_details, in_full=len(asked) > 1), _document)
     if exporter and not exporter.written:
         raise UsageError(f"--export {export}: no chain was written")
     return result
+
+
+def _questions(common: MeasureEntry, by: str, **given: _Many) -> list[MeasureEntry]:
+    """An entry for the first value of each option, a further one for the second, and so on."""
+    found = []
+    for at in range(max(1, *(len(values or ()) for values in given.values()))):
+        own: dict[str, Any] = {name: one[at] for name, one in given.items() if one and one[at:]}
+        name = ", ".join(f"{option} {value}" for option, value in own.items())
+        found.append(replace(common, name=name, by="" if at and "reach" not in own else by, **own))
+    return found if found[1:] else [replace(found[0], name="")]
 
 
 def _result(found: Sequence[MarkovReport]) -> CommandResult[Sequence[MarkovReport]]:
@@ -118,9 +131,9 @@ def _document(found: Sequence[MarkovReport]) -> dict[str, Any]:
     return {"measures": [document(one) for one in found]} if found[0].name else document(found[0])
 
 
-def _details(found: Sequence[MarkovReport]) -> Iterator[Line]:
-    """Each measurement; of several, only in brief."""
-    if len(found) > 1 and not is_verbose():
+def _details(found: Sequence[MarkovReport], *, in_full: bool) -> Iterator[Line]:
+    """Each measurement; of several, only in brief unless they are wanted `in_full`."""
+    if len(found) > 1 and not (in_full or is_verbose()):
         yield found[0].setting
         for one in found:
             yield heading(one.name)

@@ -321,6 +321,13 @@ def test_a_rate_that_is_a_method_and_the_mean_of_a_queue(measure, arrive, serve,
     assert (found["mean"], found["doubts"]) == (pytest.approx(mean), [])
 
 
+def test_each_of_several_means_is_answered(measure):
+    rates = '[rates]\narrive = "2 / s"\nserve = "busy / s"'
+    found = measure(queue(), rates, "--mean=length", "--mean=busy").json["measures"]
+    alone = (measure(queue(), rates, f"--mean={name}").json["mean"] for name in ("length", "busy"))
+    assert [one["mean"] for one in found] == [*alone]
+
+
 def test_a_mean_in_a_simulation_and_an_export(measure, short_runs):
     rates = '[rates]\narrive = "2 / s"\nserve = "busy / s"'
     found = measure(queue(), rates, "--mean=length", "--max-states=1").json
