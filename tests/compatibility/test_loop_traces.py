@@ -29,6 +29,16 @@ def test_a_trace_is_reproduced(quorate, name):
     assert (ran.status, "reproduced on spec" in ran.out) == (0, True), ran
 
 
+@pytest.mark.parametrize("name", ["Rows", "Field"])
+def test_a_trace_that_begins_inside_a_loop_is_reproduced(quorate, name):
+    """`Field` also has the variables of the process that it overrides."""
+    Path("ind.py").write_text(FILES["ind.py"], encoding="utf-8")
+    text = FILES[f"ind.{name}.induction.small.itf.json"]
+    Path("old.itf.json").write_text(text, encoding="utf-8")
+    ran = quorate("replay", "old.itf.json")
+    assert (ran.status, "reproduced on spec" in ran.out) == (0, True), ran
+
+
 def test_a_run_that_only_a_snapshot_has_diverges(quorate):
     ran = replayed(quorate, "Shrinking.few")
     assert (ran.status, "diverged on spec at step 2" in ran.out) == (1, True), ran

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
+from ...language.declare.processes import variables_of
 from ...language.instance import Instance
 from ...language.outline import SpecOutline
 from ...language.values.core import State, Value
@@ -20,6 +21,9 @@ from .document import ItfDocument, object_at
 from .files import decode_label, is_untyped, require_variables
 from .untyped import untyped
 from .values import Json, ValueCodec
+
+_LENDERS = 500
+"""Reachable states whose locals are tried in the first state of an `inductive` trace."""
 
 
 def needs_retaking(document: ItfDocument, instance: Instance) -> bool:
@@ -49,12 +53,16 @@ class _Retaking:
         self._names, self._header = _names(instance), document.required_header()
         self._processes = instance.processes
         tables = *self._header.processes, *instance.processes
-        self._locals = {one.variable(name) for one in tables for name in one.locals}
+        self._locals = {name for one in tables for name in one.variables}
+        self._locals |= variables_of(instance.spec or object)  # A base may have further ones.
+        self._locals -= {one.variable() for one in tables}
         require_variables(document, self._ir, self._locals)
 
     def trace(self) -> Trace:
         document, loop = self._document, self._document.loop
         starts = [one for one in self._semantics.initial_states() if not isinstance(one, Trap)]
+        if self._header.property_kind == "inductive" and not self._has_lost_types:
+            starts = self._anywhere(starts)
         runs = self._fitting([Trace(self._names, (one,), (), self._header) for one in starts])
         for _ in document.states[1:] if runs else ():
             runs = self._fitting([longer for run in runs for longer in self._continued(run)])
@@ -66,6 +74,20 @@ class _Retaking:
         trace = replace(run, meta=replace(meta, processes=self._processes), loop=loop)
         trace.validate()
         return trace
+
+    def _anywhere(self, starts: list[State]) -> list[State]:
+        """The first state, which need not be reachable, with what it lacks from states that are."""
+        for state in starts:
+            steps = self._semantics.successors(state) if len(starts) < _LENDERS else ()
+            ends = dict.fromkeys(one.target for one in steps if not isinstance(one.target, Trap))
+            starts += [one for one in ends if one not in starts]
+        first, where = self._document.states[0], f"{self._document.path}: state 0"
+        stored = {
+            at: self._codec.decode(first[one.name], one.type, f"{where}, {one.name}")
+            for at, one in enumerate(self._ir.variables)
+            if one.name in first
+        }
+        return [tuple(stored.get(at, own) for at, own in enumerate(one)) for one in starts]
 
     def _continued(self, run: Trace) -> Iterable[Trace]:
         """A run with each end of the next stored step; if there is none, with its last state."""
