@@ -17,11 +17,11 @@ from ...checkers.result import (
     Violation,
     conclusion,
 )
+from ...checkers.specs.second_opinion.background import awaited
 from ...language.base.failures import UNFOLLOWED_WORDS
 from ...language.declare.processes import CURSOR, UNWINDING, expansion_of, variables_of
 from ...language.instance import Instance
 from ...language.outline import SpecOutline
-from ...support.limits import Limit
 from ...support.omissions import OmissionKind
 from ...support.processes import BackgroundTask
 from ...traces.trace import Setting, TraceMeta, stored
@@ -31,8 +31,6 @@ from .engines import EXPLORE, PROVE, CheckLimits
 from .instances import runnable, under_python
 from .second_opinion import budget, decided, in_place_of, unproved
 
-_GRACE = 10.0
-"""Times its budget that a comparison is waited for: a busy machine gives it a part of a core."""
 _RECHECK = 60.0
 """Seconds for the check that tells if a failing step of another command is a real one."""
 
@@ -67,11 +65,13 @@ def decided_with_coroutines(
             shown = [one for one in result.violations if _is_run_of(one, instance)]
             tasks = [BackgroundTask(partial(compared, one)) for one in shown]
             return instance, _held_against(
-                result, [_awaited(one, seconds) for one in tasks or [search]]
+                result, [awaited(one, seconds, CoroutineOpinion) for one in tasks or [search]]
             )
     model = _variant_like(model, variant)
     limits = in_place_of(engine, limits)
     other, own = decided_with_coroutines(PYTHON, model, variant, settings, limits, quiet=quiet)
+    if result.second_opinion and result.second_opinion.store:  # It names the copy that would help.
+        own = replace(own, second_opinion=result.second_opinion)
     return other, unproved(own) if engine == PROVE else own
 
 
@@ -104,7 +104,7 @@ def unwound(
         return None
     failures = (one for one in result.violations if _fails(one) and _is_run_of(one, instance))
     tasks = (BackgroundTask(partial(_compared, model, *about, one)) for one in failures)
-    differs = any(_awaited(one, seconds).difference for one in tasks)
+    differs = any(awaited(one, seconds, CoroutineOpinion).difference for one in tasks)
     return under_python(_unwinding(model), *about) if differs else None
 
 
@@ -178,17 +178,6 @@ def _compared(
         return check.searched(what)
     assert what.trace is not None
     return check.followed(what.trace, fails=_fails(what))
-
-
-def _awaited(task: BackgroundTask[CoroutineOpinion], seconds: float) -> CoroutineOpinion:
-    try:
-        return task.result(_GRACE * max(seconds, 1))
-    except Limit.TIME.reached():
-        return CoroutineOpinion(obstacle="a step takes too long")
-    except Exception as error:  # noqa: BLE001 - a missing opinion is said, and is no verdict
-        return CoroutineOpinion(obstacle=f"the comparison has failed: {error!r}")
-    finally:
-        task.close()
 
 
 def _held_against(result: CheckResult, opinions: list[CoroutineOpinion]) -> CheckResult:

@@ -49,7 +49,7 @@ class Cursor(functools.partial[bool]):
         if self._taken is None:
             self._source, self._taken = iter(self._source), []
             if isinstance(self._source, _BY_POSITION):
-                _, (self._source, *start), *later = self._source.__reduce__()  # type: ignore[misc,str-unpack]
+                _, (self._source, *start), *later = self._source.__reduce__()  # type: ignore[str-unpack]
                 self._position = sum([*start, *later])
                 self._probe = self._anew()
         return self._elements()

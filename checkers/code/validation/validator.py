@@ -194,7 +194,7 @@ def _searched(
     if tried != wanted or ir != instance.ir or runs.order is not EventOrder.LOG:
         sizes = [growing.get(one.name, math.inf) for one in ir.variables]
         full = tuple((place, size) for place, size in enumerate(sizes) if size < math.inf)
-    steps = CompiledActions(ir, instance.universe, expansion_of(instance.spec).unwinding)
+    steps = CompiledActions(ir, instance.universe, expansion_of(instance.spec or object).unwinding)
     search = LogMatchSearch(steps, runs, candidates, limits, full, growing, deadline)
     try:
         return search, search.run(), ""

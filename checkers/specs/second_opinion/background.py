@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Self
+from typing import TYPE_CHECKING, Self, TypeVar
 
 from ....language.base.diagnostics import SpecErrors
 from ....language.instance import Instance
@@ -19,8 +19,24 @@ from .aliasing import may_differ
 if TYPE_CHECKING:
     from .comparison import CompilerCrossCheck
 
-_GRACE = 5.0
+_GRACE = 10.0
 """Times its budget that a comparison is waited for: a busy machine gives it a part of a core."""
+
+Opinion = TypeVar("Opinion")
+
+
+def awaited(task: BackgroundTask[Opinion], seconds: float, kind: Callable[..., Opinion]) -> Opinion:
+    """The result of a comparison with a budget, or one of its `kind` that names the obstacle."""
+    try:
+        return task.result(_GRACE * max(seconds, 1))
+    except Limit.TIME.reached():
+        return kind(obstacle="a step takes too long")
+    except ProcessDied as error:
+        return kind(obstacle=f"its process has ended ({error})")
+    except Exception as error:  # noqa: BLE001 - a missing opinion is said, and is no verdict
+        return kind(obstacle=f"the comparison has failed: {error!r}")
+    finally:
+        task.close()
 
 
 class BackgroundCrossCheck:
@@ -66,16 +82,7 @@ class BackgroundCrossCheck:
         return BackgroundTask(compared)
 
     def _awaited(self, task: BackgroundTask[SecondOpinion]) -> SecondOpinion:
-        try:
-            return task.result(_GRACE * max(self._seconds, 1))
-        except Limit.TIME.reached():
-            return SecondOpinion(obstacle="a step takes too long")
-        except ProcessDied as error:
-            return SecondOpinion(obstacle=f"its process has ended ({error})")
-        except Exception as error:  # noqa: BLE001 - a missing opinion is said, and is no verdict
-            return SecondOpinion(obstacle=f"the comparison has failed: {error!r}")
-        finally:
-            task.close()
+        return awaited(task, self._seconds, SecondOpinion)
 
     def opinion(self, result: CheckResult | None = None) -> SecondOpinion:
         """Wait for the comparison, and hold an engine's result against it."""

@@ -164,9 +164,7 @@ def test_a_log_through_a_finally_is_not_called_invalid(quorate):
 CHAIN = CHAINED.replace("LOOP", "itertools.chain(self.log, [4])")
 
 
-@pytest.mark.parametrize(
-    ("command", "status"), [("check", 0), *when_deep(("review", 3))]
-)
+@pytest.mark.parametrize(("command", "status"), [("check", 0), *when_deep(("review", 3))])
 def test_a_change_under_a_chain_is_followed(quorate, command, status):
     write(Path.cwd(), "example.py", HEAD + CHAIN)
     ran = quorate(*command.split(), "example.py")
