@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from . import consensus, first_check, two_phase_commit
+from . import consensus, everyday, first_check, two_phase_commit
 
 if __name__ == "__main__":
     first_check.main([])
+    everyday.main([])
     two_phase_commit.main([])
     consensus.main([])

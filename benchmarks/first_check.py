@@ -18,12 +18,12 @@ import tempfile
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
-from typing import NamedTuple
 
 from ..cli.catalog.registry import find
 from ..cli.catalog.settings import resolve_settings
 from ..cli.commands.export import module_of
 from ..tests.cli.documents import block
+from .measure import ElapsedTime, timed
 from .tlc import counted_by_tlc, tlc_command
 
 SMALL = "two-phase-commit"
@@ -41,24 +41,9 @@ COMMANDS = (
 )
 
 
-class ElapsedTime(NamedTuple):
-    """Wall-clock and processor seconds."""
-
-    clock: float
-    processor: float
-
-    def __str__(self) -> str:
-        return f"{self.clock:.2f} ({self.processor:.2f})"
-
-
 def spent(work: Callable[[], object]) -> ElapsedTime:
     """Measure wall-clock time and the processor time of child processes."""
-    before = os.times()
-    work()
-    after = os.times()
-    processor = after.children_user + after.children_system
-    processor -= before.children_user + before.children_system
-    return ElapsedTime(after.elapsed - before.elapsed, processor)
+    return timed(work)[1]
 
 
 def run(words: str, folder: Path) -> None:

@@ -1,9 +1,10 @@
-"""Runs searches for timing: on optimised code from the start, with verified counts."""
+"""Times searches, on optimised code and with verified counts, and other programs."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import NamedTuple
+import os
+from collections.abc import Callable, Sequence
+from typing import NamedTuple, TypeVar
 
 from ..checkers.result import CheckResult, Verdict
 from ..checkers.specs.explorer import explore
@@ -11,6 +12,8 @@ from ..checkers.specs.explorer.compiled import restricted_to
 from ..checkers.specs.explorer.jit.kernel_code import BackgroundKernelBuild
 from ..checkers.specs.explorer.jit.native import compile_instance
 from ..language import Instance
+
+T = TypeVar("T")
 
 
 class StateCounts(NamedTuple):
@@ -24,6 +27,26 @@ class StateCounts(NamedTuple):
     def of(cls, result: CheckResult) -> StateCounts:
         """The counts of a result."""
         return cls(result.distinct_states or 0, result.generated_states or 0, result.depth)
+
+
+class ElapsedTime(NamedTuple):
+    """Wall-clock and processor seconds."""
+
+    clock: float
+    processor: float
+
+    def __str__(self) -> str:
+        return f"{self.clock:.2f} ({self.processor:.2f})"
+
+
+def timed(work: Callable[[], T]) -> tuple[T, ElapsedTime]:
+    """The result of some work, its wall-clock time and the processor time of child processes."""
+    before = os.times()
+    result = work()
+    after = os.times()
+    processor = after.children_user + after.children_system
+    processor -= before.children_user + before.children_system
+    return result, ElapsedTime(after.elapsed - before.elapsed, processor)
 
 
 def prepare(instance: Instance, properties: Sequence[str] | None) -> None:

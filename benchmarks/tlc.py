@@ -17,6 +17,7 @@ import subprocess
 import tempfile
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 from ..checkers.result import Verdict
@@ -28,9 +29,10 @@ from ..cli.running.instances import build
 from ..language.ir.nodes import PropertyKind
 from ..language.tla.module import TlaModule
 from ..support.errors import UsageError
-from .measure import StateCounts
+from .measure import StateCounts, timed
 
 HOW = "TLC is not here: set QUORATE_TLC to tla2tools.jar, or have a command `tlc`"
+_GRACE = 300  # seconds in which TLC has to start, and to end when it is told to
 
 
 def tlc_command() -> list[str] | None:
@@ -46,8 +48,10 @@ class TlcTimeoutError(UsageError):
     """TLC did not finish in its time."""
 
 
-def _output(module: TlaModule, configuration: str, command: Sequence[str], seconds: float) -> str:
-    """Run TLC on a module. Raises TlcTimeoutError."""
+def _output(
+    module: TlaModule, configuration: str, command: Sequence[str], seconds: float, java: str = ""
+) -> str:
+    """Run TLC on a module, with further options for `java`. Raises TlcTimeoutError."""
     with tempfile.TemporaryDirectory(prefix="quorate-tlc-") as name:
         folder = Path(name)
         for one in (*module.abstract, module):
@@ -56,7 +60,7 @@ def _output(module: TlaModule, configuration: str, command: Sequence[str], secon
         settings = re.sub(r"(?m)^CHECK_DEADLOCK .*\n", "", configuration)
         (folder / f"{module.name}.cfg").write_text(settings, encoding="utf-8")
         # It unpacks its standard modules into the folder for temporary files: each run has its own.
-        environment = os.environ | {"JAVA_TOOL_OPTIONS": f"-Djava.io.tmpdir={folder}"}
+        environment = os.environ | {"JAVA_TOOL_OPTIONS": f"-Djava.io.tmpdir={folder} {java}"}
         words = [*command, "-deadlock", "-nowarning", "-metadir", str(folder / "states")]
         try:
             ran = subprocess.run(
@@ -84,28 +88,61 @@ def progress_by_tlc(module: TlaModule, command: Sequence[str], seconds: float) -
     return True
 
 
-def counted_by_tlc(module: TlaModule, command: Sequence[str], seconds: float) -> StateCounts:
-    """Run TLC on a module. Raises UsageError with TLC's output if it does not finish."""
-    output = _output(module, module.configuration, command, seconds)
-    sizes = re.search(r"\n(\d+) states generated, (\d+) distinct states found, 0 states", output)
+def _counts(output: str) -> tuple[StateCounts, bool]:
+    """The last counts, and True if no state was left. Raises UsageError if TLC reports an error."""
+    sizes = re.search(r"\n(\d+) states generated, (\d+) distinct states found, (\d+) st", output)
     depth = re.search(r"complete state graph search is (\d+)", output)
     if sizes is None or depth is None or "Error:" in output:
         raise UsageError(output[-2000:])
-    return StateCounts(int(sizes[2]), int(sizes[1]), int(depth[1]))
+    return StateCounts(int(sizes[2]), int(sizes[1]), int(depth[1])), sizes[3] == "0"
+
+
+def counted_by_tlc(module: TlaModule, command: Sequence[str], seconds: float) -> StateCounts:
+    """Run TLC on a module. Raises UsageError with TLC's output if it does not finish."""
+    output = _output(module, module.configuration, command, seconds)
+    counts, whole = _counts(output)
+    if not whole:
+        raise UsageError(output[-2000:])
+    return counts
+
+
+def rate_of_tlc(module: TlaModule, command: Sequence[str], seconds: int, states: int) -> float:
+    """TLC's distinct states a second with one worker, in a search that stops after `seconds`.
+
+    A search without steps is subtracted, so starting Java and parsing do not count. Nor does work
+    that Java does on other cores. Raises AssertionError if TLC ends with other `states`.
+    """
+
+    def search(module: TlaModule, more: str = "") -> tuple[StateCounts, bool]:
+        stop = f"-Dtlc2.TLC.stopAfter={seconds}"
+        return _counts(
+            _output(module, module.configuration + more, command, seconds + _GRACE, stop)
+        )
+
+    idle = replace(module, text=re.sub(r"=+\s*\Z", "NoState == vars # vars\n====\n", module.text))
+    _, start = timed(partial(search, idle, "\nCONSTRAINT NoState\n"))
+    (counts, whole), elapsed = timed(partial(search, module))
+    assert counts.distinct == states or not whole, f"TLC on {module.name}: {counts}, not {states}"
+    return counts.distinct / max(min(elapsed) - min(start), 0.01)
+
+
+def without_progress(model: Model, settings: CheckSettings) -> CheckSettings:
+    """The settings without claims of progress: they change no count, and can take TLC very long."""
+    of_runs = {kind.value for kind in PropertyKind if kind.of_runs}
+    claims = {name for name, info in model.properties.items() if info.kind in of_runs}
+    asked = model.properties if settings.properties is None else settings.properties
+    return replace(settings, properties=tuple(name for name in asked if name not in claims))
 
 
 def instances(model: Model) -> Iterator[CheckSettings]:
     """The instances of a model that are fast and have nothing to find, without symmetry.
 
-    Claims of progress are left to `agreement`: they change no count, and can take TLC very long.
+    Claims of progress are left to `agreement`.
     """
-    of_runs = {kind.value for kind in PropertyKind if kind.of_runs}
-    claims = {name for name, info in model.properties.items() if info.kind in of_runs}
     for entry in model.instances:
         if entry.fast and entry.expected == "holds":
             settings = resolve_settings(model, instance=entry.name, symmetry=False)
-            asked = model.properties if settings.properties is None else settings.properties
-            yield replace(settings, properties=tuple(name for name in asked if name not in claims))
+            yield without_progress(model, settings)
 
 
 def counted(model: Model, settings: CheckSettings, most: int) -> StateCounts | None:

@@ -263,7 +263,7 @@ class CheckResult:
     1. `distinct_states`, `generated_states` and `depth` are counted as in TLC; None if the engine
        counts no states. `levels` has the distinct states per depth, from depth 1.
     2. `seconds` covers the search alone. `engine_bytes` is the peak size of the engine's data,
-       `peak_memory_bytes` that of the process.
+       `peak_memory_bytes` that of the process. The explorer packs a state into `state_bits`.
     3. `properties` has every requested property. Those still undecided when a violation stops the
        search are inconclusive.
     4. `witnesses` has the length in states of a shortest run to each reached witness.
@@ -349,6 +349,7 @@ class CheckResult:
     would_help: tuple[str, ...] = ()
     coroutines: CoroutineOpinion | None = None
     shortest_runs: tuple[ShortestRun | None, ...] = field(default=(), compare=False, repr=False)
+    state_bits: int = field(default=0, compare=False)
 
     @property
     def interrupted(self) -> bool:

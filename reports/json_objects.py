@@ -18,7 +18,7 @@ _OF_CHECK = (
     *("exchanged_bytes", "properties", "assumptions", "assumed", "fair_runs", "other_sizes"),
     *("obligations", "events", "queries", "witnesses", "coverage", "reach", "unreduced"),
     *("skipped_steps", "unskipped", "left_out", "proposed_bounds", "growing", "growth_limits"),
-    "would_help",
+    *("would_help", "state_bits"),
 )
 _OF_CONFORMANCE = (
     *("control", "cover", "reasons", "not_driven", "not_checked", "states", "edges", "wanted"),

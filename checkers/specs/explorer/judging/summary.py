@@ -78,6 +78,7 @@ def result_of(
         seconds=figures.seconds,
         peak_memory_bytes=peak_memory(),
         engine_bytes=figures.engine_bytes,
+        state_bits=compiled.native.bits,
         properties={n: verdicts.properties[n] for n in order if n in verdicts.properties},
         violations=tuple(verdicts.violations),
         coverage=dict(zip(actions, figures.coverage, strict=False)),  # room for one at least
