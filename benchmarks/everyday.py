@@ -25,7 +25,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from statistics import geometric_mean
+from statistics import geometric_mean, median
 from typing import NamedTuple
 
 from ..cli.catalog.registry import find
@@ -176,7 +176,7 @@ def rate_of_tlc(name: str, workload: Workload, seconds: int, kept: Path | None) 
 
 
 def print_specs(names: Sequence[str], ours: Installation, given: argparse.Namespace) -> None:
-    """Print a line for each spec, and the geometric means."""
+    """Print a line for each spec, and their geometric mean and median."""
     print(f"{'':16}{'states':>10}{'bits':>7}{'bytes':>7}{'cold':>7}{'warm':>7}", end="")
     print(f"{'states/s':>12}{'TLC':>9}{'times':>7}", flush=True)
     rates, ratios = [], []
@@ -192,12 +192,15 @@ def print_specs(names: Sequence[str], ours: Installation, given: argparse.Namesp
             line += f"{theirs:>9,.0f}{ratios[-1]:>7,.0f}"
         print(line, flush=True)
     complete = len(ratios) == len(rates)
-    times = f"{geometric_mean(ratios):>16,.0f}" if complete else ""
-    print(f"{'geometric mean':54}{geometric_mean(rates):>12,.0f}{times}")
+    for title, middle in (("geometric mean", geometric_mean), ("median", median)):
+        times = f"{middle(ratios):>16,.0f}" if complete else ""
+        print(f"{title:54}{middle(rates):>12,.0f}{times}")
     print("bits: of a packed state; bytes: of memory for each state, at the peak")
     print("cold, warm: processor seconds of the command, without the second opinion")
-    stopped = f"TLC: its states/s in at most {given.tlc_seconds} s, without the start of Java"
-    print(stopped if complete else tlc.HOW, end="\n\n")
+    print(
+        "TLC: its states/s in the first levels, without the start of Java" if complete else tlc.HOW,
+        end="\n\n",
+    )
 
 
 def compiled_c(workload: Workload, folder: Path) -> Callable[[], float]:
