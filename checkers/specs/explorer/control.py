@@ -1,8 +1,8 @@
 """The blocks of words through which Python and the kernels talk: one a worker.
 
 A field is an index of an int64. Addresses are as the C functions of the native ABI take them.
-The search stores a *key* of one word for each state: the packed state itself, or the root of its
-tree if it has several words (`kernels/tree.py`).
+The search stores a *key* of one word for each state: the packed state itself or, if it has several
+words, the number of its row (`kernels/flat.py`) or the root of its tree (`kernels/tree.py`).
 """
 
 from __future__ import annotations
@@ -12,6 +12,12 @@ WORKER = 0
 WORKERS = 1
 WORDS = 2
 TREE = 3  # address of this worker's block for the tree of wide states
+
+# Flat states.
+ROWS = 4  # address of the rows of all workers; 0 unless states are flat
+ROW_TAGS = 5  # the bits of an entry that the number of a row does not need
+ROW_BLOCKS = 6  # address of the count of the blocks of rows that workers have taken
+NEXT_ROW = 7  # in this worker's block
 
 # The arena: the keys that this worker has added to the table, in order.
 ARENA = 8
@@ -28,6 +34,7 @@ TABLE = 16
 BUCKETS = 17
 
 # Successors on their way to the table.
+RAW_START = 18  # the flat states of the batch lie from here up to RAW
 RAW = 20  # those of one state
 RAW_LIMIT = 21
 HELD_LIST = 19  # the addresses of those that the filter has not seen
@@ -124,6 +131,8 @@ CHANGE_BITS = 10
 FEW_WORDS = 4  # that are compared one by one
 CHUNK = 128  # states that a worker takes at once
 BATCH = 1024  # successors of a batch before they are looked up
+ROW_BATCH = 256  # the same for flat states
+ROW_BLOCK = 256  # rows that a worker takes at once
 AHEAD = 40  # how many entries before its turn a bucket is asked for
 
 REFINEMENT_FIELDS = 16

@@ -71,6 +71,8 @@ class ShardReport(NamedTuple):
 class StateShard(LocalStateStore):
     """Flushes send the table's states to their owners, and `absorb` adds those that arrive."""
 
+    _begins_flat = False
+
     def __init__(
         self, program: PortableLlvmCode, number: int, parts: int, workers: int, memory: int
     ) -> None:

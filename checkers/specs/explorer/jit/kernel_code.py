@@ -28,7 +28,7 @@ Kernel = Callable[..., int]
 NAMES = ("begin", "advance", "check", "predecessor", "offer", "enter_again")
 _NAMES = {
     "narrow": NAMES,
-    "wide": (*NAMES, "encode_all", "decode_all", "index_pairs"),
+    "wide": (*NAMES, "enter_rows", "copy_rows", "encode_all", "decode_all", "index_pairs"),
     "runs": ("sort", "spread", "route", "join", "pack", "unpack", "prepare", "mark", "sweep"),
     "graph": (
         *("index", "first", "least", "listed", "survey", "beyond", "climbs"),

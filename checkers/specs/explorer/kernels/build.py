@@ -45,14 +45,17 @@ def bitcode(family: str) -> bytes:
 
 def _kernels(family: str) -> dict[str, Any]:
     """The kernels of a family by name. Once they are imported, Numba takes no other settings."""
-    from . import level, tree, visited, work_sharing
+    from . import flat, level, tree, visited, work_sharing
     from .graph import components, edges, paths, reach, states, survey
     from .runs import segments, sorting
 
     of_search = (work_sharing.offer, visited.enter_again)
     kernels = {
         "narrow": (*level.make(False), *of_search),
-        "wide": (*level.make(True), *of_search, tree.encode_all, tree.decode_all, tree.index_pairs),
+        "wide": (
+            *(*level.make(True), *of_search, flat.enter_rows, flat.copy_rows),
+            *(tree.encode_all, tree.decode_all, tree.index_pairs),
+        ),
         "runs": (
             *(sorting.sort, sorting.spread, sorting.route, sorting.join),
             *(segments.pack, segments.unpack, segments.prepare, segments.mark, segments.sweep),

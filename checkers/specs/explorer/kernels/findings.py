@@ -2,11 +2,12 @@
 search nor the number of workers shows in what is reported.
 
 A finding is a flag, a number (the trap site, where there is one), and two packed states.
+A negative number says that a value did not fit its state, and comes before all others.
 """
 
 from __future__ import annotations
 
-from numba import njit, uint64
+from numba import int64, njit, uint64
 
 from .. import control as c
 from .intrinsics import call2, call6, load, peek, poke, store, unsigned
@@ -33,7 +34,9 @@ def record(base, k, words, number, before, after):  # type: ignore[no-untyped-de
     first = entry + 16
     second = first + 8 * words
     if peek(entry, 0) != 0:
-        order = compare(before, first, words)
+        order = int64(number >= 0) - int64(peek(entry, 1) >= 0)
+        if order == 0:
+            order = compare(before, first, words)
         if order > 0 or (order == 0 and compare(after, second, words) >= 0):
             return
     poke(entry, 0, 1)

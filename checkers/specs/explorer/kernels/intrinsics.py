@@ -232,14 +232,15 @@ def _bucket(builder: Any, address: Any, bucket: Any) -> Any:
 
 
 def _splat(builder: Any, value: Any) -> Any:
-    line = ir.VectorType(I64, 8)
+    count = 512 // value.type.width
+    line = ir.VectorType(value.type, count)
     single = builder.insert_element(ir.Constant(line, ir.Undefined), value, ir.IntType(32)(0))
-    zeros = ir.Constant(ir.VectorType(ir.IntType(32), 8), [0] * 8)
+    zeros = ir.Constant(ir.VectorType(ir.IntType(32), count), [0] * count)
     return builder.shuffle_vector(single, ir.Constant(line, ir.Undefined), zeros)
 
 
 def _mask(builder: Any, flags: Any) -> Any:
-    return builder.zext(builder.bitcast(flags, ir.IntType(8)), I64)
+    return builder.zext(builder.bitcast(flags, ir.IntType(flags.type.count)), I64)
 
 
 @_intrinsic(int64(int64, int64, uint64))
@@ -262,12 +263,24 @@ def known_and_free(builder: Any, address: Any, bucket: Any, key: Any) -> Any:
     return builder.or_(known, builder.shl(free, I64(8)))
 
 
+@_intrinsic(int64(int64, int64, int64, int64))
+def tagged_and_free(builder: Any, address: Any, bucket: Any, tags: Any, tag: Any) -> Any:
+    """`known_and_free` for sixteen halves, of which the bits `tags` are compared with a tag.
+
+    The mask of those that are zero begins at bit 16.
+    """
+    line = builder.bitcast(_bucket(builder, address, bucket), _HALVES.pointee)
+    tags, tag = (_splat(builder, builder.trunc(one, _HALF)) for one in (tags, tag))
+    tagged = _mask(builder, builder.icmp_unsigned("==", builder.and_(line, tags), tag))
+    free = _mask(builder, builder.icmp_unsigned("==", line, ir.Constant(line.type, None)))
+    return builder.or_(tagged, builder.shl(free, I64(16)))
+
+
 @_intrinsic(int64(int64, int64))
 def differing(builder: Any, a: Any, b: Any) -> Any:
     """A mask of the sixteen halves after two addresses that differ."""
     one, other = (builder.load(builder.inttoptr(at, _HALVES), align=4) for at in (a, b))
-    flags = builder.icmp_unsigned("!=", one, other)
-    return builder.zext(builder.bitcast(flags, ir.IntType(16)), I64)
+    return _mask(builder, builder.icmp_unsigned("!=", one, other))
 
 
 @_intrinsic(void(int64, int64))

@@ -16,9 +16,10 @@ from .. import control as c
 from .barrier import gather, meet, pause, paused
 from .filters import prepare, sift, sift_narrow
 from .findings import admitted, any_found, compare, evaluate, record
+from .flat import insert_rows, line_up
 from .hashing import mix
 from .intrinsics import call2, call5, load, peek, poke, store
-from .steps import check_steps
+from .steps import check_steps, spare_list
 from .tree import announce, decode, encode, has_capacity, stage
 from .visited import copy, insert
 from .work_sharing import next_chunk, offer
@@ -49,6 +50,8 @@ def _is_stuck(ctl, state):  # type: ignore[no-untyped-def]
     count = _uncounted(ctl, peek(ctl, c.UNBOUNDED), state, peek(ctl, c.RAW_LIMIT))
     trap = peek(ctl, c.TRAP)
     poke(ctl, c.TRAP, 0)
+    if trap < 0:
+        record(peek(ctl, c.FOUND_OTHER), c.FOUND_TRAP, peek(ctl, c.WORDS), trap, state, state)
     return count == 0 and trap == 0
 
 
@@ -117,6 +120,8 @@ def _make_passes(wide: bool) -> Any:
         """The address of the state of the key at an address, in an array that ends at `end`."""
         if not wide:
             return key
+        if peek(ctl, c.ROWS) != 0:
+            return peek(ctl, c.ROWS) + 8 * peek(ctl, c.WORDS) * peek(key, 0)
         later, sooner = min(key + 16 * _SOON, end - 8), min(key + 8 * _SOON, end - 8)
         announce(peek(ctl, c.TREE), load(later, 0), load(sooner, 0))
         return decode(peek(ctl, c.TREE), load(key, 0))
@@ -152,12 +157,43 @@ def _make_passes(wide: bool) -> Any:
     return state_at, check, predecessor
 
 
-def _make_expand(wide: bool, state_at: Any) -> Any:
-    """The function `expand`."""
+@njit
+def _line_up_held(ctl):  # type: ignore[no-untyped-def]
+    """Move the held successors to the batch of flat states. They are listed right behind it."""
+    listed = spare_list(ctl)
+    for k in range(peek(ctl, c.HELD)):
+        state = peek(listed, k)
+        if peek(ctl, c.CANONICAL) != 0:
+            copy(_form(ctl, state), state, peek(ctl, c.WORDS))
+        if peek(ctl, c.CONSTRAINT) == 0 or admitted(ctl, state):
+            line_up(ctl, state, 1)
+    poke(ctl, c.HELD, 0)
+
+
+@njit
+def _gather_rows(ctl, state, count):  # type: ignore[no-untyped-def]
+    """Keep the successors of a flat state for the batch, which is added once it is full."""
+    raw, words = peek(ctl, c.RAW), peek(ctl, c.WORDS)
+    if _is_direct(ctl):
+        line_up(ctl, raw, count)  # the table is as quick as a filter
+    else:
+        filter_, bits = peek(ctl, c.FILTER), peek(ctl, c.FILTER_BITS)
+        poke(ctl, c.HELD, sift(filter_, bits, raw, count, state, words, spare_list(ctl)))
+        _line_up_held(ctl)
+    poke(ctl, c.RAW, raw + 8 * words * count)
+    is_full = peek(ctl, c.RAW) - peek(ctl, c.RAW_START) >= 8 * words * c.ROW_BATCH
+    return insert_rows(ctl) if is_full else c.DONE
+
+
+def _make_batches(wide: bool) -> Any:
+    """The functions that take successors to the table."""
 
     @njit
     def settle(ctl):  # type: ignore[no-untyped-def]
         """Add the keys of the batch, and those of the staged states. A status."""
+        if wide and peek(ctl, c.ROWS) != 0:
+            _line_up_held(ctl)
+            return insert_rows(ctl)
         status = insert(ctl)
         if not wide or status != c.DONE or peek(peek(ctl, c.TREE), c.TREE_FILL) == 0:
             return status
@@ -191,6 +227,13 @@ def _make_expand(wide: bool, state_at: Any) -> Any:
         poke(ctl, c.HELD_FROM, 0)
         poke(ctl, c.HELD, 0)
         return c.DONE
+
+    return settle, hand_in
+
+
+def _make_expand(wide: bool, state_at: Any) -> Any:
+    """The function `expand`."""
+    settle, hand_in = _make_batches(wide)
 
     @njit
     def expand_chunks(ctl):  # type: ignore[no-untyped-def]
@@ -227,6 +270,9 @@ def _make_expand(wide: bool, state_at: Any) -> Any:
                 fill = sift_narrow(filter_, bits, raw, count, state, hashes, peek(ctl, c.FILL))
                 poke(ctl, c.FILL, fill)
                 status = insert(ctl) if fill >= c.BATCH else c.DONE
+            elif wide and peek(ctl, c.ROWS) != 0:
+                status = _gather_rows(ctl, state, count)
+                raw = peek(ctl, c.RAW)
             else:
                 held = peek(ctl, c.HELD_LIST)
                 poke(ctl, c.HELD, sift(filter_, bits, raw, count, state, words, held))

@@ -91,9 +91,15 @@ def _remember(ctl, state, listed, count):  # type: ignore[no-untyped-def]
 
 
 @njit
+def spare_list(ctl):  # type: ignore[no-untyped-def]
+    """The address of room to list the successors of a state, behind any flat ones of the batch."""
+    return peek(ctl, c.HELD_LIST) + 8 * peek(ctl, c.FILL) * int64(peek(ctl, c.ROWS) != 0)
+
+
+@njit
 def check_steps(ctl, state, count):  # type: ignore[no-untyped-def]
     """Evaluate step properties and refinements on the `count` transitions in RAW out of a state."""
-    listed = peek(ctl, c.HELD_LIST)
+    listed = spare_list(ctl)
     unknown = _unknown(ctl, state, count, listed)
     if unknown == 0 and count > 0:
         return

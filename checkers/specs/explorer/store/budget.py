@@ -56,4 +56,5 @@ class StoreMemoryBudget:
         """The bytes in use."""
         stored = self._stored
         own = self._pool.bytes() + self._table.bytes() + self._frontier.bytes
-        return own + stored.runs.bytes + (stored.tree.bytes() if stored.tree else 0)
+        parts = stored.flat or stored.tree
+        return own + stored.runs.bytes + (parts.bytes() if parts else 0)

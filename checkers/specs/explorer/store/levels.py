@@ -13,6 +13,7 @@ from pathlib import Path
 from .. import control as c
 from ..threads.memory import AlignedBuffer, MemoryRegion, reservable, reserve_region
 from ..threads.workers import SearchThreadPool, SearchWorker, Words
+from .flat import FlatStates
 from .interface import ExpandStatus, SavedCounts, SavedRecordKind, SavedStateBlock, StateStoreError
 from .runs import SortedKeyRuns
 from .sorting import KeySorter, SortedKeyRange, SortedKeySegment
@@ -31,9 +32,13 @@ _SEGMENT = 1 << 18  # keys at most
 
 
 class FinishedBfsLevels:
-    """Levels lie in the workers' arenas at first, and in `runs` once they are `packed`."""
+    """Levels lie in the workers' arenas at first, and in `runs` once they are `packed`.
 
-    def __init__(self, pool: SearchThreadPool, budget: int, folder: Path) -> None:
+    The keys of states of several words lead to `flat` states, or into the `tree`.
+    """
+
+    def __init__(self, pool: SearchThreadPool, budget: int, folder: Path, flat: int) -> None:
+        """`flat` is the number of states that may be flat, if any."""
         self.sizes: list[int] = []
         self.total = 0
         self.packed = False
@@ -45,7 +50,8 @@ class FinishedBfsLevels:
         self._ends: list[list[int]] = []  # of the levels in each arena, behind a 0
         self._trees = 1
         self.tree: StateCompressionTree | None = None
-        if self._words > 1:
+        self.flat = FlatStates(pool, flat) if flat else None
+        if self._words > 1 and not flat:
             self.tree = StateCompressionTree(pool, balanced(self._words), self._reserve)
 
     def equip(self, worker: SearchWorker) -> None:
@@ -162,10 +168,11 @@ class FinishedBfsLevels:
 
     def rows(self, keys: KeyArray, worker: SearchWorker | None = None) -> bytes:
         """The packed states of keys."""
-        if self.tree is None:
+        parts = self.flat or self.tree
+        if parts is None:
             return ctypes.string_at(keys.address, 8 * keys.size)
         states = AlignedBuffer(self._words * keys.size)
-        self.tree.decode(worker or self._pool.workers[0], keys, states.address)
+        parts.decode(worker or self._pool.workers[0], keys, states.address)
         return bytes(states.words)
 
     def _cut(self, keys: KeyArray) -> Iterator[KeyArray]:
@@ -203,6 +210,27 @@ class FinishedBfsLevels:
 
     # Another tree
 
+    def compress(self) -> int:
+        """Move all flat states to a tree. Returns the bytes that were held beside it.
+
+        Raises MemoryError, and then they stay flat.
+        """
+        flat = self.flat
+        assert flat is not None
+        try:
+            self._begin(fitted(flat.sample(SAMPLE), self._words))
+            held = self._recode_arenas(flat)
+        except BaseException:
+            self.tree = None
+            raise
+        self._retire_flat()
+        return held
+
+    def _retire_flat(self) -> None:
+        if self.flat is not None:
+            self.flat.retire()
+        self.flat = None
+
     def better_shape(self) -> Shape | None:
         """A shape that would make the tree much smaller, if there seems to be one."""
         is_first, total = self._trees == 1, self.total
@@ -228,8 +256,7 @@ class FinishedBfsLevels:
             if self.packed:
                 self._recode_runs(tree, runs, most)
                 return tree.bytes() + runs.bytes
-            self._recode_arenas(tree)
-            return tree.bytes() + 8 * self.total
+            return self._recode_arenas(tree)
         except (MemoryError, StateStoreError):
             self.tree, self.runs = tree, runs
             tree.resume()
@@ -244,21 +271,22 @@ class FinishedBfsLevels:
             self.runs.close_level()
             self.runs.tidy(most)
 
-    def _recode_arenas(self, tree: StateCompressionTree) -> None:
-        arenas = self._in_arenas(1, len(self.sizes))
+    def _recode_arenas(self, old: StateCompressionTree | FlatStates) -> int:
+        arenas = [KeyArray(worker[c.ARENA], worker[c.COUNT]) for worker in self._pool.workers]
         copies = [reserve_region(8 * keys.size) for keys in arenas]
         for keys, copy in zip(arenas, copies, strict=True):
             ctypes.memmove(copy.address, keys.address, 8 * keys.size)
-            self._recode(tree, KeyArray(copy.address, keys.size))
+            self._recode(old, KeyArray(copy.address, keys.size))
         for keys, copy in zip(arenas, copies, strict=True):
             ctypes.memmove(keys.address, copy.address, 8 * keys.size)
+        return old.bytes() + 8 * sum(keys.size for keys in arenas)
 
     def _begin(self, shape: Shape) -> None:
         self._renew_runs()
         self.tree = StateCompressionTree(self._pool, shape, self._reserve)
         self._trees += 1
 
-    def _recode(self, old: StateCompressionTree, keys: KeyArray) -> None:
+    def _recode(self, old: StateCompressionTree | FlatStates, keys: KeyArray) -> None:
         assert self.tree is not None
         worker, states = self._pool.workers[0], AlignedBuffer(max(_PIECE // 8, self._words))
         for part in self._cut(keys):
@@ -297,6 +325,7 @@ class FinishedBfsLevels:
         """Take in the next record. The last level stays open."""
         self.packed = True
         if record.kind is SavedRecordKind.SHAPE:
+            self._retire_flat()
             self._begin(tuple((high, low) for high, low in json.loads(record.data)))
             self.sizes.clear()
             self.total = 0

@@ -1,7 +1,9 @@
 """The states of a search on one machine, within a budget of memory.
 
 A search begins with all keys in the table, where the kernels go through level after level by
-themselves. Once it is large and broad, or memory is short, its levels are packed into sorted runs.
+themselves. States of a few words are flat while they take a small part of the memory, and then move
+to a tree. Once a search that is not flat is large and broad, or memory is short, its levels are
+packed into sorted runs.
 From then on the table only collects the keys of the next level, which are flushed to the runs when
 the level ends or the table is full. The oldest runs go to disk to keep the budget.
 """
@@ -29,6 +31,7 @@ from ..threads.workers import (
 from . import table as tables
 from .budget import StoreMemoryBudget
 from .disk import spill_folder
+from .flat import flat_capacity
 from .frontier import PackedFrontier
 from .interface import (
     ExpandCounters,
@@ -52,6 +55,7 @@ class LocalStateStore:
     """A `StateStore` in this process. With `workers` None it takes all cores once that pays."""
 
     parts = 1
+    _begins_flat = True
 
     def __init__(
         self,
@@ -62,12 +66,13 @@ class LocalStateStore:
     ) -> None:
         self._pool = pool = SearchThreadPool(functions, workers or most_workers(budget))
         self._table = VisitedTable(pool, max(reservable(budget) // tables.COST, tables.LEAST))
-        self._stored = FinishedBfsLevels(pool, budget, folder or spill_folder())
+        flat = min(flat_capacity(functions.words, budget), self._table.most) * self._begins_flat
+        self._stored = FinishedBfsLevels(pool, budget, folder or spill_folder(), flat)
         self._equip(pool.workers[0])
         self._alone = Deadline(ALONE)
         if workers:
             self._hire()
-        self._table.resize(min(tables.FIRST, self._table.most // 4))
+        self._table.resize(min(tables.FIRST, self._table.most // 4, flat or tables.FIRST))
         shared = pool, self._table, self._stored
         self._frontier = PackedFrontier(pool, self._stored)
         self._memory = StoreMemoryBudget(budget, *shared, self._frontier)
@@ -245,7 +250,14 @@ class LocalStateStore:
     # Memory
 
     def _grow_table(self, most: int | None) -> ExpandStatus:
-        table, packed = self._table, self._stored.packed
+        table, packed, flat = self._table, self._stored.packed, self._stored.flat
+        if flat is not None:
+            if table.capacity < flat.most and not table.lacks_addresses():
+                table.resize(min(4 * table.capacity, flat.most))
+                return ExpandStatus.MORE
+            self._reorganizer.compress()
+            if self._reorganizer.is_broad():
+                return self._shrink(most)
         capacity = self._memory.capacity(table.capacity * (3 if packed else 4) // 2)
         if capacity < table.capacity * 9 // 8 or table.lacks_addresses():
             return self._shrink(most)
@@ -348,7 +360,12 @@ class LocalStateStore:
         return None if found is None else found.before
 
     def records(self, saved: list[SavedCounts]) -> Iterator[SavedStateBlock]:
-        """See `StateStore`."""
+        """See `StateStore`. Files hold no flat states."""
+        if self._stored.flat is not None and self.levels:
+            try:
+                self._reorganizer.compress()
+            finally:
+                self._table.resize(self._table.capacity)
         return self._stored.records(0, saved)
 
     def restore(

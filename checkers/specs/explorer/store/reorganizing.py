@@ -1,4 +1,4 @@
-"""Chooses the form of the closed levels: in the table or packed, and in which tree."""
+"""Chooses the form of the closed levels: in the table or packed, flat or in which tree."""
 
 from __future__ import annotations
 
@@ -72,11 +72,22 @@ class BfsLevelCompactor:
         if due and stored.total >= self._reshape_at:
             self._reshape_at = _AGAIN * stored.total
             self._reshape()
-        if due and not stored.packed and BROAD * stored.sizes[-1] >= stored.total:
+        if due and not stored.packed and self.is_broad():
             self.pack()
             self._table.empty(self._memory.next_capacity(stored.sizes[-1]))
         elif stored.packed and self.may_unpack and self._is_deep():
             self._unpack()
+
+    def is_broad(self) -> bool:
+        """True if the last closed level has a good part of all states."""
+        return BROAD * sum(self._stored.sizes[-1:]) >= max(1, self._stored.total)
+
+    def compress(self) -> None:
+        """Move flat states to a tree. The table has to be resized or emptied then."""
+        self._memory.note_peak()
+        self._table.release()
+        self._memory.note_peak(self._stored.compress())
+        self._reshape_at = max(self._reshape_at, _AGAIN * self._stored.total)
 
     def _is_deep(self) -> bool:
         """True if thin levels have cost about as much as unpacking all would, and they fit."""

@@ -38,6 +38,11 @@ def scratch_for(keys: int, pool: SearchThreadPool) -> int:
     return 16 * (keys + (8 + c.PADDING) * RANGES * pool.most)
 
 
+def rows_for(keys: int, pool: SearchThreadPool) -> int:
+    """The rows that so many flat states take, at most."""
+    return c.ROW_BLOCK * (keys // (c.ROW_BLOCK - 1) + pool.most + 1)
+
+
 class VisitedTable:
     """The keys that are held in memory as they are, at most `capacity` of them."""
 
@@ -106,11 +111,13 @@ class VisitedTable:
     def resize(self, capacity: int) -> None:
         """Make a table of another capacity for the keys of the arenas."""
         self.capacity = capacity
-        buckets = self._pool[c.BUCKETS] = capacity // _KEYS + 1
+        is_flat = bool(self._pool[c.ROWS])  # then entries are half as large
+        buckets = self._pool[c.BUCKETS] = capacity // (2 * _KEYS if is_flat else _KEYS) + 1
+        self._pool[c.ROW_TAGS] = (1 << 32) - (1 << rows_for(capacity, self._pool).bit_length())
         self._clear(min(64 * buckets, self._dirty))
         self._use(64 * buckets, shrink=True)
         if self.count():
-            self._pool.run("enter_again")
+            self._pool.run("enter_rows" if is_flat else "enter_again")
 
     def empty(self, capacity: int) -> None:
         """Forget all keys."""

@@ -42,7 +42,7 @@ def fitted(sample: bytes, words: int) -> Shape:
     for leaf in range(2 * words):
         values = halves[leaf :: 2 * words]
         every.append(_CompressionTreeSample(join(values, values)[0], 1, leaf, values))
-    constant = [one for one in every if one.distinct == 1]
+    constant = [one for one in every if one.distinct <= 1]
     trees = [one for one in every if one.distinct > 1] + ([_halved(constant)] if constant else [])
     while len(trees) > 1:
         trees.sort()

@@ -40,9 +40,11 @@ Candidates = dict[tuple[int, int], ViolationCandidate]
 
 
 def least_candidates(every: Sequence[Candidates]) -> Candidates:
-    """The least candidate for each finding."""
-    keys = {key for found in every for key in found}
-    return {key: min(found[key] for found in every if key in found) for key in keys}
+    """The least candidate for each finding. Those with a negative site come first."""
+    least: Candidates = {}
+    for key, one in (item for found in every for item in found.items()):
+        least[key] = min(least.get(key, one), one, key=lambda one: (one.site >= 0, one))
+    return least
 
 
 def packed(states: Iterable[Words]) -> bytes:
@@ -145,11 +147,12 @@ class SearchWorker:
     def reserve_successors(self, successors: int) -> None:
         """Room for that many successors of one state."""
         self[c.RAW_LIMIT] = successors
-        before, held = self[c.RAW], self[c.HELD]
-        self._buffer(c.RAW, successors * self._words)
-        self._buffer(c.HELD_LIST, successors)
-        moved = [at - before + self[c.RAW] for at in self.words_of(c.HELD_LIST)[:held]]
-        self.put(c.HELD_LIST, moved)
+        before, listed = self[c.RAW_START], self[c.FILL if self[c.ROWS] else c.HELD]
+        self._buffer(c.RAW_START, (successors + c.ROW_BATCH) * self._words)
+        self._buffer(c.HELD_LIST, successors + c.ROW_BATCH)
+        moved = self[c.RAW_START] - before
+        self[c.RAW] += moved
+        self.put(c.HELD_LIST, [at + moved for at in self.words_of(c.HELD_LIST)[:listed]])
         self._buffer(c.HASHES, successors + c.BATCH + c.AHEAD)
 
     def hold(self, states: bytes) -> None:
@@ -183,7 +186,8 @@ class SearchWorker:
                     entries[size * number] = 0
                     entry = (ctypes.c_uint64 * size).from_address(self[table] + 8 * size * number)
                     before, after = tuple(entry[2 : 2 + words]), tuple(entry[2 + words :])
-                    yield (table, number), ViolationCandidate(before, after, entry[1])
+                    site = entries[size * number + 1]
+                    yield (table, number), ViolationCandidate(before, after, site)
 
     def bytes(self) -> int:
         """The memory of its buffers."""

@@ -9,9 +9,10 @@ import pytest
 from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.bfs import search
+from quorate.checkers.specs.explorer.control import FILL
 from quorate.checkers.specs.explorer.judging import growth
 from quorate.checkers.specs.explorer.queries.visited import visited_states
-from quorate.checkers.specs.explorer.store import levels, local, reorganizing, sorting
+from quorate.checkers.specs.explorer.store import flat, levels, local, reorganizing, sorting
 from quorate.checkers.specs.explorer.store.interface import StateStoreError
 from quorate.checkers.specs.explorer.threads import memory
 from quorate.language import Spec, action, always_possible, between, instantiate, invariant, require
@@ -60,6 +61,7 @@ def test_the_stored_states_are_those_of_the_reference(monkeypatch):
     subject = checker("zab/two-servers").args[0]
     expected = reference_search(subject.evaluator(), []).states
     squeeze(monkeypatch)
+    monkeypatch.setattr(flat, "WIDEST", 0)
     shapes, reshape = [], levels.FinishedBfsLevels.reshape
     monkeypatch.setattr(
         levels.FinishedBfsLevels, "reshape", lambda *given: shapes.append(reshape(*given)) or 0
@@ -174,6 +176,7 @@ def test_a_full_disk_ends_the_search_by_name(monkeypatch, tmp_path):
 def test_a_new_shape_that_finds_no_room_is_given_up(monkeypatch):
     plain = checker("zab/two-servers")()
     squeeze(monkeypatch)
+    monkeypatch.setattr(flat, "WIDEST", 0)
     recode, calls = levels.FinishedBfsLevels._recode, []
 
     def failing(*given):
@@ -237,3 +240,73 @@ def test_a_store_goes_on_from_adopted_levels(wide, small, monkeypatch, tmp_path)
     explore(subject, checkpoint=tmp_path, max_depth=8)
     assert counts(explore(subject, resume=tmp_path)) == counts(plain)
     assert len(moved) == 2
+
+
+def compressions(monkeypatch):
+    """The states of closed levels, and of the batch, each time that flat states move to a tree."""
+    compress, seen = levels.FinishedBfsLevels.compress, []
+
+    def noting(self):
+        seen.append((self.total, sum(worker[FILL] for worker in self._pool.workers)))
+        return compress(self)
+
+    monkeypatch.setattr(levels.FinishedBfsLevels, "compress", noting)
+    return seen
+
+
+def test_states_are_flat_while_they_take_a_small_part_of_the_memory(monkeypatch):
+    seen, subject = compressions(monkeypatch), instance(6, wide=True)
+    assert explore(subject, properties=[], max_memory=1 << 27).distinct_states == two_phase(6)
+    assert not seen
+    assert explore(subject, properties=[], max_memory=1 << 24).distinct_states == two_phase(6)
+    monkeypatch.setattr(flat, "MOST", 1 << 20)
+    assert explore(subject, properties=[], max_memory=1 << 27).distinct_states == two_phase(6)
+    assert len(seen) == 2
+
+
+@pytest.mark.parametrize("workers", [1, 3])
+@pytest.mark.parametrize("most", [1, 40, 150])
+def test_flat_states_move_to_a_tree_within_a_level(most, workers, monkeypatch):
+    plain, seen = checker("zab/two-servers")(), compressions(monkeypatch)
+    monkeypatch.setattr(local, "flat_capacity", lambda *_: most)
+    assert facts(checker("zab/two-servers")(workers=workers)) == facts(plain)
+    [(closed, waiting)] = seen
+    assert closed <= most
+    assert waiting
+
+
+def test_flat_states_that_find_no_room_in_a_tree_stay_readable(monkeypatch, tmp_path, caplog):
+    def failing(*_):
+        raise MemoryError
+
+    plain = checker("zab/two-servers")()
+    monkeypatch.setattr(levels.FinishedBfsLevels, "_recode", failing)
+    monkeypatch.setattr(local, "MOST_LEVELS", 1)
+    result = checker("zab/two-servers")(checkpoint=tmp_path, checkpoint_every=1e-9)
+    assert (counts(result), "not saved: out of memory" in caplog.text) == (counts(plain), True)
+    monkeypatch.setattr(local, "flat_capacity", lambda *_: 100)
+    result = checker("zab/two-servers")()
+    assert (result.verdict, result.distinct_states) == (Verdict.INCONCLUSIVE, 100)
+
+
+class Fan(Spec):
+    """The last state of a level has more successors than there is room for at first."""
+
+    x: Annotated[int, between(0, 3)] = 0
+    y: Annotated[int, between(0, 2000)] = 0
+    padding: Annotated[int, between(0, 1 << 60)] = 0
+
+    @action
+    def begin(self, x: Annotated[int, between(1, 3)]) -> None:
+        require(self.x == 0)
+        self.x = x
+
+    @action
+    def spread(self, y: Annotated[int, between(1, 2000)]) -> None:
+        require(self.x > 0 and self.y == 0 and (self.x == 3 or y < 9))
+        self.y = self.padding = y
+
+
+def test_a_batch_of_flat_states_outlasts_more_room_for_successors():
+    states = visited_states(instantiate(Fan)).states
+    assert len(set(states)) == len(states) == 1 + 3 + 2 * 8 + 2000
