@@ -243,7 +243,7 @@ def _fill_compare(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> None:
         case StructLayout(parts=parts):
             _settle_part(fn, a, b, parts[TAG])
             tag = part_of(fn, a, parts[TAG]).raw
-            for number, name in _alternatives(a.layout):
+            for number, name in alternatives(a.layout):
                 here = fn.compare("eq", tag, number)
                 fn.when(here, partial(_settle_part, fn, a, b, parts[name]))
         case BitLayout(words=words):
@@ -262,7 +262,7 @@ def constant_word(fn: LlvmFunction, value: LlvmValue, index: Word) -> Word:
     return fn.load(fn.offset(value.address, index))
 
 
-def _alternatives(layout: ValueLayout) -> list[tuple[int, str]]:
+def alternatives(layout: ValueLayout) -> list[tuple[int, str]]:
     """Tags of a union or option with the parts they stand for."""
     match layout.kind:
         case types.UnionType(variants):

@@ -27,8 +27,8 @@ from ..states.layout import (
 from . import collections, shapes
 from .access import LlvmValue, code, item_of, length_of, part_named, read
 from .context import state_places
-from .llvm_builder import LlvmFunction, Word, signed
-from .order import constant_word, from_ordinal
+from .llvm_builder import Bit, LlvmFunction, Word, signed
+from .order import alternatives, constant_word, from_ordinal
 from .renaming import NodePermutationEmitter, mentions
 
 _ODD = signed(0x9E3779B97F4A7C15)
@@ -69,6 +69,7 @@ class NodeKeyEmitter:
     exact: bool = True
     _key: Word = 0
     _width: int = 0
+    _present: Bit = True  # the variants that hold what is being read
 
     def key(self, layout: StateLayout) -> Word:
         """The key in the state at `%state`. Afterwards, `exact` says whether keys are."""
@@ -78,6 +79,7 @@ class NodeKeyEmitter:
 
     def _note(self, bits: Word, width: int) -> None:
         fn = self.fn
+        bits = fn.select(self._present, bits, 0)
         self._width += width
         if self._width <= WORD:
             self._key = fn.either(fn.left(self._key, width), bits)
@@ -98,6 +100,8 @@ class NodeKeyEmitter:
                 for name, _ in fields:
                     self._read(part_named(fn, value, name), own=own)
                 return
+            case StructLayout():
+                self._variants(value, own=own)
             case ArrayLayout(kind=types.MapType(types.NodeType(sort))) if sort == self.sort:
                 self._read(item_of(fn, value, "%node"), own=True)
             case ArrayLayout(kind=types.MapType(key), count=count) if (
@@ -116,6 +120,15 @@ class NodeKeyEmitter:
         if own:  # it names other nodes, of which a key says nothing
             self.exact = False
             self._shape(value)
+
+    def _variants(self, value: LlvmValue, *, own: bool) -> None:
+        """Read a union or an option as each of its variants; those that it is not count as 0."""
+        fn, around = self.fn, self._present
+        tag = part_named(fn, value, TAG).raw
+        for number, name in alternatives(value.layout):
+            self._present = fn.both(around, fn.compare("eq", tag, number))
+            self._read(part_named(fn, value, name), own=own)
+        self._present = around
 
     def _shape(self, value: LlvmValue) -> None:
         """Note the size or the variant of a value."""
