@@ -20,15 +20,13 @@ from .bfs.search import TRAPS, BreadthFirstSearch
 from .compiled import CompiledCheck
 from .jit.native import NativeSpec
 from .store.interface import StateStore
-from .threads.workers import EXPAND, Words, unpacked
+from .threads.workers import Words, packed
 
 _STATES = 256  # looked at in any search, or all that there are
 _ONE_OF = 1 << 13  # states of a long search
 _MOST = 1 << 16
 _STEPS = 16  # steps out of a state whose properties are compared
-_CAPACITY = 1024
-_OF_THREE = ctypes.CFUNCTYPE(ctypes.c_uint64, *[ctypes.c_int64] * 3)
-_OF_TWO = ctypes.CFUNCTYPE(ctypes.c_uint64, *[ctypes.c_int64] * 2)
+_CAPACITY = 64  # successors for which there is room at first
 
 
 def require_symmetry_held(compiled: CompiledCheck, search: BreadthFirstSearch) -> None:
@@ -45,7 +43,7 @@ def require_symmetry(compiled: CompiledCheck, space: StateStore) -> None:
         return
     chance = random.Random(2)
     mirror = _SymmetrySpotCheck(compiled, chance)
-    for state in unpacked(space.states(_sample(space.levels, chance)), compiled.native.words):
+    for state in _split(space.states(_sample(space.levels, chance)), compiled.native):
         mirror.compare(state)
 
 
@@ -63,7 +61,7 @@ def _sample(sizes: Sequence[int], chance: random.Random) -> list[int]:
 
 
 class _SymmetrySpotCheck:
-    """Compares states with their images under random renamings."""
+    """Compares states with their images under random renamings. States are bytes, as stored."""
 
     def __init__(self, compiled: CompiledCheck, chance: random.Random) -> None:
         self._compiled = compiled
@@ -71,7 +69,7 @@ class _SymmetrySpotCheck:
         self._chance = chance
         self._sorts = [sort for sort in self._native.spec.sorts if not sort.ordered]
 
-    def compare(self, state: Words) -> None:
+    def compare(self, state: bytes) -> None:
         """Raise InternalDisagreement where something differs between a state and an image."""
         renaming: list[int] = []
         for sort in self._sorts:
@@ -98,16 +96,16 @@ class _SymmetrySpotCheck:
             if self._abstract(number, abstract, state) != self._abstract(number, abstract, image):
                 self._differs("refinement", self._compiled.refinements[number].name, state)
 
-    def _differs(self, kind: str, name: str, state: Words) -> None:
-        shown = self._compiled.unpack(state)
+    def _differs(self, kind: str, name: str, state: bytes) -> None:
+        shown = self._native.unpack(_words(state))
         raise InternalDisagreement(
             f"{kind} {name} is not symmetric, and its code was taken for symmetric: {shown}"
         )
 
-    def _forms(self, states: list[Words] | None) -> list[Words] | None:
-        return None if states is None else sorted(map(self._compiled.canonical, states))
+    def _forms(self, states: list[bytes] | None) -> list[bytes] | None:
+        return None if states is None else sorted(_canonical(self._native, one) for one in states)
 
-    def _same_bits(self, function: str, ours: tuple[Words, ...], theirs: tuple[Words, ...]) -> None:
+    def _same_bits(self, function: str, ours: tuple[bytes, ...], theirs: tuple[bytes, ...]) -> None:
         """Compare the answers of conditions."""
         if function not in self._native.addresses:
             return
@@ -123,35 +121,30 @@ class _SymmetrySpotCheck:
         number = max((differing & -differing).bit_length() - 1, 0)
         self._differs("property", names[number], ours[0])
 
-    def _bits(self, function: str, states: tuple[Words, ...]) -> int | None:
+    def _bits(self, function: str, states: tuple[bytes, ...]) -> int | None:
         """The answers as bits; None where one of them has no value."""
-        buffers = [(ctypes.c_uint64 * len(state))(*state) for state in states]
         trap = ctypes.c_int64(0)
-        call = (_OF_TWO if len(states) == 1 else _OF_THREE)(self._native.addresses[function])
-        bits = int(call(*map(ctypes.addressof, buffers), ctypes.addressof(trap)))
+        bits = _call(self._native.addresses[function], *states, ctypes.byref(trap)) % 2**64
         return None if trap.value else bits
 
-    def _abstract(self, number: int, abstract: NativeSpec, state: Words) -> object:
+    def _abstract(self, number: int, abstract: NativeSpec, state: bytes) -> object:
         """The abstract state and what follows it, up to renaming; None where there is none."""
-        source = (ctypes.c_uint64 * len(state))(*state)
-        image = (ctypes.c_uint64 * abstract.words)()
-        trap = ctypes.c_int64(0)
-        call = _OF_THREE(self._native.addresses[f"abstract_{number}"])
-        call(*(ctypes.addressof(item) for item in (source, image, trap)))
+        image, trap = ctypes.create_string_buffer(8 * abstract.words), ctypes.c_int64(0)
+        _call(self._native.addresses[f"abstract_{number}"], state, image, ctypes.byref(trap))
         if trap.value:
             return None
-        followers = _expanded(abstract, tuple(image))
+        followers = _expanded(abstract, image.raw)
         forms = [_canonical(abstract, after) for after in followers or ()]
-        return _canonical(abstract, tuple(image)), followers is None, sorted(forms)
+        return _canonical(abstract, image.raw), followers is None, sorted(forms)
 
-    def _differing_action(self, state: Words, image: Words) -> str:
+    def _differing_action(self, state: bytes, image: bytes) -> str:
         """The first action whose steps out of the two states differ."""
         compiled = self._compiled
         evaluator = compiled.instance.evaluator()
 
-        def by_action(words: Words) -> dict[str, list[Words]]:
+        def by_action(one: bytes) -> dict[str, list[Words]]:
             found: dict[str, list[Words]] = {}
-            for step in evaluator.successors(compiled.unpack(words)):
+            for step in evaluator.successors(compiled.unpack(_words(one))):
                 form = () if isinstance(step.target, Trap) else compiled.form(step.target)
                 found.setdefault(step.label.action, []).append(form)
             return {action: sorted(forms) for action, forms in found.items()}
@@ -172,42 +165,50 @@ def orbits(native: NativeSpec, states: Iterable[Words]) -> Iterator[Words]:
     todo = sorted(seen)
     for state in todo:
         yield state
-        new = {_renamed(native, state, swap) for swap in swaps} - seen
+        new = {_words(_renamed(native, packed([state]), swap)) for swap in swaps} - seen
         seen |= new
         todo += new
 
 
-def _renamed(native: NativeSpec, state: Words, renaming: list[int]) -> Words:
-    source = (ctypes.c_uint64 * len(state))(*state)
-    numbers = (ctypes.c_int64 * len(renaming))(*renaming)
-    image = (ctypes.c_uint64 * len(state))()
-    call = _OF_THREE(native.addresses["permute"])
-    call(*(ctypes.addressof(item) for item in (source, numbers, image)))
-    return tuple(image)
+def _words(state: bytes) -> Words:
+    return tuple(memoryview(state).cast("Q"))
 
 
-def _canonical(native: NativeSpec, words: Words) -> Words:
+def _split(states: bytes, native: NativeSpec) -> list[bytes]:
+    size = 8 * native.words
+    return [states[at : at + size] for at in range(0, len(states), size)]
+
+
+def _call(address: int, *arguments: object) -> int:
+    """Call compiled code with bytes, buffers and numbers."""
+    prototype = ctypes.CFUNCTYPE(ctypes.c_int64, *[ctypes.c_void_p] * len(arguments))
+    return int(prototype(address)(*arguments))
+
+
+def _renamed(native: NativeSpec, state: bytes, renaming: list[int]) -> bytes:
+    image = ctypes.create_string_buffer(len(state))
+    _call(native.addresses["permute"], state, packed([tuple(renaming)]), image)
+    return image.raw
+
+
+def _canonical(native: NativeSpec, state: bytes) -> bytes:
     if "canonical" not in native.addresses:
-        return words
-    source, target = (ctypes.c_uint64 * len(words))(*words), (ctypes.c_uint64 * len(words))()
-    _OF_TWO(native.addresses["canonical"])(ctypes.addressof(source), ctypes.addressof(target))
-    return tuple(target)
+        return state
+    form = ctypes.create_string_buffer(len(state))
+    _call(native.addresses["canonical"], state, form)
+    return form.raw
 
 
-def _expanded(native: NativeSpec, state: Words, function: int | None = None) -> list[Words] | None:
+def _expanded(native: NativeSpec, state: bytes, function: int | None = None) -> list[bytes] | None:
     """A state's successors, or None if a step traps. `function` expands only some actions."""
-    call = EXPAND(function or native.addresses["expand"])
-    words = native.words
-    source = (ctypes.c_uint64 * words)(*state)
-    coverage = (ctypes.c_int64 * native.counters)()
-    trap = ctypes.c_int64(0)
+    expand = function or native.addresses["expand"]
+    coverage, trap = ctypes.create_string_buffer(8 * native.counters), ctypes.c_int64(0)
     capacity = _CAPACITY
     while True:
-        out = (ctypes.c_uint64 * (capacity * words))()
-        results = ctypes.addressof(coverage), ctypes.addressof(trap)
-        count = call(ctypes.addressof(source), ctypes.addressof(out), capacity, *results)
+        out = ctypes.create_string_buffer(capacity * len(state))
+        count = _call(expand, state, out, capacity, coverage, ctypes.byref(trap))
         if trap.value:
             return None
         if count >= 0:
-            return [tuple(out[k * words : (k + 1) * words]) for k in range(count)]
+            return _split(ctypes.string_at(out, count * len(state)), native)
         capacity *= 4
