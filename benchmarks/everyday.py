@@ -3,8 +3,8 @@
     [QUORATE_TLC=tla2tools.jar] python -m quorate.benchmarks.everyday [ROW]... [--against QUORATE]
 
 Each check has one worker and all properties, and must find the known counts. It runs on an empty
-cache and then in rounds, of which the best counts. A search is timed without the second opinion,
-and only for the share of the time in which it had a processor. The rows are:
+cache, again until the cache is warm, and then in rounds, of which the best counts. A search is
+timed without the second opinion, and for the share of the time in which it had a processor. Rows:
 
     the specs       kafka raft zab viewstamped percolator gossip lease_cache connection_pool
     beside C        c, and only if it is named c-large
@@ -36,6 +36,7 @@ from .measure import ElapsedTime, StateCounts, timed
 
 _HERE = Path(__file__).parent
 _OURS = Path(sys.executable).with_name("quorate")
+_MOST_TO_WARM_UP = 6  # checks
 
 
 class Workload(NamedTuple):
@@ -159,6 +160,19 @@ class Installation:
         search = result["seconds"] * min(elapsed) / elapsed.clock
         return CheckTiming(search, elapsed, result.get("state_bits", 0), result["engine_bytes"])
 
+    def warm_up(self, workload: Workload, *, whole: bool = False) -> list[CheckTiming]:
+        """Repeat a check until it leaves the cache as it is: a short one earns fast code late."""
+
+        def cached() -> dict[Path, int]:
+            files = (one for one in self.folder.glob("cache/**/*") if one.is_file())
+            return {one: hash(one.read_bytes()) for one in files}
+
+        timings: list[CheckTiming] = []
+        before = None
+        while len(timings) < _MOST_TO_WARM_UP and before != (before := cached()):
+            timings.append(self.check(workload, whole=whole))
+        return timings
+
 
 def rate_of_tlc(name: str, workload: Workload, seconds: int, kept: Path | None) -> float | None:
     """TLC's states a second on the export, read from the file `kept` or else added to it."""
@@ -182,8 +196,10 @@ def print_specs(names: Sequence[str], ours: Installation, given: argparse.Namesp
     rates, ratios = [], []
     for name in names:
         workload = (SMALL if given.small else SPECS)[name]
-        cold, *warm = (ours.check(workload) for _ in range(1 + given.rounds))
-        best, states = min(warm), workload.known.distinct
+        first = ours.warm_up(workload)
+        cold = first[0]
+        best = min([first[-1], *(ours.check(workload) for _ in range(given.rounds - 1))])
+        states = workload.known.distinct
         rates.append(states / best.search)
         line = f"{name:16}{states:>10,}{best.state_bits:>7,}{best.engine_bytes / states:>7.0f}"
         line += f"{cold.command.processor:>7.1f}{best.command.processor:>7.1f}{rates[-1]:>12,.0f}"
@@ -231,7 +247,7 @@ def beside_c(workload: Workload, ours: Installation, rounds: int) -> None:
         print("the search in C needs the command `gcc`")
         return
     in_c = compiled_c(workload, ours.folder)
-    ours.check(workload)
+    ours.warm_up(workload)
     turns = [(ours.check(workload).search, in_c()) for _ in range(rounds)]
     title = f"Kafka, {workload.known.distinct:,} states, the search beside C"
     print_ratio(title, *zip(*turns, strict=True))
@@ -239,11 +255,13 @@ def beside_c(workload: Workload, ours: Installation, rounds: int) -> None:
 
 def against(row: Comparison, both: Sequence[Installation], rounds: int) -> None:
     """Compare a warm check of ours with that of another Quorate, if there is one, in turns."""
-    cold = 0 if "--engine=python" in row.options else 1
+    if "--engine=python" not in row.options:
+        for one in both:
+            one.warm_up(row.workload, whole=row.whole)
     turns = [
         [one.check(row.workload, row.options, whole=row.whole) for one in both]
-        for _ in range(cold + rounds)
-    ][cold:]
+        for _ in range(rounds)
+    ]
 
     def show(title: str, figure: Callable[[CheckTiming], float]) -> None:
         ours = [figure(turn[0]) for turn in turns]
