@@ -36,6 +36,7 @@ from .measure import ElapsedTime, StateCounts, timed
 
 _HERE = Path(__file__).parent
 _OURS = Path(sys.executable).with_name("quorate")
+_PYTHON_STATES = 10_000
 _MOST_TO_WARM_UP = 6  # checks
 
 
@@ -48,18 +49,14 @@ class Workload(NamedTuple):
     instance: str | None = None
 
     def options(self) -> list[str]:
-        """The arguments of `quorate check`. Only an instance of a manifest may have symmetry."""
-        chosen = ["--instance", self.instance] if self.instance else ["--no-symmetry"]
+        """The arguments of `quorate check`."""
+        chosen = ["--instance", self.instance] if self.instance else []
         return [self.model, *chosen, *(f"--set={one}" for one in self.parameters.split())]
 
     def settings(self) -> CheckSettings:
         """The same, resolved."""
-        return resolve_settings(
-            find(self.model),
-            instance=self.instance,
-            set_=self.parameters.split(),
-            symmetry=None if self.instance else False,
-        )
+        model = find(self.model)
+        return resolve_settings(model, instance=self.instance, set_=self.parameters.split())
 
 
 def _spec(name: str, parameters: str, *counts: int) -> Workload:
@@ -101,11 +98,10 @@ class Comparison(NamedTuple):
 
     title: str
     workload: Workload
-    options: tuple[str, ...] = ()
     whole: bool = False
+    python: bool = False
 
 
-_PYTHON_STATES = 20_000
 AGAINST = {
     "command": Comparison("Kafka, the whole command", SPECS["kafka"], whole=True),
     "raft-search": Comparison("Raft, the search", SPECS["raft"]),
@@ -117,7 +113,7 @@ AGAINST = {
     "python": Comparison(
         f"Kafka, {_PYTHON_STATES:,} states under CPython",
         SPECS["kafka"],
-        ("--engine=python", f"--max-states={_PYTHON_STATES}"),
+        python=True,
     ),
     "commit": Comparison(
         "two-phase commit, rms=9, the search",
@@ -143,10 +139,14 @@ class Installation:
     folder: Path
 
     def check(
-        self, workload: Workload, options: Sequence[str] = (), *, whole: bool = False
+        self, workload: Workload, *, whole: bool = False, python: bool = False
     ) -> CheckTiming:
-        """Run a check. Raises AssertionError unless it has the known counts, or a given limit."""
-        command = [str(self.executable), "check", *workload.options(), *options]
+        """Run a check. Raises AssertionError unless it has the known counts.
+
+        A `whole` check has its second opinion. One under `python` ends after the first states.
+        """
+        command = [str(self.executable), "check", *workload.options()]
+        command += ["--engine=python", f"--max-states={_PYTHON_STATES}"] if python else []
         command += ["--workers=1", "--json=-", f"--confirm={1 if whole else 'none'}"]
         environment = os.environ | {"QUORATE_CACHE": str(self.folder / "cache")}
         run = partial(subprocess.run, capture_output=True, text=True, check=False)
@@ -154,8 +154,10 @@ class Installation:
         result = json.loads(ran.stdout or "{}")
         assert "verdict" in result, f"{' '.join(command)}: {ran.stderr or ran.stdout}"
         found = StateCounts(result["distinct_states"], result["generated_states"], result["depth"])
-        limited = f"--max-states={found.distinct}" in options
-        right = limited or (result["verdict"], found) == ("holds", workload.known)
+        if python:
+            right = result["verdict"] == "inconclusive" and found.distinct >= _PYTHON_STATES
+        else:
+            right = (result["verdict"], found) == ("holds", workload.known)
         assert right, f"{' '.join(command)}: {result['verdict']}, {found}, not {workload.known}"
         search = result["seconds"] * min(elapsed) / elapsed.clock
         return CheckTiming(search, elapsed, result.get("state_bits", 0), result["engine_bytes"])
@@ -255,11 +257,11 @@ def beside_c(workload: Workload, ours: Installation, rounds: int) -> None:
 
 def against(row: Comparison, both: Sequence[Installation], rounds: int) -> None:
     """Compare a warm check of ours with that of another Quorate, if there is one, in turns."""
-    if "--engine=python" not in row.options:
+    if not row.python:
         for one in both:
             one.warm_up(row.workload, whole=row.whole)
     turns = [
-        [one.check(row.workload, row.options, whole=row.whole) for one in both]
+        [one.check(row.workload, whole=row.whole, python=row.python) for one in both]
         for _ in range(rounds)
     ]
 
