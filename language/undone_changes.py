@@ -1,14 +1,15 @@
 """Finds the steps that give a dict or a deque back the elements which a waiting loop has noted.
 
 A loop compares the elements, so it cannot see such a change, but Python's iterator does. A trial of
-the step finds it with stand-ins for these classes, which look after each change.
+the step finds it with stand-ins for these classes, which look after each change. A collection that
+the step itself has made is no stand-in, and an iterator of its own tells.
 """
 
 from __future__ import annotations
 
 import contextlib
 from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from .base.failures import UNFOLLOWED, WHY_UNFOLLOWED, ActionDisabled
@@ -20,6 +21,30 @@ _ADDING = {"append", "appendleft", "extend", "extendleft", "__iadd__"}
 _CHANGING = {*_ADDING, "insert", "remove", "pop", "popleft", "popitem", "clear", "rotate"}
 _CHANGING |= {"reverse", "update", "setdefault", "move_to_end", "__ior__", "__imul__"}
 _CHANGING |= {"__setitem__", "__delitem__"}
+
+
+class _WatchedLoops(dict[tuple[str, Any], Callable[[], Any]]):
+    """The loops of one trial. `undone` has the `keys` of those whose iterator has seen a change."""
+
+    def __init__(self) -> None:
+        self.undone: list[str] = []
+        self._iterators: dict[tuple[str, Any], tuple[Any, list[Any], Iterator[Any]]] = {}
+
+    def __setitem__(self, key: tuple[str, Any], collection: Callable[[], Any]) -> None:
+        self.ask(key)
+        super().__setitem__(key, collection)
+        with contextlib.suppress(Exception):  # Its place may be empty for a moment.
+            if isinstance(one := collection(), dict | deque) and type(one).__module__ != __name__:
+                self._iterators[key] = one, [*reversed(one)], reversed(one)
+
+    def ask(self, key: tuple[str, Any]) -> None:
+        """Look at the collection of a loop that ends, or whose step does."""
+        one, noted, iterator = self._iterators.pop(key, ([], [], iter(())))
+        if [*reversed(one)] == noted:
+            with contextlib.suppress(RuntimeError):
+                if [*iterator] == noted:
+                    return
+            self.undone.append(key[0])
 
 
 class UndoneChanges(dict[type, type]):
@@ -43,7 +68,7 @@ class UndoneChanges(dict[type, type]):
         """An action that fails where another undoes a change, and is disabled elsewhere."""
 
         def tried(live: Any, *arguments: Any) -> None:
-            token, self._found = WATCHED_LOOPS.set({}), None
+            token, self._found = WATCHED_LOOPS.set(watched := _WatchedLoops()), None
             try:
                 self._announce(live)
                 self._live = live
@@ -52,6 +77,9 @@ class UndoneChanges(dict[type, type]):
             finally:
                 self._live = None
                 WATCHED_LOOPS.reset(token)
+            for key in watched:
+                watched.ask(key)
+            self._found = next(map(self._loops.get, watched.undone), self._found)
             raise Trapped(_trap(self._found)) if self._found else ActionDisabled
 
         return tried
@@ -85,7 +113,7 @@ class UndoneChanges(dict[type, type]):
             noted = getattr(live, keys)
             noted = noted[instance] if self._loops[keys].process.parameters else noted
             with contextlib.suppress(Exception):  # Its place may be empty for a moment.
-                found |= {(keys, instance): (noted, elements())} if noted else {}
+                found |= {(keys, instance): (noted, [*elements()])} if noted else {}
         self._live = live
         return found
 

@@ -137,8 +137,8 @@ class WaitingLoop(NamedTuple):
     announce: Callable[..., object]
 
 
-WATCHED_LOOPS: ContextVar[dict[tuple[str, Any], Callable[[], list[Any]]]] = ContextVar("loops")
-"""In a trial of a step: the elements that each loop has now, by its `keys` and its instance."""
+WATCHED_LOOPS: ContextVar[dict[tuple[str, Any], Callable[[], Any]]] = ContextVar("loops")
+"""In a trial of a step: the collection that each loop has now, by its `keys` and its instance."""
 
 
 @dataclass
@@ -197,8 +197,8 @@ def has_fixed_keys(source: object) -> bool:
     return isinstance(source, dict | set | deque)
 
 
-def watch_loop(keys: str, instance: object, elements: Callable[[], list[Any]]) -> bool:
-    """Tell a trial of the step, if this is one, what a loop runs over. Return True."""
+def watch_loop(keys: str, instance: object, elements: Callable[[], Any]) -> bool:
+    """Tell a trial of the step, if this is one, what a loop runs over now. Return True."""
     WATCHED_LOOPS.get({})[keys, instance] = elements
     return True
 

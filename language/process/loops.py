@@ -282,7 +282,8 @@ class LoopLowering:
         parts = (one for one in ast.walk(place) if isinstance(one, ast.Attribute))
         variables = frozenset(one.attr for one in parts if name_of(one.value) == own)
         is_edited = not variables and not all(map(body.only_reads, uses))
-        self.noted.append(NotedElements(keys, _listed(place), self._node, variables, is_edited))
+        noted = NotedElements(keys, _listed(place), self._node, variables, is_edited, place)
+        self.noted.append(noted)
 
 
 def _listed(node: ast.expr) -> ast.expr:

@@ -75,7 +75,8 @@ class LoopHeader(FlowNode):
 class NotedElements(NamedTuple):
     """The local `keys` has the `elements` as they were when a `loop` began.
 
-    They lie in the `variables`. `is_edited` is True if the loop may change a local that has them.
+    Their `collection` lies in the `variables`. `is_edited` is True if the loop may change a local
+    that has it.
     """
 
     keys: str
@@ -83,6 +84,7 @@ class NotedElements(NamedTuple):
     loop: ast.For
     variables: frozenset[str]
     is_edited: bool
+    collection: ast.expr
 
 
 @dataclass(eq=False, kw_only=True)

@@ -161,24 +161,28 @@ class ProcessTranslator:
 
     def _enter(self, left: AwaitNode, node: FlowNode) -> list[ast.stmt]:
         """Statements that show in the state, within a step too, which loops are running."""
-        made = code("\n".join(f"{self.slot(o)} = None" for o in sorted(self._ending.get(node, ()))))
+        made: list[ast.stmt] = []
+        for keys in sorted(self._ending.get(node, ())):
+            ended = self._watching(keys, expression("()"))
+            made += code(f"if WATCH: {self.slot(keys)} = None", WATCH=ended)
         stays = f"{self.slot()} == {self._during(left)!r} and " * self.moves_itself
         for one in node.noted if isinstance(node, LoopEntry) else ():
             if one in self.noted:
                 line = f"if {stays}WATCH: {self.slot(one.keys)} = [*{one.keys}]"
-                made += code(line, WATCH=self._watching(one))
+                made += code(line, WATCH=self._watching(one.keys, one.collection))
         return made
 
-    def _watching(self, noted: NotedElements) -> ast.expr:
+    def _watching(self, keys: str, collection: ast.expr) -> ast.expr:
         call, key = self.graph.names.constant("watch_loop", watch_loop), self.graph.parameters
-        given = f"{self.table.variable(noted.keys)!r}, ({', '.join(key)})"
-        return expression(f"{call}({given}, lambda: ALL)", ALL=rebuilt(noted.elements))
+        given = f"{self.table.variable(keys)!r}, ({', '.join(key)})"
+        return expression(f"{call}({given}, lambda: ALL)", ALL=rebuilt(collection))
 
     def loop_methods(self, noted: NotedElements) -> list[ast.FunctionDef]:
         """The functions of a `WaitingLoop`."""
         read = sorted(mentioned(BasicBlock([], [ast.Expr(noted.elements)])) & {*self.locals})
         loads = code("\n".join(f"{name} = {self.slot(name)}" for name in read))
-        made: list[Any] = [self.method("announce", [*loads, ast.Expr(self._watching(noted))])]
+        watching = ast.Expr(self._watching(noted.keys, noted.collection))
+        made: list[Any] = [self.method("announce", [*loads, watching])]
         kept, key = self.slot(noted.keys), ", ".join(self.graph.parameters)
         every = f"for {key} in {self.own}.{self.table.variable()}"
         # Within a step, the state does not show the locals that the place may need.
