@@ -38,11 +38,17 @@ def assignment(name: str, value: ast.expr) -> ast.stmt:
 class AwaitHoister:
     """Rewrites statements until an `await` is a whole statement, or all that a name is assigned.
 
-    `is_stable` is true of expressions that give the same object before and after any point.
+    `is_stable` is true of expressions that give the same object before and after any point, and
+    `is_method` of attributes whose function depends on nothing but their object.
     """
 
-    def __init__(self, names: ProcessScope, is_stable: Callable[[ast.expr], bool]) -> None:
-        self._names, self._is_stable = names, is_stable
+    def __init__(
+        self,
+        names: ProcessScope,
+        is_stable: Callable[[ast.expr], bool],
+        is_method: Callable[[ast.Attribute], bool],
+    ) -> None:
+        self._names, self._is_stable, self._is_method = names, is_stable, is_method
         self._assigned: set[str] = set()
 
     def statement(self, node: ast.stmt) -> list[ast.stmt]:
@@ -132,6 +138,8 @@ class AwaitHoister:
     def _operands(self, node: ast.expr, out: list[ast.stmt]) -> None:
         """Evaluate the operands of an expression, up to the last one with an `await`."""
         places = list(_operands(node))
+        if isinstance(called := getattr(node, "func", None), ast.Attribute):
+            places[0] = places[0] if self._is_method(called) else (vars(node), "func")
         last = max((at for at, (one, key) in enumerate(places) if waits(one[key])), default=-1)
         for at, (holder, field) in enumerate(places[: last + 1]):
             holder[field] = self._value(holder[field], out)

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import contextlib
 import inspect
+import sys
 from collections.abc import Iterable, Iterator
+from functools import cached_property
 from types import CodeType, FunctionType, ModuleType
 
 from ..syntax.wrappers import is_helper
@@ -17,8 +19,42 @@ def names_in(code: CodeType) -> set[str]:
     return set(code.co_names).union(*map(names_in, inner))
 
 
+def plain_classes(spec: type) -> list[type]:
+    """The author's classes that are no specs: all in the modules that those of a spec import."""
+    modules, found = [sys.modules.get(one.__module__) for one in spec.__mro__], list[type]()
+    for module in (one for one in modules if one and _is_own_module(one, spec)):
+        for value in [*vars(module).values()]:
+            kind = value if isinstance(value, type | FunctionType) else type(value)
+            home = value if isinstance(value, ModuleType) else sys.modules.get(kind.__module__)
+            modules += [home] * (home not in modules)
+            found += [value] * (home is module and _is_plain_class(value))
+    return found
+
+
+def descendants(cls: type) -> list[type]:
+    """The author's classes that derive from one, each before its bases."""
+    direct: list[type] = type.__subclasses__(cls)
+    found = (one for sub in direct for one in (*descendants(sub), sub))
+    own = (one for one in dict.fromkeys(found) if not _is_standard(one.__module__))
+    return sorted(own, key=lambda one: -len(one.__mro__))
+
+
+def overriding(cls: type, name: str, spec: type) -> list[type]:
+    """The classes that may stand for a declared one, if any has another method of some name."""
+    below = descendants(cls)
+    if getattr(cls, "_is_protocol", False):
+        every = (one for one in plain_classes(spec) if not getattr(one, "_is_protocol", False))
+        below = sorted((o for o in every if hasattr(o, name)), key=lambda o: -len(o.__mro__))
+    methods = {id(inspect.getattr_static(one, name, None)) for one in (cls, *below)}
+    return below if len(methods) > 1 else []
+
+
 def reached(first: Iterable[object], spec: type) -> list[FunctionType]:
-    """The author's functions among some members, and all that these name, directly or not."""
+    """The author's functions among some members, and all that these name, directly or not.
+
+    A name stands for each method that has it, since any object may be in the state.
+    """
+    classes = plain_classes(spec)
     todo = list(dict.fromkeys(found for one in first for found in _functions(one)))
     for function in todo:
         names = sorted(names_in(function.__code__))
@@ -26,7 +62,8 @@ def reached(first: Iterable[object], spec: type) -> list[FunctionType]:
         for cell in function.__closure__ or ():
             with contextlib.suppress(ValueError):  # It is still empty.
                 named.append(cell.cell_contents)
-        holders = [*spec.__mro__, *(one for one in named if isinstance(one, ModuleType))]
+        modules = (one for one in named if isinstance(one, ModuleType))
+        holders = [*spec.__mro__, *classes, *modules]
         named += [vars(one).get(name) for one in holders for name in names]
         others = (one for one in named if not isinstance(one, ProcessMethod))  # It runs by itself.
         todo += dict.fromkeys(f for one in others for f in _functions(one) if f not in todo)
@@ -35,15 +72,35 @@ def reached(first: Iterable[object], spec: type) -> list[FunctionType]:
 
 def _functions(value: object) -> Iterator[FunctionType]:
     """A function of the author's, or the methods of a class that is no spec."""
-    is_plain_class = inspect.isclass(value) and not any(map(_is_of_language, value.__mro__))
-    for one in vars(value).values() if is_plain_class else [value]:
+    for one in vars(value).values() if _is_plain_class(value) else [value]:
         match one:
-            case (
-                ProcessMethod(function=inner) | property(fget=inner) | staticmethod(__func__=inner)
-            ):
+            case ProcessMethod(function=inner) | staticmethod(__func__=inner):
                 yield from _functions(inner)
-            case FunctionType() if is_helper(one):
-                yield one
+            case classmethod(__func__=inner) | cached_property(func=inner):
+                yield from _functions(inner)
+            case property():
+                yield from (*_functions(one.fget), *_functions(one.fset))
+            case FunctionType():
+                yield from [one] * is_helper(one)
+                yield from _functions(getattr(one, "__wrapped__", None))
+
+
+def _is_plain_class(value: object) -> bool:
+    return inspect.isclass(value) and not any(map(_is_of_language, value.__mro__))
+
+
+def _is_standard(module: str) -> bool:
+    return module.partition(".")[0] in sys.stdlib_module_names
+
+
+def _is_own_module(module: ModuleType, spec: type) -> bool:
+    """False for Quorate and other libraries, whose classes count only where code names them."""
+    package, _, inner = module.__name__.partition(".")
+    if package == __package__.partition(".")[0]:
+        return inner.startswith("tests.")
+    installed = "-packages" in (vars(module).get("__file__") or "")
+    has_spec = any(one.__module__.partition(".")[0] == package for one in spec.__mro__[:-1])
+    return has_spec or not (installed or _is_standard(package))
 
 
 def _is_of_language(cls: type) -> bool:

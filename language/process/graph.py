@@ -7,6 +7,7 @@ import contextlib
 import inspect
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 from ..base.kinds import SourceSpan
@@ -16,6 +17,7 @@ from ..declare.parts import members_of
 from ..declare.processes import CURSOR, FAILURE, UNWINDING
 from . import loops, managers
 from .awaits import AwaitHoister, assignment, waits
+from .call_graph import descendants, overriding
 from .declaration import ProcessMethod, kind_of, point
 from .nodes import (
     AwaitNode,
@@ -61,6 +63,7 @@ class JumpTargets:
     heads: tuple[FlowNode, ...] = ()
     handling: ast.ExceptHandler | None = None
     body: tuple[ast.stmt, ...] = ()  # of all these functions, with the values of their parameters
+    suspended: tuple[object, ...] = ()  # the context managers that wait at their `yield`
     # In a context manager: the node for a `yield`, from that statement and what follows it.
     yielding: Callable[[ast.Yield, FlowNode, JumpTargets], FlowNode] | None = None
 
@@ -86,7 +89,7 @@ class ControlFlowGraph:
         self._places = Places(spec, self.names, self.own, spec_code)
         self.loops: set[str] = set()
         self.has_finally = self.waits_in_finally = self.has_limits = False
-        self._awaits, self._size = AwaitHoister(self.names, self._is_stable), 0
+        self._awaits, self._size = AwaitHoister(self.names, self._is_stable, self._is_method), 0
         self.end = FlowNode()
         self.entry = FlowNode([self._body({}, JumpTargets((main,), (), self.end))])
 
@@ -97,8 +100,14 @@ class ControlFlowGraph:
         fixed = isinstance(node, ast.Constant) or name_of(node) in self.parameters
         return fixed or self.names.value(node) is not MISSING
 
+    def _is_method(self, node: ast.Attribute) -> bool:
+        """False for a property or a variable of the spec, which may give another function later."""
+        member = inspect.getattr_static(self.spec, node.attr, print)
+        return name_of(node.value) != self.own or not (member is None or type(member) is property)
+
     def _body(self, same: dict[str, ast.expr], context: JumpTargets) -> FlowNode:
         function = context.functions[-1]
+        given = inspect.signature(function.python, follow_wrapped=False).parameters
 
         def resolved(node: Any) -> Any:
             match node:
@@ -109,22 +118,30 @@ class ControlFlowGraph:
                     owner = self._owner(name, function.owner, node)
                     holder = self.names.constant(owner.__name__, owner)
                     node.func = standing_for(expression(f"{holder}.{name}"), node.func)
-                    node.args.insert(0, expression(self.own))
+                    first = next(iter(given), "")
+                    itself = same.get(first) or expression(self.names.of(function, first))
+                    node.args.insert(0, rebuilt(itself))
+                    vars(node)["receiver"] = True
             return node
 
         body = rebuilt(self.names.body(function, same), resolved)
         context = replace(context, body=(*context.body, *body))
         first = self.block([*body, ast.Return(None)], context.returns, context)
-        given = inspect.signature(function.python, follow_wrapped=False).parameters
         own = frozenset(self.names.of(function, one) for one in function.assigned - {*given})
         return FunctionEntry([first], locals=own)
 
     def _owner(self, name: str, behind: type | None, at: ast.AST) -> type:
-        classes = self.spec.__mro__
-        for owner in classes[classes.index(behind) + 1 if behind else 0 :]:
-            if name in vars(owner):
-                return owner
-        raise Untranslatable(at, f"{self.spec.__name__} has no method {name!r}")
+        """The class that gives the spec a method, or that gives it to `super()` in `behind`."""
+        is_plain = behind is not None and behind not in self.spec.__mro__
+        whole = [behind, *descendants(behind)] if behind and is_plain else [self.spec]
+        orders = (one.__mro__[one.__mro__.index(behind) + 1 if behind else 0 :] for one in whole)
+        owner, *others = {next((o for o in order if name in vars(o)), None) for order in orders}
+        if others:
+            message = "the method of this `super()` depends on the subclass"
+            raise Untranslatable(at, message, f"name the class: `Base.{name}(self)`")
+        if owner is None:
+            raise Untranslatable(at, f"{whole[0].__name__} has no method {name!r}")
+        return owner
 
     def block(self, statements: list[ast.stmt], then: FlowNode, context: JumpTargets) -> FlowNode:
         """The first node of some statements."""
@@ -137,7 +154,9 @@ class ControlFlowGraph:
                 case ast.Pass() | ast.Expr(ast.Constant()) | ast.AnnAssign(value=None):
                     continue
             if waits(one) or loops.jumps(one):
-                then, plain = self._statement(one, self._run(plain, then, context), context), []
+                with self.names.inside(context.functions[-1]):
+                    then = self._statement(one, self._run(plain, then, context), context)
+                plain = []
             else:
                 loops.require_end(one)
                 plain.insert(0, one)
@@ -182,7 +201,8 @@ class ControlFlowGraph:
             case ast.Expr(ast.Await(call)) | ast.Assign([ast.Name()], ast.Await(call)):
                 if not waits(call):
                     target_name = name_of(getattr(node, "targets", [None])[0])
-                    return self._await(call, target_name, then, context)
+                    arm = partial(self._await, target_name, then, context)
+                    return self._dispatched(call, context, arm)
         return self.block(self._awaits.statement(node), then, context)
 
     def _branch(self, test: ast.expr, arms: list[FlowNode], context: JumpTargets) -> FlowNode:
@@ -306,22 +326,36 @@ class ControlFlowGraph:
         if isinstance(manager, ast.Call):
             if self.names.value(manager.func) is contextlib.suppress and not is_async:
                 return self.block(managers.suppressing(manager, body), then, context)
-            called, owner, given = self._callee(manager, context)
-            if generator := managers.generator_of(called, is_async=is_async):
-                function = ParsedFunction.read(generator, owner, manager)
-                arguments = _arguments(generator, manager, given)
-                use = ast.withitem(manager, item.optional_vars)
-                return self._generated(function, arguments, use, body, then, context)
+            if managers.generator_of(self._callee(manager, context)[0], is_async=is_async):
+                single = standing_for(type(node)([item], body), node)
+                return self._dispatched(
+                    manager, context, partial(self._managed, single, then, context)
+                )
         assigned = set().union(*map(bound_in, node.body))
         cls = self._places.class_of(manager, context.body)
         if cls is MISSING:
             message = f"the class of `{ast.unparse(manager)}` is not declared"
             raise Untranslatable(manager, message, "give it to a local first: `lock: Lock = ...`")
         managers.refuse_asyncio_lock(cls, manager)
-        managers.require_manager(cls, manager, is_async=is_async)
+        for one in (cls, *descendants(cls)):
+            managers.require_manager(one, manager, is_async=is_async)
         first, place = self._places.pinned(manager, context.body, assigned, "manager")
         around = managers.entering(place, item.optional_vars, body, is_async=is_async)
         return self.block([*first, *around], then, context)
+
+    def _managed(
+        self, node: Any, then: FlowNode, context: JumpTargets, call: ast.Call, cls: type | None
+    ) -> FlowNode:
+        """A `with` of one call of a function under `@contextmanager` or its like."""
+        called, owner, given = self._callee(call, context, cls)
+        generator = managers.generator_of(called, is_async=isinstance(node, ast.AsyncWith))
+        if generator is None:
+            raise Untranslatable(call, "a subclass has no such manager", "decorate its method too")
+        function = ParsedFunction.read(generator, owner, call)
+        function = replace(function, depth=context.suspended.count(generator))
+        use = ast.withitem(call, node.items[0].optional_vars)
+        arguments = _arguments(generator, call, given)
+        return self._generated(function, arguments, use, node.body, then, context)
 
     def _generated(
         self,
@@ -355,7 +389,7 @@ class ControlFlowGraph:
 
             return end and copy(end, again) and found[0]
 
-        def block(pause: ast.Yield, *_: object) -> FlowNode:
+        def block(pause: ast.Yield, _: FlowNode, at: JumpTargets) -> FlowNode:
             (after, handlers), jumps = resumed(then, pause), {}
             for name in ("returns", "breaks", "continues"):
                 jumps[name] = (resumed(getattr(context, name), pause) or [None])[0]
@@ -363,7 +397,8 @@ class ControlFlowGraph:
             stores: list[ast.stmt] = [ast.Expr(value)] * isinstance(value, ast.Call)
             if use.optional_vars:
                 stores = [ast.Assign([use.optional_vars], value, lineno=0)]
-            return self.block([*stores, *body], after, replace(context, handlers=handlers, **jumps))
+            inner = replace(context, handlers=handlers, suspended=(*at.suspended, function.python))
+            return self.block([*stores, *body], after, replace(inner, **jumps))
 
         return copy(failure("generator didn't yield", context), block)
 
@@ -373,7 +408,8 @@ class ControlFlowGraph:
         for handler in (one for one in context.handlers if not one.first):
             wanted = self._classes(handler.classes)
             if caught and wanted:
-                if not any(issubclass(a, b) or issubclass(b, a) for a in caught for b in wanted):
+                below = (*caught, *(sub for one in caught for sub in descendants(one)))
+                if not any(issubclass(a, b) or issubclass(b, a) for a in below for b in wanted):
                     continue
                 if not handler.name and all(issubclass(one, wanted) for one in caught):
                     return handler.body
@@ -393,9 +429,12 @@ class ControlFlowGraph:
         return found if all(isinstance(one, type) for one in found) else None
 
     def _callee(
-        self, call: ast.Call, context: JumpTargets
+        self, call: ast.Call, context: JumpTargets, cls: type | None = None
     ) -> tuple[Any, type | None, list[ast.expr]]:
-        """The function that is called, the class that defines it, and the object that it gets."""
+        """The function that is called, the class that defines it, and the object that it gets.
+
+        `cls` is the class of that object, unless it has the declared one.
+        """
         called, owner, given = self.names.value(call.func), None, list[ast.expr]()
         match call.func:
             case ast.Attribute(ast.Name(self.own) as own, name):
@@ -404,20 +443,48 @@ class ControlFlowGraph:
                 if isinstance(called, ProcessMethod):
                     message = f"{name} is a process, which runs by itself"
                     raise Untranslatable(call, message, "move the common code into a helper")
-            case ast.Attribute(inner, name) if self.names.value(inner) in self.spec.__mro__:
+            case ast.Attribute(inner, name) if isinstance(self.names.value(inner), type):
                 classes = self.names.value(inner).__mro__
                 owner = next((one for one in classes if name in vars(one)), None)
             case ast.Attribute(inner, name) if called is MISSING:
-                classes = getattr(self._places.class_of(inner, context.body), "__mro__", ())
+                classes = getattr(cls or self._places.class_of(inner, context.body), "__mro__", ())
                 if owner := next((one for one in classes if name in vars(one)), None):
                     called, given = vars(owner)[name], [inner]
         if isinstance(called, staticmethod):
             called, given = called.__func__, []
         return called.function if isinstance(called, ProcessMethod) else called, owner, given
 
-    def _await(self, call: ast.expr, target: str, then: FlowNode, context: JumpTargets) -> FlowNode:
+    def _dispatched(
+        self, call: Any, context: JumpTargets, arm: Callable[[Any, type | None], FlowNode]
+    ) -> FlowNode:
+        """A call, with an `arm` for each class whose method its object may have."""
+        own = getattr(getattr(call, "func", None), "value", None)
+        is_method = isinstance(own, ast.expr) and isinstance(call.func, ast.Attribute)
+        cls = self._places.class_of(own, context.body) if own and is_method else MISSING
+        if cls not in (MISSING, self.spec):
+            self._places.require_defined(cls, call.func)
+        if cls in (MISSING, self.spec) or not (
+            others := overriding(cls, call.func.attr, self.spec)
+        ):
+            return arm(call, None)
+        first, call = list[ast.stmt](), rebuilt(call)
+        if any(isinstance(one, ast.Call | ast.NamedExpr) for one in ast.walk(call.func.value)):
+            first, call.func.value = self._places.pinned(call.func.value, context.body, (), "own")
+        classes = [one for one in (*others, cls) if hasattr(one, call.func.attr)]
+        found = arm(call, classes.pop())
+        for one in reversed(classes):
+            names = (self.names.constant(o.__name__, o) for o in (isinstance, one))
+            test = expression("{}(OWN, {})".format(*names), OWN=rebuilt(call.func.value))
+            found = self._branch(
+                standing_for(test, call), [arm(rebuilt(call), one), found], context
+            )
+        return self.block(first, found, context)
+
+    def _await(
+        self, target: str, then: FlowNode, context: JumpTargets, call: ast.expr, cls: type | None
+    ) -> FlowNode:
         is_call = isinstance(call, ast.Call)
-        called, owner, given = self._callee(call, context) if is_call else (MISSING, None, [])  # type: ignore[arg-type]
+        called, owner, given = self._callee(call, context, cls) if is_call else (MISSING, None, [])  # type: ignore[arg-type]
         if isinstance(call, ast.Call) and called is point:
             then = self.block(code(f"{target} = None" if target else ""), then, context)
             return self._point(call, then, context)
@@ -450,6 +517,7 @@ class ControlFlowGraph:
             raise Untranslatable(call, f"{function.node.name} awaits itself", "write a loop")
         same, first = dict[str, ast.expr](), list[ast.stmt]()
         receiver = getattr(getattr(call, "func", None), "value", None)
+        receiver = vars(call)["args"][0] if hasattr(call, "receiver") else receiver  # of `super()`
         assigns = any(isinstance(one, ast.NamedExpr) for one in ast.walk(call))
         for name, value in arguments.items():
             if not isinstance(value, ast.expr):
@@ -471,6 +539,7 @@ class ControlFlowGraph:
         assert place is not None
         inner = JumpTargets((*context.functions, function), (*context.calls, place), then, result)
         inner = replace(inner, handlers=context.handlers, heads=context.heads)
+        inner = replace(inner, suspended=context.suspended)
         inner = replace(inner, body=(*context.body, *first), yielding=context.yielding)
         return self.block(first, self._body(same, inner), context)
 

@@ -23,12 +23,16 @@ from ..declare.declarations import InitialValue
 from ..declare.members import MISSING, evaluated, spec_classes, value_of
 from ..runtime.collections import Map, Seq
 from ..runtime.frozen import EmptyCollection, MutableCollection, UniformMap
+from ..syntax.wrappers import is_helper
 from .awaits import assignment
+from .call_graph import descendants, plain_classes
 from .source import (
     COMPREHENSIONS,
+    SCOPES,
     MissingSourceError,
     ParsedFunction,
     ProcessScope,
+    Untranslatable,
     expression,
     name_of,
     origin,
@@ -51,6 +55,7 @@ _READING_METHODS = {*_COPYING_METHODS, *VIEWS, "get", "index", "count"}
 _RESIZING = {"append", "appendleft", "extend", "extendleft", "insert", "rotate"}
 _RESIZING |= {"pop", "popleft", "remove", "clear"}
 """The methods of a deque after which its iterators fail."""
+_REFLECTING = {"setattr", "getattr", "vars", "__dict__", "attrgetter", "methodcaller"}
 _OPERATIONS = ast.Compare, ast.BinOp, ast.UnaryOp, ast.Starred, ast.FormattedValue
 _HEADS = ast.For, ast.comprehension, ast.If, ast.While, ast.Assert
 
@@ -70,6 +75,12 @@ class Mentions:
     def functions(self) -> set[str]:
         """The names of the functions and methods that are defined here."""
         return {one.name for one in self.nodes if isinstance(one, ast.FunctionDef)}
+
+    @cached_property
+    def plain_functions(self) -> set[str]:
+        """The names of the functions that are defined at the top of a module."""
+        tops = (part for one in self.nodes if isinstance(one, ast.Module) for part in one.body)
+        return {one.name for one in tops if isinstance(one, ast.FunctionDef)}
 
     def of_local(self, name: str) -> list[ast.AST]:
         """The nodes that read or bind a local."""
@@ -97,6 +108,8 @@ class Mentions:
         if not isinstance(getattr(node, "ctx", ast.Load()), ast.Load):
             return False
         match above := self.parents.get(node):
+            case ast.Subscript(whole, ast.Slice()) if whole is node and depth:
+                return self.only_reads(above, depth)  # The copy has the same elements.
             case ast.Subscript(whole, _, context) if whole is node:
                 return self.only_reads(above, depth - 1) if depth else type(context) is ast.Load
             case _ if depth or not isinstance(node, ast.expr):
@@ -104,17 +117,32 @@ class Mentions:
             case ast.Attribute(_, method):
                 called = getattr(self.parents.get(above), "func", None) is above
                 return called and method in _READING_METHODS - self.functions
+            case ast.Call(ast.Name("min" | "max" | "sum"), [_, _, *_]):  # It may be the result.
+                return False
             case ast.Call(called):
-                return name_of(called) in _READING or name_of(called) in WRAPPERS
+                return name_of(called) in (_READING | WRAPPERS) - self.plain_functions
         return isinstance(above, (*_OPERATIONS, *_HEADS))
 
     def constructs(self, node: ast.AST | None) -> bool:
-        """True inside `__init__` or `@start`, which run before any process has the object."""
-        while node is not None and not isinstance(node, ast.FunctionDef):
+        """True inside `__init__` or `@start`, if they only run before a process has the object."""
+        return bool(name := self._constructor(node)) and self.runs_once(name)
+
+    def runs_once(self, constructor: str) -> bool:
+        """True if only other constructors call one by its name."""
+        return all(map(self._constructor, self.of_attribute(constructor)))
+
+    def _constructor(self, node: ast.AST | None) -> str:
+        found = self.function_of(node)
+        if not isinstance(found, ast.FunctionDef):
+            return ""
+        is_start = "start" in map(name_of, found.decorator_list)
+        return found.name if found.name == "__init__" or is_start else ""
+
+    def function_of(self, node: ast.AST | None) -> ast.AST | None:
+        """The innermost function or class around a node."""
+        while node is not None and not isinstance(node, SCOPES):
             node = self.parents.get(node)
-        if node is None:
-            return False
-        return node.name == "__init__" or "start" in map(name_of, node.decorator_list)
+        return node
 
 
 class Places:
@@ -125,10 +153,18 @@ class Places:
         self._held: dict[str, Any] = {}
 
     @cached_property
+    def _classes(self) -> list[type]:
+        return plain_classes(self._spec)
+
+    @cached_property
     def _is_opaque(self) -> bool:
         """True if code may reach an attribute without naming it."""
         names = set(map(name_of, self._code.nodes))
-        return not names or not names.isdisjoint({"setattr", "getattr", "vars"})
+        names |= {getattr(one, "attr", "") for one in self._code.nodes} - {"vars"}
+        patterns = (name_of(one.cls) for one in self._code.nodes if type(one) is ast.MatchClass)
+        unpacked = not {one.__name__ for one in self._spec.__mro__[:-1]}.isdisjoint(patterns)
+        hidden = unpacked or not self._code.runs_once("__init__")
+        return not names or hidden or not names.isdisjoint(_REFLECTING)
 
     @cached_property
     def _shared_at_first(self) -> set[str]:
@@ -150,6 +186,18 @@ class Places:
         hint = self._hint(node, _mentions(body), set())
         found = typing.get_origin(hint) or hint
         return found if isinstance(found, type) and found is not Any else MISSING
+
+    def require_defined(self, cls: type, method: ast.Attribute) -> None:
+        """Refuse a call if the spec uses a subclass that overrides it, and does not exist yet."""
+        classes = [one for one in self._code.nodes if isinstance(one, ast.ClassDef)]
+        specs = {one.__name__ for one in spec_classes(self._spec)}
+        used = {name_of(part) for one in classes if one.name in specs for part in ast.walk(one)}
+        known = {one.__name__ for one in (cls, *descendants(cls))}
+        for one in classes:
+            is_late = one.name in used - known and not known.isdisjoint(map(name_of, one.bases))
+            if is_late and method.attr in (getattr(part, "name", "") for part in one.body):
+                message = f"{one.name} overrides this, but is not defined yet"
+                raise Untranslatable(method, message, "define it above the class")
 
     def is_of_own_class(self, node: ast.expr, body: Sequence[ast.stmt]) -> bool:
         """True for an object whose declared class is none of the known collections."""
@@ -234,9 +282,12 @@ class Places:
         value = value.value if isinstance(value, InitialValue) else value
         if isinstance(value, ComputedDefault):
             return self._made(ast.parse(value.text, mode="eval").body)
-        if value is not MISSING or owner is MISSING:
-            return _hint_of(value)
         values = filter(None, map(self._code.assigned, self._code.of_attribute(name)))
+        if value is not MISSING or owner is MISSING:
+            if type(value) not in self._classes:
+                return _hint_of(value)
+            made = (self._names.value(one.func) for one in values if isinstance(one, ast.Call))
+            return _common_base([type(value), *(one for one in made if one in self._classes)])
         return next(map(self._made, values), MISSING)
 
     def _made(self, node: ast.expr) -> Any:
@@ -357,11 +408,11 @@ class Places:
             case ast.Call(ast.Name("choose"), [ast.List(options) | ast.Tuple(options)]):
                 return all(self._is_new(one, depth) for one in options)
             case ast.Call(called) if (found := self._names.value(called)) is not MISSING:
-                if inspect.isfunction(found) and found.__name__ not in _COPYING:
+                if is_helper(found):
                     return depth < 4 and self._gives_new(found, depth + 1)
                 return getattr(found, "__name__", "") in _COPYING or _is_value(found)
             case ast.Call(ast.Attribute(_, name)):
-                return name in _COPYING_METHODS
+                return name in _COPYING_METHODS - self._code.functions
         return isinstance(node, _DISPLAYS)
 
     def _gives_new(self, function: Any, depth: int) -> bool:
@@ -400,7 +451,7 @@ class Places:
         depth: int,
     ) -> bool:
         constant = self._names.value(node) is not MISSING  # No step may change it.
-        if constant or self._is_new(node, depth) or _is_value(self.class_of(node, body)):
+        if constant or self._is_new(node, depth) or self._holds_value(node, body):
             return True
         match node:
             case ast.IfExp(_, first, second) | ast.BoolOp(_, [first, second]):
@@ -420,6 +471,25 @@ class Places:
                 return not levels and self._is_frozen_field(name)
         return False
 
+    def _holds_value(self, node: ast.expr, body: Sequence[ast.stmt]) -> bool:
+        """True for an expression whose class is a value. Only the library's convert a store."""
+        cls, code = self.class_of(node, body), self._code
+        if not _is_value(cls) or issubclass(cls, MutableCollection | EmptyCollection):
+            return _is_value(cls)
+        levels = 0
+        while isinstance(node, ast.Subscript):
+            node, levels = node.value, levels + 1
+        targets = code.of_attribute(getattr(node, "attr", " "))
+        for _ in range(levels):
+            targets = [code.parents[o] for o in targets if type(code.parents[o]) is ast.Subscript]
+        return not any(map(self._is_mutable, filter(None, map(code.assigned, targets))))
+
+    def _is_mutable(self, node: ast.expr) -> bool:
+        """True for an expression that evidently gives a list, a set, a dict or a deque."""
+        shown = isinstance(node, (ast.List, ast.Set, ast.Dict, *COMPREHENSIONS[:3]))
+        is_sorted = name_of(getattr(node, "func", None)) == "sorted"
+        return shown or is_sorted or self.class_of(node, ()) in (list, set, dict, deque)
+
     def _is_private(
         self,
         name: str,
@@ -433,7 +503,10 @@ class Places:
         def is_harmless(one: ast.AST) -> bool:
             above = body.parents.get(one)
             edits = isinstance(above, ast.Attribute | ast.Subscript | ast.AugAssign)
-            if edits and origin(one) not in meanwhile:
+            # A bound method or an inner function may edit it at any time.
+            called = getattr(body.parents.get(above or one), "func", None) is above
+            later = body.function_of(one) or (isinstance(above, ast.Attribute) and not called)
+            if edits and not later and origin(one) not in meanwhile:
                 return True
             if _binds(one):
                 return self._is_new(body.assigned(one), depth)
@@ -446,12 +519,14 @@ class Places:
         """True if all classes in the spec's modules that have this field keep a value in it."""
         modules = {sys.modules.get(one.__module__) for one in spec_classes(self._spec)}
         members = (one for module in modules if module for one in vars(module).values())
-        owners = [o for o in members if isinstance(o, type) and name in inspect.get_annotations(o)]
+        classes = (*(o for o in members if isinstance(o, type)), *self._classes)
+        owners = [one for one in classes if name in inspect.get_annotations(one)]
         frozen = (
             hasattr(one, "__quorate_record__") or _is_value(self._member(one, name))
             for one in owners
         )
-        return bool(owners) and all(frozen) and not any(map(_binds, self._code.of_attribute(name)))
+        elsewhere = name in self._code.functions or any(map(_binds, self._code.of_attribute(name)))
+        return bool(owners) and all(frozen) and not elsewhere
 
 
 def _mentions(body: Iterable[ast.stmt]) -> Mentions:
@@ -500,6 +575,13 @@ def _common(hints: list[Any]) -> Any:
     return Seq if hints and all(map(_is_value, hints)) else MISSING
 
 
+def _common_base(hints: list[Any]) -> Any:
+    """The first class that all derive from, other than `object`."""
+    bases = getattr(hints[0], "__mro__", ())[:-1]
+    shared = (one for one in bases if all(one in getattr(o, "__mro__", ()) for o in hints))
+    return next(shared, MISSING)
+
+
 def _element(hint: Any, *, keys: bool) -> Any:
     """The annotation of the items of a collection; of a dict, its values or its `keys`."""
     given = [one for one in typing.get_args(hint) if one is not ...]
@@ -511,12 +593,13 @@ def _element(hint: Any, *, keys: bool) -> Any:
 
 
 def _hint_of(value: Any) -> Any:
-    """The annotation of an initial value, as far as its first element shows it."""
+    """The annotation of an initial value, as far as its elements show it."""
     if isinstance(value, UniformMap):
         return _of(dict, _hint_of(value.value))
     if isinstance(value, defaultdict):
         return _of(type(value), _manager(value.default_factory))
     if type(value) in (dict, list) and value:
-        first = next(iter(value.values() if isinstance(value, dict) else value))
-        return _of(type(value), _hint_of(first))
+        items = value.values() if isinstance(value, dict) else value
+        hints = [_hint_of(one) for one in items if one is not None] or [type(None)]
+        return _of(type(value), hints[0] if typing.get_origin(hints[0]) else _common_base(hints))
     return MISSING if value is MISSING or hasattr(value, "__get__") else type(value)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import builtins
+import contextlib
 import inspect
 import itertools
 from collections.abc import Callable, Iterator, Mapping
@@ -111,11 +112,15 @@ def bound_in(node: ast.AST) -> set[str]:
 
 @dataclass(frozen=True)
 class ParsedFunction:
-    """A function, its syntax, and the class that defines it."""
+    """A function, its syntax, and the class that defines it.
+
+    `depth` counts the other calls of a context manager that wait at its `yield` meanwhile.
+    """
 
     python: Any
     node: ast.AsyncFunctionDef | ast.FunctionDef
     owner: type | None
+    depth: int = 0
 
     @classmethod
     def read(cls, python: Any, owner: type | None, at: ast.AST | None = None) -> ParsedFunction:
@@ -173,8 +178,11 @@ class ProcessScope:
         self.enclosed: dict[str, Any] = {}
         self._taken = {*MEMBERS, *map(name_of, ast.walk(main.node)), *main.locals}
         self._given: dict[object, str] = {}
+        self._depth = 0
         for name in main.locals:
-            self._given[main.python, name] = self.local(name, name) if name in MEMBERS else name
+            self._given[(main.python, name), 0] = (
+                self.local(name, name) if name in MEMBERS else name
+            )
         self.locals |= set(self._given.values())
 
     def _fresh(self, wanted: str) -> str:
@@ -184,11 +192,20 @@ class ProcessScope:
         return name
 
     def local(self, key: object, wanted: str) -> str:
-        """A local of its own for each key."""
-        if key not in self._given:
+        """A local of its own for each key, and for each call that has it at the same time."""
+        if (key := (key, self._depth)) not in self._given:
             self._given[key] = self._fresh(wanted)
             self.locals.add(self._given[key])
         return self._given[key]
+
+    @contextlib.contextmanager
+    def inside(self, function: ParsedFunction) -> Iterator[None]:
+        """Within it, new locals belong to a call of this function."""
+        before, self._depth = self._depth, function.depth
+        try:
+            yield
+        finally:
+            self._depth = before
 
     def constant(self, name: str, value: object) -> str:
         """A name under which steps find an object."""
@@ -212,7 +229,8 @@ class ProcessScope:
 
     def of(self, function: ParsedFunction, name: str) -> str:
         """The name here of a local of a function."""
-        return self.local((function.python, name), f"{function.node.name.strip('_')}_{name}")
+        with self.inside(function):
+            return self.local((function.python, name), f"{function.node.name.strip('_')}_{name}")
 
     def body(self, function: ParsedFunction, same: Mapping[str, ast.expr]) -> list[ast.stmt]:
         """The statements of a function in this scope. Some parameters are the `same` as others."""

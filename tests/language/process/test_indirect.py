@@ -1,0 +1,209 @@
+"""A process keeps its meaning if a change or a method is reached in an indirect way."""
+
+from textwrap import dedent, indent
+
+import pytest
+
+from quorate.language import SpecErrors, instantiate
+from quorate.language.base.failures import UNFOLLOWED
+from quorate.language.cpython_fallback import under_cpython
+from quorate.tests.language.process.coroutines import both_graphs
+from quorate.tests.language.process.generated import loaded
+from quorate.tests.language.process.test_undone_changes import failures
+
+HEAD = """\
+from collections import OrderedDict, deque
+from contextlib import asynccontextmanager, contextmanager
+from dataclasses import dataclass
+from operator import attrgetter
+from quorate.language import *
+from quorate.tests.language.process.objects import Admin, Mailbox, Tools
+"""
+CLASS = """
+class Example(Spec):
+    log: list[int] = [1, 2]
+    spare: list[int] = [3, 4, 5]
+    seen: list[int] = []
+    count: int = 0
+"""
+SINK = """
+@dataclass
+class Sink:
+    level: int = 0
+
+    async def drain(self, spec):
+        await point()
+        spec.count = 1
+
+    async def __aenter__(self):
+        self.level += 1
+
+    async def __aexit__(self, *unused):
+        self.level -= 1
+
+    @contextmanager
+    def opened(self, spec):
+        yield
+"""
+LOUD = """
+@dataclass
+class Loud(Sink):
+    async def drain(self, spec):
+        await super().drain(spec)
+        spec.count += 1
+
+    async def __aenter__(self):
+        self.level += 2
+
+    @contextmanager
+    def opened(self, spec):
+        yield
+        spec.count = 2
+"""
+REPLICA = """
+@dataclass
+class Replica:
+    held: list[int]
+
+    @property
+    def entries(self):
+        return self.held
+
+    def copy(self):
+        return self.held
+
+@dataclass(frozen=True)
+class Append:
+    entries: tuple[int, ...]
+"""
+RAISED = """
+@contextmanager
+def raised(self):
+    before = self.count
+    self.count += 1
+    yield
+    self.count = before
+"""
+TWICE = """
+@asynccontextmanager
+async def twice(self, last):
+    with self.raised():
+        for n in range(last):
+            await point()
+            self.seen.append(n)
+        yield
+        self.seen.append(n)
+"""
+SWITCH = """
+async def read(self):
+    await point()
+    return 1
+def early(self, n):
+    self.seen = [n]
+def late(self, n):
+    self.seen = [n, n]
+@property
+def handler(self):
+    return self.late if self.count else self.early
+"""
+ADMIN, REPLICATED = "admin: Admin = Admin()", "it: Replica = Replica([1, 2])"
+GROW = "self.it.held.append(7)"
+
+
+def loop(source, more=""):
+    return f"for n in {source}:\n    await point()\n    self.seen.append(n)\n{indent(more, '    ')}"
+
+
+def at_once(edit):
+    """A loop that calls `add` before any point."""
+    wait = "if self.count:\n        await point()\n        break\n    if n == 1:\n        add(7)"
+    return f"own = [1, 2]\n{edit}\nfor n in own:\n    self.seen.append(n)\n    {wait}"
+
+
+def later(change):
+    return (
+        f"await point()\n{loop('self.todo')}",
+        f"self.todo = {change}\nawait point()\nself.todo.append(7)",
+    )
+
+
+# The body of a process, that of another one, further members, and definitions above the class.
+CASES = {
+    "the shorter list": (loop("self.log"), "min(self.log, self.spare, key=len).append(7)"),
+    "the shorter local": (
+        "a, b = [1, 2], [3, 4, 5]\n" + loop("a", "if n == 1: min(a, b, key=len).append(7)"), ""
+    ),
+    "a slice of lists": (
+        loop("self.rows[0]"), "for row in self.rows[:1]: row.append(7)", "rows = [[1, 2], [3]]"
+    ),
+    "a namesake of the library": (
+        loop("self.log"), "product(self.log)", "", "def product(items):\n    items.append(7)"
+    ),
+    "a getter": (loop("self.log"), "attrgetter('log')(self).append(7)"),
+    "a bound method": (at_once("add = own.append"), ""),
+    "an inner function": (at_once("def add(n):\n    own.append(n)"), ""),
+    "a list in place of a tuple": (*later("[1, 2]"), "todo = ()"),
+    "a variable in place of a tuple": (*later("self.log"), "todo = ()"),
+    "an imported method": (loop("self.it.pending"), "self.it.discard()", "it = Mailbox([1, 2])"),
+    "one that gets the spec": (loop("self.log"), "self.admin.grow(self)", ADMIN),
+    "a class method": (loop("self.log"), "Tools.extend(self)"),
+    "the end of a range": (
+        loop("range(self.limit)"), "self.admin.lower(self)", ADMIN + "\nlimit = 2"
+    ),
+    "a property": (loop("self.it.entries"), GROW, REPLICATED, REPLICA),
+    "a copy that is none": (loop("self.it.copy()"), GROW, REPLICATED, REPLICA),
+    "a second __init__": (loop("self.it.held"), "self.it.__init__([8])", REPLICATED, REPLICA),
+    "a manager in itself": ("with self.raised(), self.raised():\n    await point()", "", RAISED),
+    "through another manager": (
+        "async with self.twice(1), self.twice(2):\n    pass", "", RAISED + TWICE
+    ),
+    "a helper of a subclass": ("await self.it.drain(self)", "", "it: Sink = Loud()", SINK + LOUD),
+    "of each element": (
+        "while self.all: await self.all.pop().drain(self)", "", "all = [Loud(), Sink()]",
+        SINK + LOUD,
+    ),
+    "its entry": ("async with self.it:\n    await point()", "", "it: Sink = Loud()", SINK + LOUD),
+    "its manager": (
+        "with self.it.opened(self):\n    await point()", "", "it: Sink = Loud()", SINK + LOUD
+    ),
+    "a computed function": (
+        "self.spare = [self.count]\nself.handler(await self.read())", "self.count = 1", SWITCH
+    ),
+}  # fmt: skip
+
+
+def example(folder, body, other="", more="", above="", below=""):
+    methods = [dedent(more)]
+    for name, text in (("worker", body), ("other", other or "pass")):
+        methods.append(f"@process\nasync def {name}(self):\n{indent(text, '    ')}")
+    source = HEAD + above + CLASS + indent("\n".join(methods), "    ") + "\n" + below
+    return loaded(source, folder).Example
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_the_steps_are_those_of_the_coroutines(name, tmp_path):
+    real, translated = both_graphs(under_cpython(example(tmp_path, *CASES[name]), {}))
+    assert translated == real
+
+
+@pytest.mark.parametrize(
+    ("made", "change"),
+    [("deque([1, 2])", "it.append(it.pop())"), ("OrderedDict({1: 1, 2: 2})", "it[2] = it.pop(2)")],
+)
+def test_an_undone_change_of_a_collection_that_lives_in_one_step_is_seen(made, change, tmp_path):
+    body = f"it = {made}\nfor n in it:\n    {change}\n    if self.count:\n        await point()"
+    assert UNFOLLOWED in failures(under_cpython(example(tmp_path, body), {}))
+
+
+def test_a_subclass_below_the_spec_is_not_ignored(tmp_path):
+    parts = "await self.it.drain(self)", "self.it = Loud()", "it: Sink = Sink()", SINK, LOUD
+    with pytest.raises(SpecErrors, match="Loud overrides this, but is not defined yet"):
+        instantiate(example(tmp_path, *parts))
+
+
+def test_an_exception_of_two_classes_is_not_sent_to_the_wrong_handler(tmp_path):
+    inner = "try:\n        raise Both\n    except Busy:\n        await point()\n        raise"
+    above = "class Busy(Exception): ...\nclass Both(Busy, KeyError): ..."
+    spec = example(tmp_path, f"try:\n    {inner}\nexcept KeyError:\n    pass", above=above)
+    with pytest.raises(SpecErrors, match="not clear which `except`"):
+        instantiate(spec)
