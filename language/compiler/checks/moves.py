@@ -36,6 +36,12 @@ class _Earlier(NamedTuple):
     key: nodes.Local
 
 
+class _UnlessNone(NamedTuple):
+    """The value of a local, if that is not None."""
+
+    key: object
+
+
 class _Source(NamedTuple):
     """The origin of some objects. Sources with different owners have no object in common.
 
@@ -47,6 +53,7 @@ class _Source(NamedTuple):
     keys: Keys | None = None
     removed: bool = False  # a `pop` is about to take them out
     exact: bool = False  # the local that holds them is another name of their place
+    or_none: bool = False  # unless it is None
 
 
 Sources = frozenset[_Source]
@@ -60,12 +67,21 @@ def _key(expr: Expr) -> object:
     return expr.value if isinstance(expr, nodes.Const) else expr
 
 
+def _unless_none(expr: Expr) -> Expr | None:
+    """The other value of a conditional expression that may be None, as that of `d.get(k)`."""
+    match bare(expr):
+        case Apply(_, Op.IF, (_, nodes.Const(_, None), other) | (_, other, nodes.Const(_, None))):
+            return other
+    return None
+
+
 def _keys(place: nodes.Path) -> Keys:
     return tuple(_key(one.key if isinstance(one, nodes.Key) else one.index) for one in place.steps)
 
 
 def _flat(keys: Keys | None) -> Keys:
-    return tuple(tuple(one) if isinstance(one, _Slice | _Earlier) else one for one in keys or ())
+    ours = _Slice, _Earlier, _UnlessNone
+    return tuple(tuple(one) if isinstance(one, ours) else one for one in keys or ())
 
 
 def _has_distinct_keys(loop: nodes.For) -> bool:
@@ -201,9 +217,11 @@ class _MoveAnalysis:
         """A key as it was first written, before it went into a local or an address."""
         match key:
             case nodes.Local(_, name):
-                return dict(self._equal).get(name, key)
+                known = dict(self._equal).get(name, key)
+                return key if isinstance(known, _UnlessNone) else known
             case Apply(_, Op.NARROW, (inner,)):
-                return self._resolved(_key(inner))
+                known = isinstance(inner, nodes.Local) and dict(self._equal).get(inner.name)
+                return known.key if isinstance(known, _UnlessNone) else self._resolved(_key(inner))
             case Apply(_, Op.FIELD, (inner,), name):
                 whole = self._resolved(_key(inner))
                 if isinstance(whole, Apply) and whole.op is Op.RECORD:
@@ -242,7 +260,7 @@ class _MoveAnalysis:
         self._forget_values(name, read)
 
     def _forget_values(self, name: str, read: Callable[[object], frozenset[str]]) -> None:
-        self._equal = {one for one in self._equal if name not in {one[0], *read((one[1],))}}
+        self._equal = {one for one in self._equal if name not in {one[0], *read(_flat(one[1:]))}}
 
     def _set(self, name: str, sources: Sources) -> None:
         self.held = {one for one in self.held if one[0] != name} | {(name, s) for s in sources}
@@ -250,12 +268,15 @@ class _MoveAnalysis:
 
     def _bind(self, name: str, value: Expr, number: int) -> None:
         removed = name in self._unit[AliasTable].removed
-        exact = bool(self._place(value)) and self._is_original(value) and not removed
+        given = _unless_none(value) or value
+        exact = bool(self._place(given)) and all(map(self._is_original, (value, given)))
+        exact, or_none = exact and not removed, given is not value
         own = {self._new_owner(number)} if aliases.holds_live(value.type) and not exact else set()
-        sources = (one._replace(removed=removed, exact=exact) for one in self._sources(value))
+        sources = (_Source(o.owner, o.keys, removed, exact, or_none) for o in self._sources(value))
         self._set(name, frozenset([*own, *sources]))
         if not (aliases.holds_live(value.type) or name in locals_read(value)):
-            self._equal.add((name, self._resolved(_key(value))))
+            known = self._resolved(_key(given))
+            self._equal.add((name, _UnlessNone(known) if or_none else known))
 
     def _store(self, stmt: Assign | Mutate) -> None:
         freed = self._new_owner(id(stmt))
@@ -288,16 +309,16 @@ class _MoveAnalysis:
     def _of_local(self, name: str) -> Sources:
         return frozenset(_Source(one.owner, one.keys) for at, one in self.held if at == name)
 
-    def _place(self, expr: Expr) -> _Source | None:
+    def _place(self, expr: Expr, *, narrowed: bool = False) -> _Source | None:
         match bare(expr):
             case nodes.Var(_, name):
                 return _Source(name, ())
             case nodes.Local(_, name):
                 held = [one for at, one in self.held if at == name]
-                if len(held) == 1 and held[0].exact:
+                if len(held) == 1 and held[0].exact and (narrowed or not held[0].or_none):
                     return _Source(held[0].owner, held[0].keys)
             case Apply(_, Op.NARROW, (inner,)):
-                return self._place(inner)
+                return self._place(inner, narrowed=True)
             case Apply(_, Op.GET | Op.AT | Op.FIELD, (inner, *keys), name):
                 if outer := self._place(inner):
                     step = _key(keys[0]) if keys else name

@@ -362,6 +362,11 @@ def stays(body: Builder, where: Path, value: Expr, node: ast.expr) -> bool:
             ast.BinOp(source, ast.BitOr(), added) | ast.Dict([None, ast.expr()], [source, added])
         ) if isinstance(where.type, DictType) and ast.unparse(source) == ast.unparse(target):
             return _is_all_new(body.unit, added)
+        case _, ast.Call(ast.Attribute(attr="get"), [_, added]) if _is_all_new(body.unit, added):
+            default = bare(body.unit.translated[added])
+            match bare(value):
+                case Apply(_, Op.IF, (_, found, other)) if bare(other) is default:
+                    value = found
         case ast.Assign([target]), (
             ast.Subscript(source, ast.Slice()) | ast.Call(ast.Name("sorted"), [source])
         ):
@@ -370,12 +375,8 @@ def stays(body: Builder, where: Path, value: Expr, node: ast.expr) -> bool:
             ast.ListComp(ast.Name(kept), [one]) | ast.DictComp(_, ast.Name(kept), [one])
         ):
             own = any(getattr(part, "id", "") == kept for part in ast.walk(one.target))
-            whole = ast.unparse(target)
-            return own and ast.unparse(one.iter) in (
-                whole,
-                f"{whole}.items()",
-                f"enumerate({whole})",
-            )
+            text = ast.unparse(target)
+            return own and ast.unparse(one.iter) in (text, f"{text}.items()", f"enumerate({text})")
     if (path := aliases.path_of(body.unit, value)) is None:
         return False
     root, steps = path_of(path)

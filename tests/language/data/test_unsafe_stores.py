@@ -52,6 +52,8 @@ VOTES = (
     "d: dict[int, set[Node]] = {}\ns: set[Node] = set()\nt: int = 0\nstep change(): self.s.clear()"
 )
 GOT = "got = self.d.get({}, set()); got.add(n); {}; self.d[{}] = got"
+OR_NEW = "got = self.d.get({}) or set(); got.add(n); {}; self.d[{}] = got"
+BUMP = "\ndef bump(self):\n    self.t += 1\n    return set()"
 EACH = "\n    for {}: self.r.append({})\n    {}"
 SETS = "a: set[Node] = set()\nf: frozenset[Node] = frozenset()\nstep change(): self.a.clear()"
 SHARES = "a: list[int] = []\nb: list[int] = []\nstep share(): self.b = self.a"
@@ -93,6 +95,9 @@ UNSAFE_SPECS = [
     *steps("a: list[int] = []\nb: list[int] = a", "self.a.append(1)"),
     *steps("a: dict[Node, list[Job]] = each([Job()] * 2)", "self.a[n][0].tries = 1"),
     *steps(VOTES, GOT.format("self.t", "self.t += 1", "self.t"), GOT.format(0, "pass", 1)),
+    *steps(VOTES, OR_NEW.format("self.t", "self.t += 1", "self.t")),
+    *steps(VOTES, "self.d[0] = self.d.get(1, set())", "self.d[0] = self.d.get(0, self.s)"),
+    *steps(VOTES + BUMP, "self.d[self.t] = self.d.get(self.t, self.bump())"),
     *steps(VOTES, GOT.format("len(self.d)", "pass", "len(self.d)")),
     *steps(VOTES, "k = 0; " + GOT.format("k + 1", "require((k := 1) > 0)", "k + 1")),
     *steps(VOTES, "got = self.d.get(0, self.s); self.d[0] = got", "self.d = self.d | {0: self.s}"),
@@ -136,6 +141,8 @@ HARMLESS_SPECS = [
     *steps(LISTS + "\nm: Box = Box()", "x = self.m; self.a = x.items; x.items = []"),
     *steps("UNREAD = [1]\na: list[int] = UNREAD", "self.a.append(1)"),
     *steps(VOTES, *(GOT.format(key, "pass", key) for key in ("self.t", "self.t + 1"))),
+    *steps(VOTES, OR_NEW.format("self.t", "pass", "self.t")),
+    *steps(VOTES, "self.d[self.t] = self.d.get(self.t, set()); self.d[self.t].add(n)"),
     *steps(VOTES, "self.d = self.d | {self.t: set()}", "self.d = {**self.d, self.t: {n}}"),
     *steps(KEYED, "self.a[n], self.a[m] = self.a[m], self.a[n]"),
     *steps(KEYED, "x = self.c[0]; self.c[0] = self.c[-1]; self.c[-1] = x"),
@@ -227,8 +234,14 @@ STATEMENTS = [
     *("x = self.a.get(n, []); x.append(1); self.a[n] = x", "x = self.a.get(n, {Q}); {P} = x"),
     *("self.a = self.a | {{n: []}}", "self.a = {{**self.a, m: {Q}}}", "self.a.clear()"),
     *("x = self.c[-1]; self.c.remove(x); {P} = x", "x = self.c[0]; self.c.remove(x); {P} = x"),
+    *(
+        "self.a[n] = self.a.get(m, [])",
+        "self.a[n] = self.a.get(n, {Q})",
+        "self.c.remove(x); {P} = x",
+    ),
+    *("x = self.a.get(n) or []; x.append(1); {P} = x", "self.a[n] = self.a.get(n, [])"),
 ]
-LOOPS = "for n in sorted(self.nodes): ", "for x in self.c: "
+LOOPS = "for n in sorted(self.nodes): ", "for x in self.c: ", "for x in list(self.c): "
 
 
 def random_step(seed):
@@ -248,7 +261,7 @@ def shares_in_python(text, n, m):
     live.box = scope["Box"]()
     try:
         scope["go"](live, n, m)
-    except (IndexError, KeyError):
+    except (IndexError, KeyError, ValueError):
         return False
     lists = [*live.a.values(), live.b, *live.c, live.box.items]
     return len(set(map(id, lists))) < len(lists)
