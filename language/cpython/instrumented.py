@@ -16,7 +16,7 @@ import warnings
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import is_dataclass
-from functools import cached_property, partial
+from functools import cached_property, lru_cache, partial
 from itertools import pairwise, permutations
 from types import CellType, CodeType, FunctionType
 from typing import Any
@@ -35,6 +35,7 @@ _OWN_LOOPS = set.__iter__, frozenset.__iter__
 _READERS = {"iter", "list", "tuple", "deque", "min", "max", "sorted", "enumerate", "zip", "map"}
 _READERS |= {"filter", "join", "extend", "fromkeys", "reduce", "islice", "chain", "combinations"}
 _READERS |= {"Counter", "dict", "OrderedDict", "permutations", "product", "cycle", "extendleft"}
+_UNCHANGED = ast.pattern, ast.expr_context, ast.Constant, ast.Import, ast.ImportFrom
 _METHODS = {"union", "intersection", "difference", "symmetric_difference", "copy"}
 
 
@@ -153,7 +154,11 @@ class SetIterationOrderRunner:
             files.setdefault(function.__code__.co_filename, []).append(function)
         found = []
         for path, functions in files.items():
-            codes = _compiled(path, set().union(*map(_set_names, functions)))
+            try:
+                sets = frozenset[str]().union(*map(_set_names, functions))
+                codes = _compiled(path, read_source(path), sets)
+            except (OSError, SyntaxError, ValueError, RecursionError):
+                continue
             for function in functions:
                 original = function.__code__
                 if (copy := codes.get(_key(original))) is not None:
@@ -193,20 +198,18 @@ def _key(code: CodeType) -> tuple[object, ...]:
     return code.co_firstlineno, code.co_qualname, code.co_freevars, code.co_argcount
 
 
-def _compiled(path: str, sets: set[str]) -> dict[tuple[object, ...], CodeType]:
-    try:
-        with warnings.catch_warnings(action="ignore"):  # The import has shown them.
-            tree = _CodeInstrumenter(sets).visit(ast.parse(read_source(path)))
-            ast.fix_missing_locations(tree)
-            codes = list(nested(compile(tree, path, "exec", dont_inherit=True)))
-    except (OSError, SyntaxError, ValueError, RecursionError):
-        return {}
+@lru_cache(maxsize=256)
+def _compiled(path: str, source: str, sets: frozenset[str]) -> dict[tuple[object, ...], CodeType]:
+    with warnings.catch_warnings(action="ignore"):  # The import has shown them.
+        tree = _CodeInstrumenter(sets).visit(ast.parse(source))
+        codes = list(nested(compile(tree, path, "exec", dont_inherit=True)))
     counts = Counter(map(_key, codes))
     return {_key(code): code for code in codes if counts[_key(code)] == 1}
 
 
 def _call(name: str, place: ast.AST, *arguments: ast.expr) -> ast.expr:
-    called = ast.Attribute(ast.Constant(_SELF), name, ast.Load())
+    trials = ast.copy_location(ast.Constant(_SELF), place)
+    called = ast.copy_location(ast.Attribute(trials, name, ast.Load()), place)
     return ast.copy_location(ast.Call(called, list(arguments), []), place)
 
 
@@ -215,11 +218,11 @@ def _hook(name: str, *arguments: ast.expr) -> ast.expr:
 
 
 class _CodeInstrumenter(ast.NodeTransformer):
-    def __init__(self, sets: set[str]) -> None:
+    def __init__(self, sets: frozenset[str]) -> None:
         self._sets = sets
 
     def visit(self, node: ast.AST) -> Any:
-        if isinstance(node, ast.pattern):
+        if isinstance(node, _UNCHANGED):
             return node
         match self.generic_visit(node):
             case ast.For() | ast.comprehension() as loop:
@@ -269,5 +272,6 @@ class _CodeInstrumenter(ast.NodeTransformer):
             ):
                 name = "contains" if isinstance(op, ast.In | ast.NotIn) else "is_same"
                 test = _hook(name, left, right)
-                return test if isinstance(op, ast.In | ast.Is) else ast.UnaryOp(ast.Not(), test)
+                opposite = ast.copy_location(ast.UnaryOp(ast.Not(), test), test)
+                return test if isinstance(op, ast.In | ast.Is) else opposite
         return node
