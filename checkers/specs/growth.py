@@ -94,11 +94,12 @@ class _ValueSurvey:
     def sizes(self, states: _Sample) -> dict[_Place, set[float]]:
         """Each state's greatest length or magnitude, at paths that end with that measure."""
         sizes: dict[_Place, set[float]] = defaultdict(set)
-        for state in states:
+        # States often have one object for equal values.
+        values = {(name, id(one)): one for state in states for name, one in state.items()}
+        for (variable, _), value in values.items():
             greatest: dict[_Place, float] = {}
-            for variable, value in state.items():
-                for place, size in self._measures(variable, value, ()):
-                    greatest[place] = max(size, greatest.get(place, 0))
+            for place, size in self._measures(variable, value, ()):
+                greatest[place] = max(size, greatest.get(place, 0))
             for place, size in greatest.items():
                 sizes[place].add(size)
         return sizes

@@ -43,6 +43,7 @@ DEEPEST = 10_000
 _WITNESSES = PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP
 _CLAIMS = PropertyKind.ALWAYS, PropertyKind.STEP
 _SAMPLE = 200  # states of each third of the depth, in which growth is looked for
+_RARITY = 20  # A look for growth is followed by a search that takes so many times as long.
 
 
 def check(
@@ -95,8 +96,9 @@ class _CPythonModelCheck:
         search = self._search
         seconds = search.deadline.elapsed
         if seconds > self._next_check and search.expanded < len(search.states):
-            self._next_check *= 2
-            if found := self._growing():
+            found = self._growing()
+            self._next_check = 2 * self._next_check + _RARITY * (search.deadline.elapsed - seconds)
+            if found:
                 announce(growth.growth_note(found, found))
                 self._next_check = float("inf")
         rate = f"{len(search.states) / seconds:,.0f}/s"
