@@ -82,6 +82,7 @@ class ArgumentEnumerator:
         self._rule, self._objects, self._attempt = rule, objects, attempt
         self._names = list(rule.parameters)
         self._all: dict[DeclaredType, list[FrozenObject]] = {}
+        self._ranks: dict[FrozenObject, tuple[object, ...]] = {}
         self.guessed: set[str] = set()
         """The parameters that have taken the strings which the spec names."""
         self.narrowed: set[str] = set()
@@ -113,8 +114,13 @@ class ArgumentEnumerator:
         if not self.vary:
             return self._partial
         found = (one for partial in self._partial for one in self._completed(partial, snapshot))
-        value, rank = self._objects.value, self._objects.rank
-        return sorted(dict.fromkeys(found), key=lambda row: [rank(value(f, snapshot)) for f in row])
+        rows = list(dict.fromkeys(found))
+        return sorted(rows, key=lambda row: [self._rank(one, snapshot) for one in row])
+
+    def _rank(self, argument: FrozenObject, snapshot: Snapshot) -> tuple[object, ...]:
+        if argument.linked or argument not in self._ranks:
+            self._ranks[argument] = self._objects.rank(self._objects.value(argument, snapshot))
+        return self._ranks[argument]
 
     def binding_of(self, values: list[Any]) -> list[Binding]:
         """The binding with some immutable values, if they are of the types of the parameters."""
@@ -234,7 +240,8 @@ class ArgumentEnumerator:
         found = self._every(open_.kind)
         if open_.kind.count > MOST:  # Some strings were built, and are in the state.
             self.guessed.add(name)
-            self._objects.read.update(range(len(snapshot)))
+            for place in range(len(snapshot)):
+                self._objects.read.add(place)
             texts = (one for one in parts_of(self._objects.state(snapshot)) if isinstance(one, str))
             found = found + [self._frozen(one, None) for one in texts if open_.kind.has(one)]
         return [(at, found)]

@@ -393,7 +393,9 @@ class DeclaredCollection(DeclaredType):
     def _shared(self, value: Any, subject: str) -> Any:
         if isinstance(value, list | deque | tuple | set | frozenset):
             self.require_size(len(value), subject)
-            for at, item in enumerate(list(value)):
+            # This is no use of the order of a set, so a trial is not told of it.
+            items = frozenset(value) if isinstance(value, set | frozenset) else list(value)
+            for at, item in enumerate(items):
                 found = self.element.stored(item, subject, StoreMode.SHARED)
                 if found is not item and isinstance(value, list | deque):
                     value[at] = found

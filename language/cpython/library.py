@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from enum import IntEnum, auto
 from functools import lru_cache
 from typing import Any, NamedTuple, Protocol
 
@@ -25,6 +26,8 @@ LIBRARY = MutableCollection, FrozenSet, FrozenSeq, FrozenMap, EmptyCollection, U
 class CollectionType(Protocol):
     """The declaration of a collection, as the collection needs it."""
 
+    most: int | None
+
     def admitted(self, item: Any, subject: str) -> Any:
         """A copy of an element, or of the value of a map."""
 
@@ -37,6 +40,14 @@ class NamedCollectionType(NamedTuple):
 
     contents: CollectionType
     subject: str
+
+
+class SetQuestion(IntEnum):
+    """A use of a `Set` that does not concern a single element."""
+
+    DECLARATION = auto()
+    SIZE = auto()
+    WHOLE = auto()
 
 
 def is_frozen(cls: type) -> bool:
@@ -79,17 +90,63 @@ class SetVariableValue(Set[Any]):
     def add(self, item: Any) -> None:
         """Add an element."""
         contents, subject = self.home
-        self._items.add(contents.admitted(item, subject))
-        contents.require_size(len(self._items), subject)
+        item = contents.admitted(item, subject)
+        self._items_for(item).add(item)
+        if contents.most is not None:
+            contents.require_size(len(self), subject)
+
+    def discard(self, item: Any) -> None:
+        """Remove an element; nothing happens where it is absent."""
+        item = freeze(item)
+        self._items_for(item).discard(item)
+
+    def remove(self, item: Any) -> None:
+        """Remove an element that is there."""
+        self.discard(item) if freeze(item) in self else super().remove(item)
 
     def __contains__(self, item: object) -> bool:
         try:
-            return item in self._items
+            return item in self._items_for(item)
         except TypeError:  # a list, say
             return freeze(item) in self._items
 
+    def __len__(self) -> int:
+        return len(self._items_for(SetQuestion.SIZE))
+
     def __iter__(self) -> Iterator[Any]:
         return iter(_listed(frozenset(self._items), frozenset(map(id, self._items))))
+
+    def _items_for(self, asked: object) -> set[Any]:
+        """The elements, for an operation that concerns one of them, or their number."""
+        return self._items
+
+
+class WatchedSet(SetVariableValue):
+    """A variable's `Set` that tells `note` of each use: by element, by size, or else as a whole."""
+
+    __slots__ = ("elements", "note", "place")
+
+    def __init__(
+        self, plain: SetVariableValue, place: int, note: Callable[[int, object], None]
+    ) -> None:
+        self.home, self.elements, self.place, self.note = plain.home, plain._items, place, note
+        note(place, SetQuestion.DECLARATION)
+
+    @property
+    def _items(self) -> set[Any]:
+        return self._items_for(SetQuestion.WHOLE)
+
+    @_items.setter
+    def _items(self, items: set[Any]) -> None:
+        self.note(self.place, SetQuestion.WHOLE)
+        self.elements = items
+
+    def _items_for(self, asked: object) -> set[Any]:
+        self.note(self.place, asked)
+        return self.elements
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return held, (SetVariableValue, self.home, self._items)
 
 
 class SeqFromVariable(Seq[Any]):

@@ -5,7 +5,8 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 from collections import deque
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
+from functools import lru_cache, partial
 from typing import Any, NamedTuple
 
 from ..base.failures import UNFOLLOWED, ActionDisabled, BeyondBound
@@ -17,13 +18,14 @@ from ..values.core import Value
 from ..values.labels import Label, Trap, Trapped
 from .arguments import ArgProbeOutcome, ArgumentEnumerator, Binding
 from .failures import trap_of
+from .memo import grafted, kept_in
 from .object_structure import attributes_of, is_written_in_python
 from .objects import StateRestorer
 from .probes import probing
 from .program import SpecProgram
 from .properties import PropertyEvaluator
 from .rules import ActionRule, Function
-from .snapshots import FrozenObject, Snapshot, SnapshotReader, UnstorableError
+from .snapshots import FrozenObject, Snapshot, SnapshotReader, UnstorableError, is_set_of_values
 from .views import plain_result
 
 
@@ -42,6 +44,22 @@ class PrunedStep(NamedTuple):
     choices: tuple[Value, ...] = ()
 
 
+@dataclasses.dataclass(eq=False)
+class _Call:
+    """An action with arguments. It exists once, so it is quick to look up."""
+
+    rule: ActionRule
+    binding: Binding
+
+
+_Changes = list[tuple[int, FrozenObject]]
+_Edits = list[tuple[int, Callable[[FrozenObject], FrozenObject]]]
+_Effect = tuple[Label, Trap | None, _Changes, _Edits]
+"""A step as its trap, or as new values of variables, and functions of their old values."""
+_Recorded = tuple[Sequence[PrunedStep], Sequence[_Effect]]
+_DISABLED: _Recorded = (), ()
+
+
 class SpecMachine(PropertyEvaluator):
     """A program as a transition system over snapshots."""
 
@@ -56,6 +74,8 @@ class SpecMachine(PropertyEvaluator):
         self._returned: object = None
         self._arguments: dict[ActionRule, ArgumentEnumerator] = {}
         self._labels: dict[tuple[ActionRule, Binding], Label] = {}
+        self._calls: dict[tuple[ActionRule, Binding], _Call] = {}
+        self._edited = lru_cache(maxsize=1 << 16)(self.objects.store.edited)
         loops = expansion_of(program.spec).waiting
         self._undone = UndoneChanges(loops)
         self._trials = {
@@ -92,7 +112,7 @@ class SpecMachine(PropertyEvaluator):
         """The enabled steps out of a state. In the `lifted` actions, `within` does nothing."""
         found: list[MachineStep] = []
         runs, cuts = self._runs, [] if cuts is None else cuts
-        afresh = lifted or not self._remembers([state])
+        afresh = lifted or not self._remembers(state)
         for rule in self.rules.actions.values() if rules is None else rules:
             if afresh:
                 self._run.lifted = rule.name in lifted
@@ -118,27 +138,50 @@ class SpecMachine(PropertyEvaluator):
         self, rule: ActionRule, state: Snapshot, found: list[MachineStep], cuts: list[PrunedStep]
     ) -> None:
         """Add the steps of an action. It runs only where it reads values that are new to it."""
-        memo, objects, arguments = self._memo, self.objects, self.arguments(rule)
-        bindings = memo.get(rule, state) if arguments.vary else arguments.bindings(state)
-        if bindings is None:
-            objects.read = set()
-            bindings = arguments.bindings(state)
-            memo.put(rule, state, objects.read, bindings)
-        for binding in bindings:
-            known = memo.get((rule, binding), state)
-            if known is None:
-                objects.read, own = set(), list[PrunedStep]()
-                steps = self.taken(rule, state, binding, own)
-                known = own, [(one, _changes(state, one.target)) for one in steps]
-                memo.put((rule, binding), state, objects.read, known)
+        recall = self._memo.get
+        if (calls := recall(rule, state)) is None:
+            self.objects.read.clear()
+            every = self.arguments(rule).bindings(state)
+            calls = tuple([self._calls.setdefault((rule, one), _Call(rule, one)) for one in every])
+            self._memo.put(rule, state, self.objects.read.taken(), calls)
+        for call in calls:
+            known = recall(call, state) or self._learned(call, state)
+            if known is _DISABLED:
+                continue
             cuts += known[0]
-            for step, changes in known[1]:
-                if changes is not None:
-                    target = list(state)
-                    for at, value in changes:
-                        target[at] = value
-                    step = MachineStep(step.label, tuple(target))
-                found.append(step)
+            for label, trap, changes, edits in known[1]:
+                target = list(state)
+                for at, value in changes:
+                    target[at] = value
+                for at, edit in edits:
+                    target[at] = edit(state[at])
+                found.append(MachineStep(label, trap or tuple(target)))
+
+    def _learned(self, call: _Call, state: Snapshot) -> _Recorded:
+        """Run an action with some arguments, and remember what it does."""
+        read, cuts = self.objects.read, list[PrunedStep]()
+        read.clear(fine=True)
+        steps = self.taken(call.rule, state, call.binding, cuts)
+        effects = [self._effect(state, one) for one in steps]
+        known = (cuts, effects) if cuts or effects else _DISABLED
+        self._memo.put(call, state, read.taken(), known)
+        return known
+
+    def _effect(self, state: Snapshot, step: MachineStep) -> _Effect:
+        if isinstance(step.target, Trap):
+            return step.label, step.target, [], []
+        changes, edits, whole = _Changes(), _Edits(), self.objects.read.whole
+        for at, (old, new) in enumerate(zip(state, step.target, strict=True)):
+            if new is old:
+                continue
+            if at not in whole and is_set_of_values(old):
+                before, after = frozenset(old.parts), frozenset(new.parts)
+                edits.append((at, partial(self._edited, before - after, after - before)))
+            elif at not in whole and (kept := kept_in(old, new)):
+                edits.append((at, partial(grafted, self.objects.store, new, kept)))
+            else:
+                changes.append((at, new))
+        return step.label, None, changes, edits
 
     def arguments(self, rule: ActionRule) -> ArgumentEnumerator:
         """The values of the parameters of an action."""
@@ -186,11 +229,14 @@ class SpecMachine(PropertyEvaluator):
             found = self._outcomes(trial, state, binding, None, self._undone)[0] or found
         if not unordered or any(map(_is_unfollowed, found)):
             return found
+        if self.on_end is None and not self._may_see_order(rule, state, binding):
+            return found
         tried = self._in_other_orders(
             lambda sets: self._outcomes(rule, state, binding, None, sets)[0]
         )
         if all(_ends(one, None) == _ends(found, None) for one in tried):
             return found
+        self.objects.read.widen()  # Views can be equal because of any part.
         # Objects lie elsewhere in each run, so Python's own order may have lost some choices.
         first = _ends(tried[0], self.objects)
         same = (_ends(one, self.objects) == first for one in tried)
@@ -199,6 +245,15 @@ class SpecMachine(PropertyEvaluator):
             return list(dict.fromkeys(step for one in (*tried, found) for step in one))
         return [MachineStep(self._label(rule, state, binding), self._order_trap())]
 
+    def _may_see_order(self, rule: ActionRule, state: Snapshot, binding: Binding) -> bool:
+        """False if a trial runs over no set with several elements. It takes no snapshots."""
+        trials = self.objects.trials
+        if self.objects.converts or self.objects.store.holds_library:
+            return True  # A snapshot may turn a set into a `Seq`.
+        with trials.trying():
+            self._outcomes(rule, state, binding, None, trials.sets, ending=False)
+        return trials.longest > 1
+
     def _outcomes(
         self,
         rule: ActionRule,
@@ -206,8 +261,10 @@ class SpecMachine(PropertyEvaluator):
         binding: Binding,
         cuts: list[PrunedStep] | None,
         sets: Mapping[type, type] | None = None,
+        *,
+        ending: bool = True,
     ) -> tuple[list[MachineStep], bool]:
-        """The steps, and True if the order of a set may have played a part."""
+        """The steps (none without `ending`), and True if the order of a set may play a part."""
         run, objects, found, unordered = self._run, self.objects, [], False
         while True:
             live, thawing = objects.live(state, sets)
@@ -223,11 +280,11 @@ class SpecMachine(PropertyEvaluator):
                 with objects.copies(live, thawing).made(self.files):
                     target = self._ended(rule.function, live, arguments)
             else:
-                target = self._ended(rule.function, live, arguments)
+                target = self._ended(rule.function, live, arguments, ending=ending)
             if objects.store.holds_library and not traced:
                 run.sizes, run.chosen = [], []
                 continue
-            if target is not None:
+            if target is not None and ending:
                 self._require_no_change(rule)
                 label = self._label(rule, state, binding)
                 if run.chosen:
@@ -248,7 +305,9 @@ class SpecMachine(PropertyEvaluator):
         thawing.made = thawing.objects[-1] = []
         return thawing.one(argument)
 
-    def _ended(self, function: Function, live: Any, arguments: list[Any]) -> Snapshot | Trap | None:
+    def _ended(
+        self, function: Function, live: Any, arguments: list[Any], *, ending: bool = True
+    ) -> Snapshot | Trap | None:
         """The state after a call, or its trap; None if a guard was false, even if it was caught."""
         run = self._run
         run.stopped = self._returned = None
@@ -258,18 +317,21 @@ class SpecMachine(PropertyEvaluator):
         self._runs += 1
         try:
             try:
-                self._returned = function(live, *arguments)
+                with self.objects.read:
+                    self._returned = function(live, *arguments)
             finally:
                 if self.objects.store.has_weak and not run.stopped:
                     self.objects.require_alive(live)
-            return None if run.stopped else self.objects.snapshot(live)
+            return None if run.stopped or not ending else self.objects.snapshot(live)
         except ActionDisabled:
             return None
         except MemoryError:
             raise
         except UnstorableError as error:
+            self.objects.read.widen()
             return Trap(TrapKind.LIMIT, "the state", str(error))
         except self._failures as error:
+            self.objects.read.widen()  # The message may show any object.
             return None if run.stopped else trap_of(error, self.files)
         finally:
             self._runs += 1
@@ -318,12 +380,6 @@ class SpecMachine(PropertyEvaluator):
 
 def _is_unfollowed(step: MachineStep) -> bool:
     return isinstance(step.target, Trap) and step.target.subject == UNFOLLOWED
-
-
-def _changes(state: Snapshot, target: Snapshot | Trap) -> list[tuple[int, FrozenObject]] | None:
-    if isinstance(target, Trap):
-        return None
-    return [(at, value) for at, value in enumerate(target) if value is not state[at]]
 
 
 def _ends(steps: list[MachineStep], objects: StateRestorer | None) -> set[object]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import datetime
 import decimal
 import fractions
+import inspect
 import logging
 import pathlib
 import re
@@ -28,6 +29,8 @@ ATOMS = (
 """Classes whose objects are the same if they are equal."""
 BY_TEXT = float, complex, decimal.Decimal, datetime.date, datetime.time, datetime.timedelta
 """Classes whose equal objects can be told apart, such as 0.0 and -0.0."""
+ACCESSORS = "__getattribute__", "__setattr__", "__delattr__"
+"""The methods of a class by which the use of an instance can be noticed."""
 LANGUAGE = __package__.rpartition(".")[0]
 _SCALARS = int, str, bytes, float
 _PLAIN = {int, str, Text, type(None)}
@@ -65,6 +68,27 @@ def is_value(cls: type) -> bool:
     if any(isinstance(one, cached_property) for base in cls.__mro__ for one in vars(base).values()):
         return False
     return is_frozen(cls) or cls in (types.MethodType, types.BuiltinFunctionType)
+
+
+@lru_cache(maxsize=4096)
+def is_plain(cls: Any) -> bool:
+    """True for a built-in collection, and for a class whose objects are just their `__dict__`."""
+    if cls in (list, dict, set, tuple, frozenset):
+        return True
+    if kind_of(cls) is not object or open_base(cls) or slots_of(cls):
+        return False
+    scope = next((vars(one)["__dict__"] for one in cls.__mro__ if "__dict__" in vars(one)), None)
+    is_direct = cls.__getattribute__ is object.__getattribute__
+    return is_direct and isinstance(scope, types.GetSetDescriptorType)
+
+
+@lru_cache(maxsize=4096)
+def can_be_watched(cls: Any) -> bool:
+    """True for a class that has no code for the access to attributes, nor for an annotated one."""
+    own = {name: one for base in cls.__mro__[-2::-1] for name, one in vars(base).items()}
+    fields = (own.get(name) for base in cls.__mro__ for name in inspect.get_annotations(base))
+    computes = any(hasattr(type(one), "__get__") for one in fields)
+    return not computes and own.keys().isdisjoint({*ACCESSORS, "__getattr__"})
 
 
 def is_written_in_python(value: Any) -> bool:

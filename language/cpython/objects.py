@@ -12,7 +12,9 @@ from ..declare.members import MISSING
 from ..values.core import State, Value, order_key
 from .copies import StateCollectionCopies
 from .instrumented import SetIterationOrderRunner
-from .object_structure import can_change, is_written_in_python
+from .library import SetVariableValue, WatchedSet, held
+from .memo import ReadSet
+from .object_structure import ACCESSORS, can_change, is_written_in_python
 from .probes import probing
 from .program import SpecProgram
 from .reachable_code import ReachableCode
@@ -23,11 +25,15 @@ from .snapshots import (
     SnapshotStore,
     UnstorableError,
     first_places,
+    is_set_of_values,
 )
 from .views import ObjectViewFactory
 
 THAWING = " thawing"
 """The key of an object's `SnapshotReader` among its attributes. No code can name it."""
+
+_PAST_HOOKS = {*ACCESSORS, "__getstate__", "__reduce__", "__reduce_ex__", "getattr_static", "gc"}
+"""Names by which code can reach the attributes of an instance without its class being asked."""
 
 
 class _LazyVariable(NamedTuple):
@@ -78,7 +84,10 @@ class StateRestorer:
         self._attributes = vars(owner)["__dict__"].__get__
         self.cls = self._subclass()
         self._thawing = SnapshotReader((), None, None)  # of the latest object
-        self.read: set[int] = set()
+        self.read = ReadSet(self.store, instances=_PAST_HOOKS.isdisjoint(reach.names))
+        self.converts = False
+        """True once a snapshot has had to give a value its declared type."""
+        self._ranks: dict[FrozenObject, tuple[object, ...]] = {}
 
     def _subclass(self) -> Any:
         spec = self.program.spec
@@ -105,7 +114,7 @@ class StateRestorer:
             for at, name in enumerate(self._names):
                 if name not in own and thawing.snapshot[at] is not self._unset:
                     own[name] = thawing.variable(at)
-                thawing.read(at)
+                self.read.add(at + thawing.offset)
         return own
 
     def _deleted(self, live: Any, name: str) -> None:
@@ -128,7 +137,7 @@ class StateRestorer:
         live = object.__new__(self.cls)
         thawing = self._thawing = SnapshotReader(snapshot, live, sets)
         self._attributes(live)[THAWING] = thawing
-        thawing.read = (lambda at: self.read.add(at + offset)) if offset else self.read.add
+        thawing.read, thawing.offset = self.read.restored, offset
         if self.is_linked(snapshot):  # A change through one variable may show in another.
             self.complete(live)
         return live, thawing
@@ -139,23 +148,30 @@ class StateRestorer:
 
     def is_linked(self, snapshot: Snapshot) -> bool:
         """True if a state has one mutable object in several places."""
-        return not self.store.linked.isdisjoint(snapshot)
+        return bool(self.store.linked) and not self.store.linked.isdisjoint(snapshot)
 
     def snapshot(self, live: Any) -> Snapshot:
         """The state of an object. Raises `Trapped` if it is outside the declared bounds."""
-        own = self._attributes(live)
+        own, read = self._attributes(live), self.read
         if not own.keys() <= self._declared:
             name = min(own.keys() - self._declared)
             raise AttributeError(f"{type(live).__name__}.{name} cannot be set: it is not declared")
         found = self._frozen(live, own)
         pairs = enumerate(zip(found, self._settled, strict=True))
-        if fresh := [at for at, (one, settled) in pairs if one not in settled]:
+        fresh = [at for at, (one, settled) in pairs if one not in settled]
+        # A `Set` that was used by element alone has checked what it was given.
+        if fresh := [at for at in fresh if (at, ()) in read.parts or at in read.whole]:
             for name in filter(own.__contains__, (self._names[at] for at in fresh)):
                 own[name] = self.program.stored(name, own[name])
-            found = self._frozen(live, own)
+            found, given = self._frozen(live, own), found
+            self.converts |= found != given
             for at in fresh:
                 if not found[at].linked:
                     self._settled[at].add(found[at])
+        if self.is_linked(found) or self.store.holds_library:
+            read.widen(sets=False)
+        elif thawing := own.get(THAWING):
+            read.ended(thawing.snapshot, found, lambda at: own[self._names[at]])
         return found
 
     def _frozen(self, live: Any, own: dict[str, Any]) -> Snapshot:
@@ -164,8 +180,12 @@ class StateRestorer:
         store.begin(live)
         for at, name in enumerate(self._names):
             if name in own:
-                found[at] = store.variable(at, own[name])
-                self.read.add(at)
+                value = own[name]
+                if type(value) is WatchedSet and value.place == at:
+                    value = held(SetVariableValue, value.home, value.elements)
+                elif not thawing or at not in thawing.values or is_set_of_values(found[at]):
+                    self.read.add(at)
+                found[at] = store.variable(at, value)
         return tuple(found)
 
     def require_alive(self, live: Any) -> None:
@@ -231,6 +251,11 @@ class StateRestorer:
 
     def rank(self, value: object) -> tuple[object, ...]:
         """A sort key that is the same in every process. Equal objects go by their places."""
+        if (frozen := self.store.known(value)) is None:
+            return self._rank(value)
+        return self._ranks.get(frozen) or self._ranks.setdefault(frozen, self._rank(value))
+
+    def _rank(self, value: object) -> tuple[object, ...]:
         view, places = self.view(value), self._places(value)
         try:
             return 0, order_key(view), places

@@ -172,15 +172,16 @@ class SpecProgram:
         return ReachableCode(self.spec, ())
 
     @cached_property
-    def _constants(self) -> list[Any]:
-        """The objects that initial values keep, since code can compare them with `is`."""
+    def _constants(self) -> SnapshotStore:
+        """A store of the objects that initial values keep, as code can compare them with `is`."""
         parts = [part for one in self.variables.values() for part in parts_of(one.initial)]
         plain: list[Any] = [one for one in self.reach.functions if not one.__closure__]
         plain += [one for one in parts if type(one) is object or isinstance(one, type)]
-        return [*plain, *self.reach.classes, *self.reach.named.values()]
+        plain += [*self.reach.classes, *self.reach.named.values()]
+        return SnapshotStore(plain, {}, forced=self.reach.forces)
 
     def _copied(self, value: Any) -> Any:
-        store = SnapshotStore(self._constants, {}, forced=self.reach.forces)
+        store = self._constants.copy()
         store.begin(self)
         return SnapshotReader((store.variable(0, value),), None, None).variable(0)
 
@@ -194,7 +195,7 @@ class SpecProgram:
                 value = value.default if made is dataclasses.MISSING else made()
             if value is not MISSING and value is not dataclasses.MISSING:
                 given[one.name] = value
-        store, frozen, found = SnapshotStore(self._constants, {}, forced=self.reach.forces), [], {}
+        store, frozen, found = self._constants.copy(), [], {}
         store.begin(self)
         for at, (name, value) in enumerate(given.items()):
             with _blaming(self.variables[name].owner, name):
@@ -326,7 +327,8 @@ def _is_declared(value: object) -> bool:
 def _own_attributes(function: Any) -> Iterator[tuple[str, SourceSpan]]:
     """The names in `self.name = ...`, with their places."""
     own, before = function.__code__.co_varnames[:1], None
-    for step in dis.get_instructions(function):
+    stores = dis.opmap["STORE_ATTR"] in function.__code__.co_code[::2]
+    for step in dis.get_instructions(function) if stores else ():
         loaded = before if not isinstance(before, tuple) else before[-1]
         if step.opname == "STORE_ATTR" and loaded in own:
             yield step.argval, span_in(function.__code__, step.positions)

@@ -78,13 +78,14 @@ class PropertyEvaluator(SpecCodeRunner):
         finish: Callable[[Function, Any], R],
     ) -> R:
         whole = states[0] if len(states) == 1 else states[0] + states[1]
-        remembers = self._remembers(states)
+        remembers = self._remembers(whole)
         found: Any = self._memo.get((function, arguments), whole) if remembers else None
         if found is None:
-            self.objects.read = set()
+            read = self.objects.read
+            read.clear(fine=remembers and finish == self._truth)  # Other results are objects.
             found = self._in_any_order(partial(self._called, function, states, arguments, finish))
             if remembers:
-                self._memo.put((function, arguments), whole, self.objects.read, found)
+                self._memo.put((function, arguments), whole, read.taken(), found)
         if isinstance(found, Trap):
             raise Trapped(found)
         return found  # type: ignore[no-any-return]
@@ -111,10 +112,12 @@ class PropertyEvaluator(SpecCodeRunner):
         run.stopped = None
         self._runs += 1
         try:
-            found: R | Trap = finish(function, function(*lives, *arguments))
+            with self.objects.read:
+                found: R | Trap = finish(function, function(*lives, *arguments))
         except MemoryError:
             raise
         except self._failures as error:
+            self.objects.read.widen()  # The message may show any object.
             found = trap_of(error, self.files)
         finally:
             self._runs += 1

@@ -6,7 +6,7 @@ import contextlib
 import io
 import logging
 import sys
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping
 from typing import TypeVar
 
 from ...support.errors import UsageError
@@ -94,10 +94,9 @@ class SpecCodeRunner:
         stack.callback(setattr, self, "_outside", None)
         self._outside = GlobalStateWatch(self.reach, self.objects.cls)
 
-    def _remembers(self, states: Sequence[Snapshot]) -> bool:
-        """True if results in these states may come from the memo, and go into it."""
-        linked = map(self.objects.is_linked, states)
-        return self.remembering and self.output is None and not any(linked)
+    def _remembers(self, state: Snapshot) -> bool:
+        """True if results in a state, or in two joined ones, may use the memo."""
+        return self.remembering and self.output is None and not self.objects.is_linked(state)
 
     def _require_no_change(self, rule: ActionRule | None) -> None:
         assert self._outside is not None

@@ -6,6 +6,7 @@ parts are stored once, so snapshots compare by identity. Immutable values have n
 
 from __future__ import annotations
 
+import copy
 import gc
 import pickle
 import re
@@ -14,20 +15,23 @@ import types
 import weakref
 from collections import OrderedDict, defaultdict, deque
 from collections.abc import Callable, ItemsView, Iterable, KeysView, Mapping, Sequence, ValuesView
+from itertools import chain
 from operator import attrgetter
 from typing import Any, cast
 
 from ..runtime.collections import Bag, Map, Seq, Set
 from ..values.core import Text
 from ..values.tuples import Row
-from .library import held, is_frozen
+from .library import SetVariableValue, WatchedSet, held, is_frozen
 from .object_structure import (
     ATOMS,
     BY_TEXT,
     LOCK,
     REENTRANT,
     attributes_of,
+    can_be_watched,
     dict_of,
+    is_plain,
     is_value,
     kind_of,
     open_base,
@@ -54,20 +58,28 @@ class FrozenObject:
 
     A `fixed` one is immutable throughout, and `value` is the object. Otherwise `thaw` makes it
     anew. `linked`: it has an object that an earlier place has, too. `unordered`: it has one of
-    Python's sets with several elements, or makes sets.
+    Python's sets with several elements, or makes sets. With a `template`, thawing is copying it
+    and filling in the `inner` parts, which are those that can change. If it `is_instance` too, its
+    class lets the use of its attributes be watched. Objects have the same `shell` if they differ
+    only inside such instances in them; without any, an object is its own shell.
     """
 
     __slots__ = (
-        "cls", "fixed", "head", "linked", "number", "parts", "thaw", "unordered", "value", "view",
+        "cls", "fixed", "head", "inner", "is_instance", "linked", "number", "parts", "shell",
+        "template", "thaw", "unordered", "value", "view",
     )  # fmt: skip
     cls: Any
     head: Any
     parts: tuple[FrozenObject, ...]
     thaw: Thaw
+    template: Any
+    inner: tuple[tuple[Any, FrozenObject], ...]
     value: Any
     view: Any
     number: int
+    shell: object
     fixed: bool
+    is_instance: bool
     linked: bool
     unordered: bool
 
@@ -83,13 +95,14 @@ Places = dict[int, tuple[Any, int, int]]
 class SnapshotReader:
     """The objects of one snapshot, made as they are asked for."""
 
-    __slots__ = ("later", "live", "made", "objects", "read", "sets", "snapshot", "values")
+    __slots__ = ("later", "live", "made", "objects", "offset", "read", "sets", "snapshot", "values")
 
     def __init__(self, snapshot: Snapshot, live: object, sets: Mapping[type, type] | None) -> None:
         self.snapshot = snapshot
         self.live = live
         self.sets = sets  # classes that stand in for `set` and `frozenset`
-        self.read: Callable[[int], object] = id  # is told of each variable
+        self.read: Callable[[int, FrozenObject, Any], Any] | None = None  # hands out variables
+        self.offset = 0  # of the positions that `read` is told
         self.values: dict[int, Any] = {}
         self.objects: dict[int, list[Any]] = {}
         self.made: list[Any] = []
@@ -99,10 +112,11 @@ class SnapshotReader:
     def variable(self, index: int) -> Any:
         """The value that a variable has in the snapshot."""
         if index not in self.objects:
-            self.read(index)
-            outer, self.made = self.made, self.objects.setdefault(index, [])
-            self.values[index] = self.one(self.snapshot[index])
-            self.made = outer
+            frozen, outer = self.snapshot[index], self.made
+            self.made = self.objects[index] = []
+            value = self.one(frozen)
+            value = self.read(index + self.offset, frozen, value) if self.read else value
+            self.values[index], self.made = value, outer
             while self.later:
                 _fill(*self.later.pop(0))
         return self.values.get(index)
@@ -141,6 +155,9 @@ class SnapshotStore:
         self._table: dict[Any, FrozenObject] = {}
         self._by_id: dict[int, FrozenObject] = {}
         self._same = same
+        self._shells: dict[tuple[Any, ...], int] = {}
+        self._shapes: dict[type, tuple[type, tuple[Any, None, bool]]] = {}
+        """The class and head that all objects of a type get, for the plain types met so far."""
         self._places: Places | None = None  # None inside a collection of the library
         self._index = self._count = 0
         self._live: object = None
@@ -156,6 +173,13 @@ class SnapshotStore:
         for one in constants:
             self._atom(id(one), one)
 
+    def copy(self) -> SnapshotStore:
+        """Another store, which knows the constants and objects that this one knows."""
+        made = copy.copy(self)
+        made._table, made._by_id, made.linked = {**self._table}, {**self._by_id}, {*self.linked}
+        made._shells = {**self._shells}
+        return made
+
     def begin(self, live: object, places: Places | None = None) -> None:
         """Start on the objects of a spec."""
         self._live, self._places, self._scopes = live, places or {}, set()
@@ -169,12 +193,58 @@ class SnapshotStore:
         except RecursionError:
             raise NestingError from None
 
+    def known(self, value: object) -> FrozenObject | None:
+        """The `FrozenObject` whose `value` is this very object, if there is one."""
+        return self._by_id.get(id(value))
+
+    def immutable(self, value: object) -> FrozenObject | None:
+        """Freeze a value that is in no state; None unless it is `fixed`, and equal to its copy."""
+        flags = self.has_weak, self.holds_library
+        self.begin(self)
+        try:
+            found = self.variable(-1, value)
+            return found if found.fixed and found.value == value else None
+        except Exception:  # noqa: BLE001 - the step itself does not store it
+            return None
+        finally:
+            self.has_weak, self.holds_library = flags
+
+    def edited(
+        self, removed: frozenset[FrozenObject], added: frozenset[FrozenObject], old: FrozenObject
+    ) -> FrozenObject:
+        """A `Set` of the library without some elements, and with others."""
+        parts = sorted(added.union(old.parts) - removed, key=attrgetter("number"))
+        return self._made(_set, old.cls, old.head, tuple(parts))
+
     def _all(self, values: Iterable[Any]) -> tuple[FrozenObject, ...]:
         known = self._by_id.get
         return tuple([known(id(one)) or self._frozen(one) for one in values])
 
+    def _of_plain(self, value: Any, cls: type, head: tuple[Any, ...]) -> FrozenObject | None:
+        """The short way for a class that `is_plain`; None for an object that is shared."""
+        places, key, (kind, _, identity), items = self._places, id(value), head, value
+        if places is None or key in places or key in self._scopes:
+            return None
+        if kind is object:
+            own = value.__dict__
+            if id(own) in places or id(own) in self._by_id or value is self._live:
+                return None
+            self._scopes.add(id(own))
+            head, items = (*head, *own), own.values()
+        if identity:
+            places[key] = value, self._index, self._count
+            self._count += 1
+        if kind is dict:
+            items = chain.from_iterable(value.items())
+        elif kind is set or kind is frozenset:
+            items = self._sorted([*kind.__iter__(value)])
+        return self.assembled(cls, head, self._all(items), value)
+
     def _frozen(self, value: Any) -> FrozenObject:
-        cls = self._same.get(type(value), type(value))
+        if (shape := self._shapes.get(type(value))) and (found := self._of_plain(value, *shape)):
+            return found
+        cls = SetVariableValue if type(value) is WatchedSet else type(value)
+        cls = self._same.get(cls, cls)
         value = self._same.get(value, value) if cls is type else value
         if cls is Text:
             cls, value = str, str(value)
@@ -214,6 +284,8 @@ class SnapshotStore:
             return self._of_function(value)
         if cls is types.CellType:
             return self._made(_cell, None, None, ())
+        if is_plain(cls):
+            self._shapes[type(value)] = cls, (kind, None, identity)
         return self._of_python(kind, tuple if cls is Row else cls, value, identity=identity)
 
     def _of_library(self, cls: type, value: Any) -> FrozenObject:
@@ -260,15 +332,30 @@ class SnapshotStore:
                 own = {"__dict__": scope}
             self._scopes.add(id(scope))
         parts = self._all([*items, *own.values()] if own else items)
-        made = self._made(_python, cls, (kind, extra, identity, *own), parts)
-        if made.value is None and issubclass(kind, set | frozenset | dict):
+        return self.assembled(cls, (kind, extra, identity, *own), parts, value)
+
+    def assembled(
+        self, cls: type, head: tuple[Any, ...], parts: tuple[FrozenObject, ...], value: Any = None
+    ) -> FrozenObject:
+        """One of Python's collections or instances, given its parts. `value` is the object."""
+        found = self._table.get((_python, cls, head, parts))
+        if found is not None and (found.thaw is _copied or found.fixed):
+            return found
+        made, (kind, _, identity, *names) = self._made(_python, cls, head, parts), head
+        if value is not None and made.value is None and issubclass(kind, set | frozenset | dict):
             _require_hashes(kind, value)
-        made.unordered |= kind in (set, frozenset) and len(items) > 1
+        made.unordered |= kind in (set, frozenset) and len(parts) - len(names) > 1
         made.unordered |= kind is defaultdict and parts[0].value in (set, frozenset)
         immutable = not (identity or open_base(cls))
         if immutable and not made.fixed and all(part.fixed for part in parts):
             made.fixed, made.value = True, _python(made, SnapshotReader((), None, None))
             self._by_id[id(made.value)] = made
+        elif identity and not made.linked and "__dict__" not in names and _can_be_copied(made):
+            made.thaw, made.template = _copied, None
+            made.is_instance = kind is object and can_be_watched(cls)
+            hollow = tuple([one.cls if one.is_instance else one.shell for one in parts])
+            if hollow != parts and (made.is_instance or kind is not object):
+                made.shell = self._shells.setdefault((cls, head, hollow), len(self._shells))
         return made
 
     def _sorted(self, items: list[Any]) -> list[Any]:
@@ -347,12 +434,17 @@ class SnapshotStore:
     ) -> FrozenObject:
         made = FrozenObject()
         made.thaw, made.cls, made.head, made.parts = thaw, cls, head, parts
-        made.fixed, made.number = False, len(self._table)
-        made.linked = thaw in (_shared, _the_spec) or any(part.linked for part in parts)
-        self.linked.update([made] * made.linked)
-        made.unordered = any(part.unordered for part in parts)
+        made.fixed = made.is_instance = False
+        made.shell, made.number = made, len(self._table)
+        linked, unordered, fixed = thaw is _shared or thaw is _the_spec, False, True
+        for one in parts:
+            linked, unordered = linked or one.linked, unordered or one.unordered
+            fixed = fixed and one.fixed
+        made.linked, made.unordered = linked, unordered
+        if linked:
+            self.linked.add(made)
         # The parts themselves, if they are immutable: see `SnapshotReader.all`.
-        made.value = [part.value for part in parts] if all(part.fixed for part in parts) else None
+        made.value = [part.value for part in parts] if fixed else None
         return made
 
 
@@ -362,6 +454,45 @@ def _require_hashes(kind: Any, value: Any) -> None:
         if not kind.__contains__(value, one):
             name = type(one).__name__
             raise UnstorableError(f"a {name} has changed its hash as a key or an element of a set")
+
+
+def _can_be_copied(frozen: FrozenObject) -> bool:
+    """True for a plain object, unless a key can change or a trial has to make an immutable part."""
+    cls, parts = frozen.cls, frozen.parts
+    if not is_plain(cls) or (frozen.unordered and any(p.fixed and p.unordered for p in parts)):
+        return False
+    keys = parts[::2] if cls is dict else parts if cls is set else ()
+    return len({one for one in keys if one.fixed}) == len(keys)
+
+
+def _prepare(frozen: FrozenObject) -> None:
+    cls, parts = frozen.cls, frozen.parts
+    keys = range(len(parts)) if cls in (list, set) else frozen.head[3:]
+    if cls is dict:
+        keys, parts = [one.value for one in parts[::2]], parts[1::2]
+    values = [one.value if one.fixed else None for one in parts]
+    frozen.inner = tuple([pair for pair in zip(keys, parts, strict=True) if not pair[1].fixed])
+    frozen.template = values if cls in (list, set) else dict(zip(keys, values, strict=True))
+
+
+def _copied(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
+    if frozen.template is None:
+        _prepare(frozen)
+    cls = frozen.cls
+    if thawing.sets and (other := thawing.sets.get(cls, cls)) is not cls:
+        if cls is not set:
+            return _python(frozen, thawing)
+        made = own = other(frozen.template)
+    elif cls is dict or cls is list or cls is set:
+        made = own = cls(frozen.template)
+    else:
+        made = object.__new__(cls)
+        own = made.__dict__
+        own.update(frozen.template)
+    thawing.made.append(made)
+    for key, part in frozen.inner:
+        own[key] = part.thaw(part, thawing)
+    return made
 
 
 def _python(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
@@ -508,6 +639,11 @@ def _inside(frozen: FrozenObject, thawing: SnapshotReader) -> Sequence[Any]:
     parts = thawing.all(frozen)
     thawing.made = outer
     return parts
+
+
+def is_set_of_values(frozen: FrozenObject) -> bool:
+    """True for a variable's `Set` whose elements are immutable throughout."""
+    return frozen.cls is SetVariableValue and frozen.value is not None
 
 
 def _set(frozen: FrozenObject, thawing: SnapshotReader) -> Any:

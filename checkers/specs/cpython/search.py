@@ -23,6 +23,7 @@ OUTSIDE = -1
 
 NO_MEMORY = "the memory limit was reached"
 
+_WANTED = PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP
 _RESERVE = 128 << 20  # bytes that are left for the result
 _CHECK_EVERY = 0.2  # seconds between looks at the memory
 
@@ -105,6 +106,7 @@ class CPythonStateSearch:
         self._labels: list[Label | None] = []
         self._of_states = self._of(PropertyKind.ALWAYS, PropertyKind.SOMETIMES)
         self._of_steps = self._of(PropertyKind.STEP, PropertyKind.SOMETIMES_STEP)
+        self._only_states = not (graph or self._of_steps or self.refinements)
         self._abstractions = {name: RefinementTracker(machine, name) for name in self.refinements}
         self._images: list[Images] = []
         self._free = free_memory()
@@ -167,10 +169,12 @@ class CPythonStateSearch:
         steps = self.machine.steps(state, cuts=edges.cut)
         self.generated += len(steps)
         for step in steps:
-            label, target = step
+            label, target = step.label, step.target
             self.coverage[label.action] += 1
             if isinstance(target, Trap):
                 self._fail(EvidenceRun("", "trap", PathToState(number), target, label))
+                continue
+            if self._only_states and target in self._numbers:
                 continue
             path = PathToState(number, ((label, target),))
             images = self._mapped(number, target, path) if self.refinements else ()
@@ -211,7 +215,7 @@ class CPythonStateSearch:
         return number
 
     def _judge(self, claim: PropertyRule, states: list[Snapshot], path: PathToState) -> None:
-        wanted = claim.kind in (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
+        wanted = claim.kind in _WANTED
         try:
             if self.machine.is_true(claim.function, states) is wanted:
                 found = self.witnesses if wanted else self.failures

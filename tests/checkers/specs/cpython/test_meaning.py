@@ -27,6 +27,7 @@ def test_a_class_means_what_cpython_does_with_it(body, expected):
         "s: set[int] = {1, 2}\nn = 0\nstep go(): self.n = next(iter(self.s))",
         "n = None\nstep go(): self.n = {x for x in self.nodes}.pop()",
         "n = 0\nstep go(): self.n = max(set(range(3)), key=lambda x: x > 0)",
+        "n: Seq[int] = empty()\nstep go(): vars(self)['n'] = {1, 2}",
         "claim: next(iter({1, 2, 3} | {1})) != 2",
         "claim: list({1, 2, 3, 4})[:2] != [1, 3]",
         "n = 0\nstep go(): d = defaultdict(set); d[0].update([1, 2]); self.n = next(iter(d[0]))",
@@ -76,6 +77,11 @@ def test_a_set_too_large_for_every_order_is_mentioned():
         return [one for one in checked(spec(body)).not_checked if "order of a set" in one]
 
     assert (len(remarks(4)), len(remarks(5))) == (0, 1)
+
+
+def test_storing_a_set_is_no_use_of_its_order():
+    result = checked(spec("s: set[int] = set()\nstep go(): self.s = set(range(5))"))
+    assert not any("order of a set" in one for one in result.not_checked)
 
 
 def test_the_order_of_a_set_lives_on_in_a_dict():
