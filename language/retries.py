@@ -19,7 +19,12 @@ if TYPE_CHECKING:
 P = ParamSpec("P")
 R = TypeVar("R")
 
-_under_way: ContextVar[frozenset[int]] = ContextVar("under_way", default=frozenset())
+_under_way: ContextVar[tuple[int, ...]] = ContextVar("under_way", default=())
+
+
+def is_under_way(instance: Instance, *, besides: int = 0) -> bool:
+    """True within more than so many calls of `with_capacity`. Only the outermost may grow it."""
+    return _under_way.get().count(id(instance)) > besides
 
 
 def with_capacity(instance: Instance, work: Callable[[], R], seconds: float | None = None) -> R:
@@ -27,13 +32,14 @@ def with_capacity(instance: Instance, work: Callable[[], R], seconds: float | No
 
     No further attempt begins after `seconds`. Raises CapacityLimitReached.
     """
-    if id(instance) in _under_way.get():
-        # The outermost work starts over: half a proof with less capacity proves nothing.
-        return work()
-    token = _under_way.set(_under_way.get() | {id(instance)})
+    is_inner = is_under_way(instance)
+    token = _under_way.set((*_under_way.get(), id(instance)))
     deadline = Deadline(seconds or None)
     short: OutOfCapacity | None = None
     try:
+        if is_inner:
+            # The outermost work starts over: half a proof with less capacity proves nothing.
+            return work()
         while True:
             try:
                 return work()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
@@ -77,6 +78,7 @@ def explore(
     """
     from .bfs.search import SearchLimits
     from .check import ExplorerOptions, check
+    from .narrowing.remembering import RememberedRoom
 
     limits = SearchLimits(max_states, max_depth, time_limit, max_memory)
     switches = deadlock, witness_traces, once, progress, partial_order
@@ -88,6 +90,9 @@ def explore(
 
             asked = CheckpointClusterOptions(checkpoint, checkpoint_every, resume, cluster, actors)
             options = asked.opened(instance, options, stack)
+        if not (once or partial_order or options.checkpoint):
+            remembered = RememberedRoom(instance, properties, bool(symmetry), deadlock)
+            options = replace(options, remembered=remembered, widths=remembered.take(instance))
         return check(
             instance,
             properties=properties,

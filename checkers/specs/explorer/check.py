@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from contextlib import closing, suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import TYPE_CHECKING
 
+from ....language.base.diagnostics import Code, SpecErrors
 from ....language.instance import Instance
 from ....language.ir.bounds import without_bounds
-from ....language.ir.capacity import OutOfCapacity, is_open
+from ....language.ir.capacity import CapacityLimitReached, OutOfCapacity, is_open
 from ....language.ir.nodes import Fairness, For, PropertyKind
+from ....language.retries import is_under_way
 from ....support.errors import UsageError
 from ....support.limits import Deadline
 from ...result import CheckResult, ShortestRun
 from ..capacity import retries_with_capacity
 from .bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits, SearchProgress
-from .compiled import CompiledCheck, restricted_to
+from .compiled import CompiledCheck, TooNarrow, restricted_to
 from .counterexamples import TraceBuilder
 from .jit.functions import SpecEntryPoints
 from .jit.native import compile_quickly
@@ -23,6 +27,9 @@ from .jit_tiers import JitTierUpgrade
 from .judging.growth import UnboundedGrowthMonitor
 from .judging.properties import PropertyJudge
 from .judging.summary import ENGINE, result_of, unreduced
+from .narrowing.remembering import RememberedRoom
+from .narrowing.widths import DECLARED, Widths, has_slack
+from .states.layout import LayoutError, StateLayout
 from .store.interface import StateStoreError
 from .symmetry_reduction import SymmetryUnsound
 
@@ -33,6 +40,10 @@ if TYPE_CHECKING:
 
 DEEPEST = 1_000_000
 """The default depth limit if a variable has no bounds: a lone counter would fill the memory."""
+PILOT = 1 << 22
+"""Words of states that are searched in the declared types: about the time of a compilation."""
+_WORDS_A_STATE = 8  # that take as long as the fixed work on a state
+_WORTH = 0.75  # of the words of a state, at most, for narrow code to be made
 _FOR_RUNS = 0.1  # of the seconds of a search: the time for `shortest_runs`, besides the given one
 
 
@@ -50,6 +61,8 @@ class ExplorerOptions:
     checkpoint: Checkpoint | None = None
     team: ShardHosts | None = None
     shortest_runs: float = 0
+    widths: Widths = DECLARED  # to begin with
+    remembered: RememberedRoom | None = None
 
     def validate(self) -> None:
         """Raise UsageError for numbers that make no sense."""
@@ -78,7 +91,7 @@ def _goals(compiled: CompiledCheck, deadlock: bool) -> SearchGoals:
 
 
 class ExplorationAttempt:
-    """One search with its judging. A check begins another if its symmetry reduction is in doubt."""
+    """One search with its judging. Other widths, capacities or symmetry take another."""
 
     def __init__(self, compiled: CompiledCheck, options: ExplorerOptions, spent: float = 0) -> None:
         self.compiled = compiled
@@ -96,7 +109,7 @@ class ExplorationAttempt:
         self._code = [compiled.native, *compiled.abstract]
         if options.deadlock and compiled.native.bounds:
             spec = without_bounds(compiled.native.spec)
-            self._code.append(compile_quickly(spec, once=options.once))
+            self._code.append(compile_quickly(spec, once=options.once, sites=compiled.native.sites))
             functions = replace(functions, unbounded=self._code[-1].addresses["expand"])
         unbounded = functions.unbounded
 
@@ -142,11 +155,32 @@ class ExplorationAttempt:
         figures = self.growth.with_growth(figures)
         self.options.progress(replace(figures, symmetry_obstacles=unreduced(self.compiled)))
 
-    def run(self) -> CheckResult:
-        """Search, evaluate, report."""
+    def run(self) -> CheckResult | Widths:
+        """Search, evaluate, report; or give the widths in which the search has to go on.
+
+        Raises OutOfCapacity, SymmetryUnsound. The caller closes the search.
+        """
+        try:
+            try:
+                return self._judged()
+            except TooNarrow as lack:
+                from .narrowing.choosing import wider_widths
+
+                return wider_widths(self.compiled, lack)
+        except OutOfCapacity as short:
+            self.growth.out_of_capacity()
+            self.judge.decide(SearchEnd.MEMORY)
+            short.so_far = self._result(SearchEnd.MEMORY)
+            raise
+        finally:
+            self.upgrade.close()
+
+    def _judged(self) -> CheckResult | Widths:
         runs: tuple[ShortestRun | None, ...] = ()
         try:
             reason = self.search.run()
+            if reason is SearchEnd.RECODE:
+                return self.compiled.widths
             self.judge.judge(reason)
             if reason is not SearchEnd.FOUND:
                 self.growth.measure(complete=reason is SearchEnd.COMPLETE)
@@ -154,17 +188,9 @@ class ExplorationAttempt:
                 runs = self._shortest_runs()
             if reason is not SearchEnd.INTERRUPTED:
                 self.upgrade.settle()
-        except OutOfCapacity as short:
-            self.growth.out_of_capacity(short)
-            self.judge.decide(SearchEnd.MEMORY)
-            short.so_far = self._result(SearchEnd.MEMORY)
-            raise
         except StateStoreError as error:
             reason, self.search.failure = SearchEnd.STORE, self.search.failure or str(error)
             self.judge.decide(reason)
-        finally:
-            self.upgrade.close()
-            self.search.close()
         return replace(self._result(reason), shortest_runs=runs)
 
     def _shortest_runs(self) -> tuple[ShortestRun | None, ...]:
@@ -193,28 +219,153 @@ def check(
     options = replace(options, limits=replace(options.limits, seconds=time_limit))
     if options.limits.max_depth is None and any(is_open(v.type) for v in instance.ir.variables):
         options = replace(options, limits=replace(options.limits, max_depth=DEEPEST))
-    doubted: list[For | Fairness] = []
-    spent = 0.0
-    marked = options.partial_order
-    if marked:
-        from .partial_order.search import why_not_reducible
+    with closing(_Attempts(instance, properties, symmetry, options)) as attempts:
+        return attempts.result()
 
-        marked = not why_not_reducible(restricted_to(instance.ir, properties), options.deadlock)
-    while True:
-        compiled = CompiledCheck.of(
-            instance, properties, symmetry, once=options.once, marked=marked, doubted=doubted
+
+class _Attempts:
+    """The attempts of a check. Each goes on from the closed levels of the last, where it can."""
+
+    def __init__(
+        self,
+        instance: Instance,
+        properties: Sequence[str] | None,
+        symmetry: bool,
+        options: ExplorerOptions,
+    ) -> None:
+        self._instance, self._options = instance, options
+        self._properties, self._symmetry = properties, symmetry
+        self._marked = options.partial_order
+        if self._marked:
+            from .partial_order.search import why_not_reducible
+
+            chosen = restricted_to(instance.ir, properties)
+            self._marked = not why_not_reducible(chosen, options.deadlock)
+        self._doubted: list[For | Fairness] = []
+        self._last: ExplorationAttempt | None = None
+        self._narrower: CompiledCheck | None = None
+        self._may_narrow = False
+
+    def close(self) -> None:
+        """End the last search."""
+        if self._last is not None:
+            self._last.search.close()
+
+    def result(self) -> CheckResult:
+        """Make attempts until one has a result. Raises OutOfCapacity."""
+        compiled, goes_on = self._first_code(), False
+        while True:
+            try:
+                outcome = self._attempt(compiled, goes_on=goes_on).run()
+            except SymmetryUnsound as doubt:
+                self._doubted.append(doubt.loop)
+                compiled, goes_on = self._first_code(), False
+                continue
+            except OutOfCapacity as short:
+                compiled, goes_on = self._grown(compiled, short), True
+                continue
+            if isinstance(outcome, CheckResult):
+                break
+            # Narrow code begins anew: a value on its way may not fit even in the first levels.
+            goes_on = self._narrower is None
+            compiled, self._narrower = self._narrower or self._code(outcome), None
+        if self._options.remembered and compiled.native.sites and not outcome.cut_short:
+            self._options.remembered.keep(self._instance, compiled.widths)
+        return outcome
+
+    def _code(self, widths: Widths) -> CompiledCheck:
+        return CompiledCheck.of(
+            self._instance,
+            self._properties,
+            self._symmetry,
+            once=self._options.once,
+            marked=self._marked,
+            doubted=self._doubted,
+            widths=widths,
         )
-        attempt = options
+
+    def _first_code(self) -> CompiledCheck:
+        """Code for the declared types, or narrow code if these are too large for any layout."""
+        widths = self._options.widths
+        self._may_narrow = not self._marked and widths == DECLARED and has_slack(self._instance.ir)
+        try:
+            return self._code(widths)
+        except SpecErrors as errors:
+            if not self._may_narrow or errors.diagnostics[0].code is not Code.SIZE:
+                raise
+            from .narrowing.choosing import initial_widths
+
+            self._may_narrow = False
+            try:
+                return self._code(initial_widths(self._instance))
+            except SpecErrors:
+                raise errors from None
+
+    def _attempt(self, compiled: CompiledCheck, *, goes_on: bool) -> ExplorationAttempt:
+        options, last = self._options, self._last
         if options.checkpoint is not None:
             from .checkpoint_identity import fits
 
-            chosen_by = {"symmetry": symmetry, "deadlock": options.deadlock}
+            chosen_by = {"symmetry": self._symmetry, "deadlock": options.deadlock}
             chosen_by["partial order reduction"] = options.partial_order
-            if not fits(options.checkpoint, compiled, chosen_by, len(doubted)):
-                attempt = replace(options, checkpoint=None)
-        under_way = ExplorationAttempt(compiled, attempt, spent)
+            if not fits(options.checkpoint, compiled, chosen_by, len(self._doubted)):
+                options = replace(options, checkpoint=None)
+        recode = _recoder(last, compiled) if last and goes_on else None
+        if recode is None:
+            self.close()
+        attempt = ExplorationAttempt(compiled, options, last.search.deadline.elapsed if last else 0)
+        if last and recode:
+            attempt.search.go_on_from(last.search, recode)
+        if self._may_narrow:
+            attempt.search.ask_at(_pilot_states(compiled), partial(self._narrows, attempt))
+        self._last = attempt
+        return attempt
+
+    def _narrows(self, attempt: ExplorationAttempt) -> bool:
+        """Compile the spec in the widths that a search has needed so far, if that pays."""
+        from .narrowing.choosing import first_widths
+        from .narrowing.retyping import narrowed
+
+        self._may_narrow, wide = False, attempt.compiled
+        widths = first_widths(wide, attempt.search, _pilot_states(wide))
+        with suppress(SpecErrors, LayoutError):
+            layout = StateLayout.of(narrowed(wide.native.spec, widths).ir.variables)
+            if layout.words <= _WORTH * wide.native.words:
+                self._narrower = self._code(widths)
+        return self._narrower is not None
+
+    def _grown(self, compiled: CompiledCheck, short: OutOfCapacity) -> CompiledCheck:
+        """Code with more capacity. Raises `short` if the whole check is better begun anew."""
+        assert self._last is not None
+        search = self._last.search
+        is_small = self._may_narrow or search.figures.distinct < _pilot_states(compiled)
+        is_small = is_small and not compiled.native.sites and not self._options.checkpoint
+        is_foreign = self._doubted or self._marked or is_under_way(self._instance, besides=1)
+        if is_small or is_foreign or search.deadline.is_over:
+            raise short
         try:
-            return under_way.run()
-        except SymmetryUnsound as doubt:
-            doubted.append(doubt.loop)
-            spent = under_way.search.deadline.elapsed
+            self._instance.grow(short)
+            return self._code(compiled.widths)
+        except (CapacityLimitReached, SpecErrors):
+            raise short from None
+
+
+def _pilot_states(compiled: CompiledCheck) -> int:
+    """The states after which a search looks at its widths."""
+    return PILOT // (compiled.native.words + _WORDS_A_STATE)
+
+
+def _recoder(last: ExplorationAttempt, compiled: CompiledCheck) -> Callable[[bytes], bytes] | None:
+    """The recoding of an attempt's states for other code; None if that has to begin anew."""
+    from .narrowing.scans import is_recodable, recoder
+
+    old, new = last.compiled.native, compiled.native
+    layouts = old.codec.layout, new.codec.layout
+    is_alike = (old.bounds, old.branches, old.spec.sorts) == (
+        new.bounds,
+        new.branches,
+        new.spec.sorts,
+    )
+    if last.search.closed is None or not is_alike or not is_recodable(*layouts):
+        return None
+    return recoder(*layouts, last.search.figures.distinct)

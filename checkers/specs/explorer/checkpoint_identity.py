@@ -9,21 +9,22 @@ from collections.abc import Mapping
 from typing import Any
 
 from ....language.instance import Instance
-from ....language.ir import capacity
-from ....language.ir.capacity import FactKey, Key, StringFact, UnionPayloads
 from ....language.ir.text.printer import print_ir
 from ....support.errors import UsageError
 from ....traces.trace import stored
 from ...errors import CheckpointOfOtherCode
 from .compiled import CompiledCheck, names_of, restricted_to
+from .narrowing.remembering import stored_room, take_room
+from .narrowing.widths import DECLARED, Widths
 from .store.checkpoint import Checkpoint
 
 
-def take_capacities(instance: Instance, checkpoint: Checkpoint) -> None:
-    """Give an instance the provisional capacity that the saved search had. Raises UsageError."""
-    if saved := checkpoint.summary.get("search"):
-        _require_same(checkpoint, saved, _of_instance(instance))
-        instance.take_capacities({_key(*key): size for *key, size in saved["rooms"]})
+def saved_widths(instance: Instance, checkpoint: Checkpoint) -> Widths:
+    """The widths of the saved search. The instance gets its capacities. Raises UsageError."""
+    if not (saved := checkpoint.summary.get("search")):
+        return DECLARED
+    _require_same(checkpoint, saved, _of_instance(instance))
+    return take_room(instance, saved)
 
 
 def fits(
@@ -35,7 +36,8 @@ def fits(
     `SymmetryUnsound`).
     """
     native, names = compiled.native, names_of(compiled.properties, compiled.refinements)
-    parts, capacities = native.codec.layout.parts, compiled.instance.capacities
+    parts = native.codec.layout.parts
+    declared = compiled.reduction.ir if compiled.reduction else compiled.instance.ir
     places = [(p.word, p.shift, p.layout.width, p.layout.words) for p in parts.values()]
     identity = {
         **_of_instance(compiled.instance),
@@ -43,8 +45,8 @@ def fits(
         **options,
         "source": _digest(print_ir(restricted_to(compiled.instance.ir, names))),
         "doubts": doubts,
-        "text": _digest(f"{print_ir(native.spec)}{places}"),
-        "rooms": sorted([*_stored(key), size] for key, size in capacities.items()),
+        "text": _digest(f"{print_ir(restricted_to(declared, names))}{places}"),
+        **stored_room(compiled.instance, compiled.widths),
     }
     identity = json.loads(json.dumps(identity))
     saved = checkpoint.summary.get("search")
@@ -79,7 +81,7 @@ def _require_same(
         told = f"{saved['spec']} with {name} {_shown(saved[name])}, not {_shown(value)}"
         if name == "spec":
             told = f"{saved[name]}, not of {value}"
-        elif name in ("source", "text", "doubts", "rooms"):
+        elif name in ("source", "text", "doubts", "rooms", "widths"):
             told = f"another version of {saved['spec']}: its code has changed"
             raise CheckpointOfOtherCode(f"{checkpoint.folder} holds a checkpoint of {told}")
         raise UsageError(f"{checkpoint.folder} holds a checkpoint of {told}")
@@ -91,21 +93,3 @@ def _shown(value: Any) -> str:
     if isinstance(value, dict):
         return f"({', '.join(f'{key}={one}' for key, one in value.items()) or 'defaults'})"
     return f"({', '.join(value) or 'none'})"
-
-
-def _stored(key: Key) -> tuple[str, str]:
-    """A key as its kind and a text."""
-    if isinstance(key, UnionPayloads):
-        return "Payloads", json.dumps(sorted(key.subject))
-    if isinstance(key, FactKey):
-        return type(key).__name__, key.subject
-    return ("Strings", key.name) if isinstance(key, StringFact) else ("", key)
-
-
-def _key(kind: str, text: str) -> Key:
-    if kind == "Payloads":
-        return UnionPayloads(frozenset(map(tuple, json.loads(text))))
-    if kind == "Strings":
-        return StringFact[text]
-    key: Key = getattr(capacity, kind)(text) if kind else text
-    return key

@@ -12,18 +12,28 @@ from ....language.ir.nodes import Fairness, For, Property, PropertyKind, Refinem
 from ....language.ir.walk import state_read
 from ....language.values.core import State
 from ....support.errors import UsageError
+from .bfs.search import SearchHit
 from .jit.functions import RefinementEntryPoints, SpecEntryPoints
 from .jit.native import NativeSpec, compile_quickly
+from .narrowing.widths import DECLARED, Widths
 from .states.layout import LayoutError
 from .symmetry_reduction import SymmetryReduction
 from .threads.workers import Words
+
+
+class TooNarrow(Exception):
+    """A value has not fitted its narrow type: at a `hit` of the search, or at a place unknown."""
+
+    def __init__(self, hit: SearchHit | None = None) -> None:
+        super().__init__()
+        self.hit = hit
 
 
 @dataclass(frozen=True)
 class CompiledCheck:
     """A compiled check. `abstract` keeps the code of abstract specs alive, in the order of
     `refinements`; `symmetric` says that states are brought into canonical form. `reduction` is
-    there where symmetry was asked for.
+    there where symmetry was asked for. The code and its states have the `widths`.
     """
 
     instance: Instance
@@ -33,6 +43,7 @@ class CompiledCheck:
     abstract: tuple[NativeSpec, ...]
     symmetric: bool
     reduction: SymmetryReduction | None = None
+    widths: Widths = DECLARED
 
     @classmethod
     def of(
@@ -46,6 +57,7 @@ class CompiledCheck:
         lenient: bool = False,
         doubted: Sequence[For | Fairness] = (),
         any_order: bool = False,
+        widths: Widths = DECLARED,
     ) -> CompiledCheck:
         """Compile for the named properties, or all. Raises UsageError, SpecErrors.
 
@@ -56,18 +68,32 @@ class CompiledCheck:
             ir = restricted_to(instance.ir, names)
             reduction = SymmetryReduction.of(ir, doubted, any_order=any_order) if symmetry else None
             ir = ir if reduction is None else reduction.ir
+            properties, refinements = ir.properties, ir.refinements
+            sites: tuple[str, ...] = ()
+            if widths != DECLARED:
+                from .narrowing.retyping import narrowed  # small checks do not pay for it
+
+                ir, sites = narrowed(ir, widths)
             possible = PropertyKind.ALWAYS_POSSIBLE
             subsets = tuple(dict.fromkeys(p.by for p in ir.properties if p.kind is possible))
             universe = instance.universe
             native = compile_quickly(
-                ir, universe=universe, subsets=subsets, once=once, marked=marked, lenient=lenient
+                ir,
+                universe=universe,
+                subsets=subsets,
+                once=once,
+                marked=marked,
+                lenient=lenient,
+                sites=sites,
             )
             abstract = tuple(compile_quickly(r.abstract, abstract=True) for r in ir.refinements)
         except LayoutError as error:
             advice = "give it tighter bounds: between(...), at_most(...)"
             raise SpecErrors([Diagnostic(Code.SIZE, str(error), error.span, advice)]) from None
         symmetric = reduction is not None and "canonical" in native.addresses
-        return cls(instance, ir.properties, ir.refinements, native, abstract, symmetric, reduction)
+        return cls(
+            instance, properties, refinements, native, abstract, symmetric, reduction, widths
+        )
 
     def functions(self) -> SpecEntryPoints:
         """The entry points and sizes that the search needs."""

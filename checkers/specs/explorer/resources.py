@@ -10,7 +10,7 @@ from pathlib import Path
 from ....language.instance import Instance
 from ....support.errors import UsageError
 from .check import ExplorerOptions
-from .checkpoint_identity import take_capacities
+from .checkpoint_identity import saved_widths
 from .store.checkpoint import Checkpoint
 
 MOST_ACTORS = 1024
@@ -36,7 +36,7 @@ class CheckpointClusterOptions:
             resume = bool(self.resume)
             checkpoint = Checkpoint(Path(folder), resume=resume, every=self.checkpoint_every)
             options = replace(options, checkpoint=stack.enter_context(closing(checkpoint)))
-            take_capacities(instance, checkpoint)
+            options = replace(options, widths=saved_widths(instance, checkpoint))
             if checkpoint.levels:
                 actors = self._as_saved(checkpoint)
         if self.cluster is None:

@@ -7,6 +7,7 @@ one value for `n`.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
 from itertools import takewhile
 
 from ..capacity import is_open
@@ -18,6 +19,13 @@ from .guard_values import candidates_of
 
 FEW = 4096
 """Values of a type that are tried, unless the first guard of all says better."""
+
+
+@dataclass(frozen=True)
+class DrawnParameter(Parameter):
+    """A parameter with its `drawn_from`, for a rewrite after which no guard shows that."""
+
+    source: Expr
 
 
 def required_source(action: Action, depth: int) -> Expr | None:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import ctypes
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import nullcontext
-from dataclasses import dataclass, field
+from contextlib import closing, nullcontext
+from dataclasses import dataclass, field, replace
 from enum import Enum
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from .....support.errors import UsageError
 from .....support.limits import NO_DEADLINE, Deadline
@@ -16,10 +16,16 @@ from .....support.memory import peak_memory
 from ....result import SymmetryObstacle
 from .. import control as c
 from ..jit.functions import SpecEntryPoints
-from ..store.interface import ExpandStatus, StateStore, StateStoreError
+from ..store.interface import (
+    ExpandCounters,
+    ExpandStatus,
+    StateStore,
+    StateStoreError,
+    cut_at_levels,
+)
 from ..store.local import LocalStateStore
 from ..threads.memory import address_of, memory_budget
-from ..threads.workers import MOST_LEVELS, ViolationCandidate, Words
+from ..threads.workers import MOST_LEVELS, ViolationCandidate, Words, packed, unpacked
 
 if TYPE_CHECKING:
     from ..store.checkpoint import Checkpoint
@@ -44,6 +50,7 @@ class SearchEnd(Enum):
     INTERRUPTED = "interrupted"
     STORE = "store"  # see `BreadthFirstSearch.failure`
     ENDLESS = "endless"
+    RECODE = "recode"  # another search is to go on, with other code
 
 
 @dataclass(frozen=True)
@@ -146,6 +153,14 @@ class SearchStatistics:
     levels: list[int] = field(default_factory=list)
 
 
+class ClosedLevels(NamedTuple):
+    """The first levels of a search, in which nothing was found, with the counts up to them."""
+
+    depth: int
+    counters: ExpandCounters
+    uncounted: dict[int, int]
+
+
 class BreadthFirstSearch:
     """One search. `run` it once; its `space` then holds the stored states, level by level."""
 
@@ -180,6 +195,9 @@ class BreadthFirstSearch:
         self.step_witnesses: dict[int, SearchHit] = {}
         # By counter of `expand`: so many first states are known not to count in it.
         self.uncounted: dict[int, int] = {}
+        self.closed: ClosedLevels | None = None
+        self._pilot: tuple[int, Callable[[], bool]] | None = None
+        self._before: tuple[BreadthFirstSearch, Callable[[bytes], bytes]] | None = None
         self._progress = progress
         self._faster = faster
         self._checkpoint = checkpoint
@@ -189,6 +207,15 @@ class BreadthFirstSearch:
         self._earlier = 0.0  # seconds before the checkpoint that this search resumes
         self._initial = 0
         self._quantum = _QUANTUM
+
+    def ask_at(self, states: int, is_to_end: Callable[[], bool]) -> None:
+        """Ask, when there are exactly so many states, if the search is to end with RECODE."""
+        if states < (self.limits.max_states or states + 1):
+            self._pilot = states, is_to_end
+
+    def go_on_from(self, other: BreadthFirstSearch, recode: Callable[[bytes], bytes]) -> None:
+        """Let `run` begin with the `closed` levels of a search in another layout, and close it."""
+        self._before = other, recode
 
     def run(self) -> SearchEnd:
         """Search, and say why it ended. Raises UsageError for a checkpoint that does not fit."""
@@ -228,14 +255,17 @@ class BreadthFirstSearch:
         checkpoint = self._checkpoint
         with checkpoint.deferring_interrupts() if checkpoint else nullcontext():
             try:
-                reason = self._resume() if checkpoint and checkpoint.levels else self._start()
+                if self._before is not None:
+                    reason = self._adopt(*self._before)
+                else:
+                    reason = self._resume() if checkpoint and checkpoint.levels else self._start()
                 while reason is None:
                     reason = self._check_limits() or self._advance()
             except MemoryError as error:
                 reason, self.failure = SearchEnd.MEMORY, str(error)
             except StateStoreError as error:
                 reason, self.failure = SearchEnd.STORE, str(error)
-            if reason is not SearchEnd.FOUND:
+            if reason not in (SearchEnd.FOUND, SearchEnd.RECODE):
                 self._save()
         if reason is SearchEnd.COMPLETE and checkpoint and checkpoint.interrupted:
             return SearchEnd.INTERRUPTED
@@ -244,6 +274,7 @@ class BreadthFirstSearch:
             SearchEnd.FOUND,
             SearchEnd.MAX_DEPTH,
             SearchEnd.INTERRUPTED,
+            SearchEnd.RECODE,
         ):
             return reason
         return self._collect_cut_level(reason)
@@ -251,8 +282,11 @@ class BreadthFirstSearch:
     def _advance(self) -> SearchEnd | None:
         """Let the kernels work for a moment. Why the search is at its end, if it is."""
         turn = Deadline(_SLICE)
+        if self._pilot and self.space.distinct() > self._pilot[0]:
+            self._pilot = None
+        most = self._pilot[0] if self._pilot else self.limits.max_states
         try:
-            outcome = self.space.advance(self._quantum, self._levels_left(), self.limits.max_states)
+            outcome = self.space.advance(self._quantum, self._levels_left(), most)
         finally:
             self.figures.depth = len(self.space.levels)
         if self.figures.depth < _DEEP:
@@ -263,6 +297,10 @@ class BreadthFirstSearch:
             self._gather_findings(self.figures.depth + int(outcome is ExpandStatus.DONE))
             if self.findings:
                 return SearchEnd.FOUND
+        self._note_closed()
+        if outcome is ExpandStatus.OUT_OF_STATES and self._pilot:
+            is_to_end, self._pilot = self._pilot[1], None
+            return SearchEnd.RECODE if is_to_end() else None
         if outcome is ExpandStatus.DONE:
             return SearchEnd.COMPLETE
         if outcome is ExpandStatus.LEVEL and self.figures.depth == self.limits.max_depth:
@@ -272,6 +310,11 @@ class BreadthFirstSearch:
         elif outcome is ExpandStatus.MORE:
             self._quantum = min(2 * self._quantum, _LONGEST)
         return SearchEnd.MAX_STATES if outcome is ExpandStatus.OUT_OF_STATES else None
+
+    def _note_closed(self) -> None:
+        if self.figures.depth > (self.closed.depth if self.closed else 0) and not self.findings:
+            counters = self.space.counters(closed=True)
+            self.closed = ClosedLevels(self.figures.depth, counters, dict(self.uncounted))
 
     def _collect_cut_level(self, reason: SearchEnd) -> SearchEnd:
         """Collect the findings of a level that a limit cut short."""
@@ -322,9 +365,46 @@ class BreadthFirstSearch:
         for kind, number, level, before, after in notes["witnesses"]:
             hit = SearchHit(HitKind(kind), number, level, tuple(before), tuple(after))
             (self.step_witnesses if hit.kind is HitKind.STEP else self.witnesses)[number] = hit
-        self._look_for_witnesses()
+        if self.functions.canonical and self._checkpoint.has_other_representatives:
+            self._go_on()
+            return SearchEnd.RECODE
         self._require_canonical(self._checkpoint.folder)
+        return self._go_on()
+
+    def _adopt(
+        self, other: BreadthFirstSearch, recode: Callable[[bytes], bytes]
+    ) -> SearchEnd | None:
+        """Put in the closed levels of another search."""
+        assert other.closed is not None
+        depth, counters, self.uncounted = other.closed
+        self._initial, self._earlier, self._before = other._initial, other._earlier, None
+
+        def moved(state: Words) -> Words:
+            words = self._canonical(recode(packed([state])))
+            return unpacked(words, self.functions.words)[0]
+
+        for ours, theirs in zip(self._witnessed(), other._witnessed(), strict=True):
+            for number, hit in theirs.items():
+                if hit.level <= depth:
+                    ours[number] = replace(hit, before=moved(hit.before), after=moved(hit.after))
+        with closing(other):
+            other.space.rest(other.budget // 2)
+            sizes = other.space.levels[:depth]
+            states = cut_at_levels([sum(sizes)], other.space.every_state(), other.functions.words)
+            self.space.adopt(sizes, map(recode, next(states)), counters)
+            both = other.space.memory() + self.space.peak()
+            self.figures.engine_bytes = max(other.figures.engine_bytes, both)
+        self._save()
+        return self._go_on()
+
+    def _witnessed(self) -> tuple[dict[int, SearchHit], ...]:
+        return self.witnesses, self.step_witnesses
+
+    def _go_on(self) -> SearchEnd | None:
+        """Get ready for the level after those that were put in."""
+        self._look_for_witnesses()
         self.figures.depth = len(self.space.levels)
+        self._note_closed()
         if self._levels_left() <= 0:
             return SearchEnd.MAX_DEPTH
         most = self.limits.max_states
@@ -332,16 +412,19 @@ class BreadthFirstSearch:
 
     def _require_canonical(self, folder: Path) -> None:
         """Raise UsageError if restored states are not the representatives that this code picks."""
-        if not self.functions.canonical:
-            return
-        total, size = self.space.distinct(), 8 * self.functions.words
+        total = self.space.distinct()
         stored = self.space.states(range(0, total, 1 + total // _PROBED))
-        forms = ctypes.create_string_buffer(len(stored))
-        call = ctypes.CFUNCTYPE(None, ctypes.c_int64, ctypes.c_int64)(self.functions.canonical)
-        for at in range(0, len(stored), size):
-            call(address_of(stored) + at, ctypes.addressof(forms) + at)
-        if forms.raw != stored:
+        if self._canonical(stored) != stored:
             raise UsageError(f"{folder} holds a checkpoint with other representatives of states")
+
+    def _canonical(self, states: bytes) -> bytes:
+        if not self.functions.canonical:
+            return states
+        forms = ctypes.create_string_buffer(len(states))
+        call = ctypes.CFUNCTYPE(None, ctypes.c_int64, ctypes.c_int64)(self.functions.canonical)
+        for at in range(0, len(states), 8 * self.functions.words):
+            call(address_of(states) + at, ctypes.addressof(forms) + at)
+        return forms.raw
 
     def _initial_refinements(self, states: Sequence[Words]) -> None:
         trap = ctypes.c_int64(0)

@@ -27,6 +27,7 @@ between calls, so any number of threads may call them at once):
     canonical(state*, out*): the representative of the state under all permutations
 
 `*trap` has to be 0 before a call; for `predicates` and `steps` the first trap of a call is kept.
+A negative trap says that a value does not fit a narrow type (`narrowing/`).
 """
 
 from __future__ import annotations
@@ -111,6 +112,11 @@ class NativeSpec:
         return max(1, len(self.spec.actions) + len(self.bounds) + len(self.branches) + marked)
 
     @property
+    def sites(self) -> tuple[str, ...]:
+        """The variables and fields with narrow types: `sites[-1 - n]` is that of trap n < 0."""
+        return self.source.sites
+
+    @property
     def layout(self) -> StateCodec:
         """The codec: `pack` and `unpack`."""
         return self.codec
@@ -168,6 +174,7 @@ def compile_quickly(
     abstract: bool = False,
     marked: bool = False,
     lenient: bool = False,
+    sites: tuple[str, ...] = (),
 ) -> NativeSpec:
     """Fast code where the cache has it, else code that is made quickly. See `compile_instance`.
 
@@ -175,10 +182,10 @@ def compile_quickly(
     `once` is neither looked for in the cache nor kept there. Of an `abstract` spec, which another
     one refines, `expand` leaves out the steps that run into a trap, and goes on. `marked` code
     can skip single transitions (`lowering/marks.py`). `lenient` code is like `abstract` code, but
-    still reports a trap that may be a lack of room.
+    still reports a trap that may be a lack of room. `sites` are those of a `NarrowSpec`.
     """
     source = _CompilationInput.of(
-        ir, universe, cache_dir, subsets, layout, abstract, marked, lenient
+        ir, universe, cache_dir, subsets, layout, abstract, marked, lenient, sites
     )
     if once:
         return source.compiled(QUICK, kept=False)
@@ -249,9 +256,10 @@ def module_text(
     abstract: bool = False,
     marked: bool = False,
     lenient: bool = False,
+    sites: tuple[str, ...] = (),
 ) -> LlvmModuleText:
     """Write the LLVM IR of a spec."""
-    module, traps = LlvmModule(), TrapTable()
+    module, traps = LlvmModule(), TrapTable(sites)
     functions = SpecFunctionEmitter(ir, layout, module, traps, abstract, marked, lenient)
     functions.write_all(subsets)
     return LlvmModuleText(module.text(), tuple(module.exported()), tuple(traps.traps))
@@ -269,6 +277,7 @@ class _CompilationInput:
     abstract: bool
     marked: bool
     lenient: bool
+    sites: tuple[str, ...]
     facts: str  # all that the code depends on, the level left out
 
     @classmethod
@@ -282,6 +291,7 @@ class _CompilationInput:
         abstract: bool = False,
         marked: bool = False,
         lenient: bool = False,
+        sites: tuple[str, ...] = (),
     ) -> _CompilationInput:
         states = len(state_properties(ir)) + len(excuses(ir))
         if max(states, len(step_properties(ir))) > MOST_PROPERTIES:
@@ -289,10 +299,10 @@ class _CompilationInput:
             raise NativeCompileError(told)
         wanted = tuple(tuple(names) for names in subsets)
         kinds = " abstract" * abstract + " marked" * marked + " lenient" * lenient
-        facts = _facts(ir, wanted, layout) + kinds
+        facts = _facts(ir, wanted, layout) + kinds + repr(sites)
         layout = layout or StateLayout.of(ir.variables)
         universe, folder = universe or Universe.of(ir), folder or cache_directory()
-        return cls(ir, layout, universe, wanted, folder, abstract, marked, lenient, facts)
+        return cls(ir, layout, universe, wanted, folder, abstract, marked, lenient, sites, facts)
 
     def key(self, level: int) -> str:
         return hashlib.sha256(f"{level}\0{self.facts}".encode()).hexdigest()[:40]
@@ -301,7 +311,7 @@ class _CompilationInput:
     def text(self) -> LlvmModuleText:
         """The LLVM IR, which code of every level is made from."""
         kinds = {"abstract": self.abstract, "marked": self.marked, "lenient": self.lenient}
-        return module_text(self.ir, self.layout, self.subsets, **kinds)
+        return module_text(self.ir, self.layout, self.subsets, sites=self.sites, **kinds)
 
     def kept(self, level: int) -> NativeSpec | None:
         """The code of a level that the cache has, if it is sound."""

@@ -8,8 +8,8 @@ import math
 import sys
 from dataclasses import replace
 
-from .....language.ir.capacity import OutOfCapacity, has_built_strings, is_open
-from .....language.ir.nodes import PropertyKind
+from .....language.ir.capacity import cells, has_built_strings, is_open
+from .....language.ir.nodes import PropertyKind, Variable
 from .....support.memory import free_memory
 from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchProgress
 from ..compiled import CompiledCheck
@@ -28,6 +28,10 @@ _GRAPH = 16
 
 _NUMPY = 112 << 20
 """Bytes that the import of NumPy maps, with one thread."""
+
+
+def _unbounded(compiled: CompiledCheck) -> list[Variable]:
+    return [one for one in compiled.instance.ir.variables if is_open(one.type)]
 
 
 class UnboundedGrowthMonitor:
@@ -54,7 +58,8 @@ class UnboundedGrowthMonitor:
         self._next_check = CHECK_AFTER
         functions = search.functions
         each, budget = 8 * functions.words, search.budget
-        self._endless_from = math.inf if may_be_huge else max(_ENDLESS, budget // (each + 16))
+        unpacked = max(each, 8 * sum(cells(one.type) for one in _unbounded(compiled)))
+        self._endless_from = math.inf if may_be_huge else max(_ENDLESS, budget // (unpacked + 16))
         self._graph_up_to = budget // (each + _GRAPH) if functions.conditions else math.inf
 
     def reason_to_stop(self, states: int) -> SearchEnd | None:
@@ -84,11 +89,8 @@ class UnboundedGrowthMonitor:
             self.measure(complete=False)
         return replace(figures, growing=tuple(sorted(self.growing)), growth_limits=self.growing)
 
-    def out_of_capacity(self, short: OutOfCapacity) -> None:
-        """Tell of a long search that has to begin anew, and measure a deep one."""
-        if self.search.figures.seconds > CHECK_AFTER:
-            told = "%s: the search has to begin anew with more room, which a bound would avoid"
-            logging.getLogger("quorate").info(told, short)
+    def out_of_capacity(self) -> None:
+        """Measure a deep search that has run out of capacity."""
         if self.search.figures.depth > _LONG_RUN:  # this may be the last attempt
             self.measure(complete=False)
 
@@ -97,12 +99,12 @@ class UnboundedGrowthMonitor:
         instance = self.compiled.instance
         types = [one.type for one in instance.ir.variables]
         has_strings = not complete and any(map(has_built_strings, types))
-        unbounded = has_strings or any(map(is_open, types))
+        unbounded = has_strings or _unbounded(self.compiled)
         if not self._measures or instance.shape is None or not unbounded:
             return
-        if "numpy" not in sys.modules and free_memory() < _NUMPY:
+        if self.search.figures.cut and "numpy" not in sys.modules and free_memory() < _NUMPY:
             return  # advice is not worth the verdict
-        from ..extremes import proposed, still_growing  # needs NumPy, which is slow to import
+        from ..extremes import proposed, still_growing
 
         with contextlib.suppress(MemoryError):
             self.growing = {} if complete else still_growing(self.compiled, self.search)

@@ -13,7 +13,7 @@ from ....errors import InternalDisagreement
 from ... import assertions
 from ..bfs.paths import path_to
 from ..bfs.search import TRAPS, BreadthFirstSearch, HitKind, SearchHit
-from ..compiled import CompiledCheck
+from ..compiled import CompiledCheck, TooNarrow
 from ..counterexamples import TraceBuilder
 from ..lowering.context import OVER_CAPACITY
 from ..threads.workers import Words
@@ -21,7 +21,10 @@ from .verdicts import PropertyVerdicts
 
 
 def require_set_capacity(compiled: CompiledCheck, search: BreadthFirstSearch) -> None:
-    """Raise SpecErrors where a local set was too large for compiled code."""
+    """Raise TooNarrow, or SpecErrors where a local set was too large for compiled code."""
+    for finding in search.findings:
+        if finding.number < 0:
+            raise TooNarrow(finding)
     for finding in search.findings:
         if finding.kind not in TRAPS:
             continue

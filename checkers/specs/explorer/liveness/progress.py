@@ -22,7 +22,7 @@ from .....language.ir.nodes import Property, PropertyKind
 from .....language.progress import assumed_fairness, is_budget
 from .....language.symmetry.order_dependence import symmetric_sorts
 from ..bfs.search import initial_states
-from ..compiled import CompiledCheck
+from ..compiled import CompiledCheck, TooNarrow
 from ..jit.native import compile_quickly
 from ..kernels.graph import fields as f
 from ..lowering.claims import Batch, FairActionRole, roles
@@ -202,15 +202,21 @@ class LivenessBatchCheck:
         search = self._graph.search
         if not search.figures.cut:
             return 0
-        return self._graph.beyond(search.functions.expand, search.functions.constraint)
+        return self._beyond(search.functions.expand, search.functions.constraint)
 
     def _waits_beyond(self, claim: Property) -> int:
         """The cases that begin to wait after a step for which only budgets are bounds."""
         if not self._is_bounded(claim):
             return 0
         spec = without_bounds(self._spec, lambda action: not is_budget(self._spec, claim, action))
-        unbounded = compile_quickly(spec, abstract=True)
-        return self._graph.beyond(unbounded.addresses["expand"], 0)
+        unbounded = compile_quickly(spec, abstract=True, sites=self._compiled.native.sites)
+        return self._beyond(unbounded.addresses["expand"], 0)
+
+    def _beyond(self, expand: int, known: int) -> int:
+        cases = self._graph.beyond(expand, known)
+        if cases == f.ALL and self._compiled.native.sites:  # as after a trap
+            raise TooNarrow
+        return cases
 
     def _may_be_cut(self, claim: Property) -> bool:
         return bool(self._graph.search.figures.cut) or self._is_bounded(claim)

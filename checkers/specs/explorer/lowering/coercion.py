@@ -13,6 +13,7 @@ from .access import (
     part_named,
     read,
     set_length,
+    structure,
     temporary,
     write,
 )
@@ -46,7 +47,7 @@ def coerce(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refus
                 fn.when(fn.compare("eq", position, -1), bound)
             return LlvmValue(layout, position)
         case types.RecordType(), types.UnionType():
-            return shapes.tagged(fn, layout, value)
+            return _tagged(fn, value, layout, bound)
         case types.UnionType(), types.UnionType():
             return _union(fn, value, layout, bound)
         case types.SetType(), types.SetType():
@@ -78,13 +79,19 @@ def _option(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refu
     return read(fn, result)
 
 
+def _tagged(fn: LlvmFunction, record: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
+    assert isinstance(record.layout.kind, types.RecordType)
+    variant = structure(layout).parts[record.layout.kind.name].layout
+    return shapes.tagged(fn, layout, coerce(fn, record, variant, bound))
+
+
 def _union(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
     source, target = value.layout.kind, layout.kind
     assert isinstance(source, types.UnionType)
     assert isinstance(target, types.UnionType)
     for name, known in value.known.items():
         if target.tag(name) is not None:
-            return shapes.tagged(fn, layout, known)
+            return _tagged(fn, known, layout, bound)
     result = temporary(fn, layout)
     for record in source.variants:
 
@@ -92,7 +99,7 @@ def _union(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refus
             if target.tag(name) is None:
                 bound()
                 return
-            write(fn, result, shapes.tagged(fn, layout, shapes.variant(fn, value, name)))
+            write(fn, result, _tagged(fn, shapes.variant(fn, value, name), layout, bound))
 
         fn.when(shapes.has_variant(fn, value, record.name), keep)
     return read(fn, result)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
+from functools import partial
 
 from .....language.evaluation.traps import is_limit, trap_at
 from .....language.ir.capacity import has_built_strings, is_growable
@@ -39,9 +40,13 @@ OVER_CAPACITY = "more elements at once than the explorer has room for"
 
 
 class TrapTable:
-    """The traps that compiled code can run into, numbered from 1."""
+    """The traps that compiled code can run into, numbered from 1.
 
-    def __init__(self) -> None:
+    A value that does not fit the narrow type of `sites[n]` traps with the number `-1 - n`.
+    """
+
+    def __init__(self, sites: tuple[str, ...] = ()) -> None:
+        self.sites = sites
         self.traps: list[Trap] = []
         self._numbers: dict[Trap, int] = {}
 
@@ -62,7 +67,8 @@ class LoweringContext:
     handles the trap numbered in `trap_slot`. `left_out` has a counter for each bound of the model,
     if they are counted, and `arms` the first of two for each `If` of an action, by its `id`. With
     `goes_on`, a step that traps is skipped and later steps are still taken. A trap that may only be
-    a lack of room goes to `on_overflow` instead, if there is one.
+    a lack of room goes to `on_overflow` instead, if there is one, and that of a narrow type always
+    goes to `on_too_narrow`.
     """
 
     fn: LlvmFunction
@@ -78,6 +84,7 @@ class LoweringContext:
     on_cut: Callable[[str], None] = lambda _: None  # writes code for a step that a bound ends
     goes_on: bool = False
     on_overflow: str = ""
+    on_too_narrow: str = ""
     place: SourceSpan | None = None  # of the expression at hand
 
     def step_ends_at(self, following: str) -> None:
@@ -87,6 +94,9 @@ class LoweringContext:
 
     def refuse(self, kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Refuse:
         """Code that runs into a trap at a node."""
+        site = node.place.var if isinstance(node, Mutate) else getattr(node, "label", "")
+        if kind is TrapKind.BOUND and site in self.traps.sites:
+            return partial(self._trap, -1 - self.traps.sites.index(site), self.on_too_narrow)
         trap = trap_at(kind, node)
         return self.refuse_with(trap, declared=not (self.on_overflow and _is_ours(trap, node)))
 
@@ -94,10 +104,14 @@ class LoweringContext:
         """Code that runs into a given trap; a `declared` one is part of the spec's meaning."""
 
         def write() -> None:
-            self.fn.store(self.trap_slot, self.traps.number(trap))
-            self.fn.jump(self.on_trap if declared else self.on_overflow or self.on_trap)
+            handler = self.on_trap if declared else self.on_overflow or self.on_trap
+            self._trap(self.traps.number(trap), handler)
 
         return write
+
+    def _trap(self, number: int, handler: str) -> None:
+        self.fn.store(self.trap_slot, number)
+        self.fn.jump(handler)
 
     def overflow(self, subject: str) -> Refuse:
         """Code for a set that outgrew what compiled code has room for, where no bound is given."""

@@ -11,6 +11,7 @@ from typing import cast
 
 from .....language.ir.analysis.definedness import KnownFacts, defined
 from .....language.ir.analysis.guarded_parameters import (
+    DrawnParameter,
     drawn_from,
     element_of,
     guards,
@@ -149,6 +150,7 @@ class SpecFunctionEmitter:
     def _context(self, fn: LlvmFunction, on_trap: str) -> LoweringContext:
         cx = LoweringContext(fn, self.traps, fn.slot(), on_trap, self.tables)
         cx.goes_on = self.abstract or self.lenient
+        cx.on_too_narrow = on_trap
         cx.on_overflow = on_trap if self.lenient else ""
         return cx
 
@@ -484,7 +486,10 @@ class _ParameterLoopEmitter:
             fn.at(after)
 
         endless = is_open(parameter.type)
-        if endless and required_source(self.action, depth) is None:
+        source: Expr | None
+        if isinstance(parameter, DrawnParameter):
+            source = parameter.source
+        elif endless and required_source(self.action, depth) is None:
             source = drawn_from(self.action, depth)
         else:
             source = self._source(parameter, unbound)

@@ -2,8 +2,10 @@
 
 `states` is a file of records that only grows. Each has a header of a CRC-32 of the rest of the
 record, the kind, the part, the level and the size of the data. `checkpoint.json` says what was
-searched and how much of `states` counts. It is replaced in one step once that much is on disk, so
-a save that is cut off leaves the one before.
+searched and which part of `states` counts. It is replaced in one step once that part is on disk, so
+a save that is cut off leaves the one before. After a recoding, the part begins behind the old one.
+
+Version 1 has neither `start` nor widths, and other representatives of states under symmetry.
 """
 
 from __future__ import annotations
@@ -28,7 +30,7 @@ from ..jit.functions import SpecEntryPoints
 from . import interface
 from .disk import blaming, write_at
 
-FORMAT, VERSION = "quorate checkpoint", 1
+FORMAT, VERSION = "quorate checkpoint", 2
 EVERY = 60.0
 """Seconds between two saves, at least."""
 
@@ -48,7 +50,7 @@ class Checkpoint:
         self._every = EVERY if every is None else every
         self._identity: Mapping[str, Any] = {}
         self._saved: list[interface.SavedCounts] = []
-        self._length = 0
+        self._start = self._length = 0
         self._tried = 0, Deadline(self._every)  # the levels of the last save; the pause after it
         self.summary = self._read() if resume else {}
         try:
@@ -56,6 +58,7 @@ class Checkpoint:
         except OSError as error:
             raise UsageError(f"no checkpoint can be saved in {folder}: {error.strerror}") from None
         self.summary = self._read() if resume else {}  # now that no other search changes it
+        self._kept = int(self.summary.get("length", 0))  # the bytes that the last save needs
 
     def _opened(self, resume: bool) -> int:
         path = self.folder / _STATES
@@ -84,6 +87,11 @@ class Checkpoint:
         """The number of levels that are saved."""
         return int(self.summary.get("levels", 0))
 
+    @property
+    def has_other_representatives(self) -> bool:
+        """True if states that were saved under symmetry have to be made canonical anew."""
+        return self.summary.get("version") == 1
+
     def _read(self) -> dict[str, Any]:
         path = self.folder / _SUMMARY
         try:
@@ -95,21 +103,22 @@ class Checkpoint:
             raise self._damaged(_SUMMARY) from None
         if not isinstance(summary, dict) or summary.get("format") != FORMAT:
             raise UsageError(f"{path} is not a checkpoint of Quorate")
-        if (version := summary.get("version")) != VERSION:
-            told = f"format version {version!r:.20}, and this release reads version {VERSION}"
+        if (version := summary.get("version")) not in range(1, VERSION + 1):
+            told = f"format version {version!r:.20}, and this release reads up to version {VERSION}"
             raise UsageError(f"{self.folder} holds a checkpoint of {told}")
         if summary.pop("checksum", None) != _checksum(summary):
             raise self._damaged(_SUMMARY)
-        return summary
+        return {"start": 0} | summary | {"search": {"widths": {}} | summary["search"]}
 
     def _damaged(self, name: str) -> UsageError:
         return UsageError(f"{self.folder / name} is damaged: remove {self.folder} and begin anew")
 
     def begin(self, identity: Mapping[str, Any]) -> None:
-        """Note what is searched. What was saved of anything else is given up at the next save."""
-        if self.summary.get("search") != identity:
+        """Note what is searched. What an earlier attempt saved is given up at the next save."""
+        if self.has_begun or self.summary.get("search") != identity:
             self.summary = {}
-        self._identity, self._saved, self._length = identity, [], 0
+        self._start = self._length = self.summary.get("start", self._kept)
+        self._identity, self._saved = identity, []
         self.has_begun = True
 
     # Saving
@@ -128,7 +137,8 @@ class Checkpoint:
                 length = self._append(space.records(saved))
                 counters = asdict(space.counters(closed=True))
                 summary = {"format": FORMAT, "version": VERSION, "search": self._identity}
-                summary |= {"parts": space.parts, "levels": len(space.levels), "length": length}
+                summary |= {"parts": space.parts, "levels": len(space.levels)}
+                summary |= {"start": self._start, "length": length}
                 self._replace({**summary, "counters": counters, "notes": notes})
             self._saved, self._length, self.failure = saved, length, ""
         except (interface.StateStoreError, MemoryError) as error:
@@ -140,9 +150,6 @@ class Checkpoint:
     def _append(self, records: Iterator[interface.SavedStateBlock]) -> int:
         length = self._length
         for part, kind, level, data in records:
-            if not self._length and not length and (self.folder / _SUMMARY).exists():
-                # The records of an earlier attempt are overwritten, so they must not count.
-                self._replace({**self._read(), "levels": 0, "length": 0})
             body = _HEADER.pack(kind, part, level, len(data)) + data
             write_at(self._states, _CHECKSUM.pack(zlib.crc32(body)) + body, length)
             length += _CHECKSUM.size + len(body)
@@ -157,7 +164,7 @@ class Checkpoint:
             file.flush()
             os.fsync(file.fileno())
         new.replace(self.folder / _SUMMARY)
-        self.summary = summary
+        self.summary, self._kept = summary, summary["length"]
         with suppress(OSError):  # it counts from now on, whatever follows
             folder = os.open(self.folder, os.O_RDONLY)
             try:
@@ -200,7 +207,7 @@ class Checkpoint:
         return dict(summary["notes"])
 
     def _records(self, length: int) -> Iterator[interface.SavedStateBlock]:
-        at, head = 0, _CHECKSUM.size + _HEADER.size
+        at, head = self._start, _CHECKSUM.size + _HEADER.size
         with blaming(self.folder):
             if os.fstat(self._states).st_size < length:
                 raise self._damaged(_STATES)

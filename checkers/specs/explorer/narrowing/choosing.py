@@ -1,0 +1,96 @@
+"""Chooses widths: the first from a sample of states, wider ones after a trap."""
+
+from __future__ import annotations
+
+import ctypes
+import random
+from collections.abc import Iterator
+from itertools import accumulate, takewhile
+
+from .....language.instance import Instance
+from .....language.ir.capacity import OutOfCapacity, StringFact
+from .....language.values.core import State
+from .....language.values.labels import Trap
+from ..bfs.search import BreadthFirstSearch, HitKind, initial_states
+from ..compiled import CompiledCheck, TooNarrow
+from ..jit.functions import SpecEntryPoints
+from ..threads.memory import address_of
+from ..threads.workers import EXPAND, packed
+from .scans import ExtremeStates
+from .widths import DECLARED, Widths
+
+_ROUNDS, _WALKS, _STEPS = 10, 24, 24  # each round walks on from the extreme states so far
+_SUCCESSORS = 1 << 12  # of a state on a walk, at most
+_CONSTRAINT = ctypes.CFUNCTYPE(ctypes.c_int64, ctypes.c_int64, ctypes.c_int64)
+
+
+def first_widths(compiled: CompiledCheck, search: BreadthFirstSearch, states: int) -> Widths:
+    """Room for the levels within so many states, and for random walks beyond them.
+
+    They are the same with any number of workers.
+    """
+    native, chance = compiled.native, random.Random(0)
+    scan = ExtremeStates(native.codec.layout, native.codec.layout.parts, states)
+    starts = sorted(initial_states(search.functions.initial, native.words)[0])
+    for _ in range(_ROUNDS):
+        origins = [packed([one]) for one in chance.choices([*starts, *scan.found()], k=_WALKS)]
+        scan.add(b"".join(_walks(search.functions, origins, chance)))
+    ends = takewhile(lambda total: total <= states, accumulate(search.space.levels))
+    scan.add(search.space.states(range(max(ends, default=0))))
+    instance = compiled.instance
+    return Widths.of(instance.ir, instance.universe, map(native.unpack, scan.found()))
+
+
+def _walks(code: SpecEntryPoints, origins: list[bytes], chance: random.Random) -> Iterator[bytes]:
+    """The successors of the states on a random walk from each origin."""
+    size, trap = 8 * code.words, ctypes.c_int64(0)
+    out, counters = (
+        ctypes.create_string_buffer(n) for n in (_SUCCESSORS * size, 8 * code.counters)
+    )
+    results = ctypes.addressof(counters), ctypes.addressof(trap)
+    expand, is_inside = EXPAND(code.expand), code.constraint and _CONSTRAINT(code.constraint)
+    for state in origins:
+        for _ in range(_STEPS):
+            trap.value = 0
+            if is_inside and not is_inside(address_of(state), results[1]):
+                break
+            count = expand(address_of(state), ctypes.addressof(out), _SUCCESSORS, *results)
+            if count <= 0:
+                break
+            yield (successors := ctypes.string_at(out, count * size))
+            at = chance.randrange(count) * size
+            state = successors[at : at + size]
+
+
+def initial_widths(instance: Instance) -> Widths:
+    """Room for the initial states. Raises OutOfCapacity."""
+    starts = instance.evaluator().initial_states()
+    states = [one for one in starts if not isinstance(one, Trap)]
+    return Widths.of(instance.ir, instance.universe, states)
+
+
+def wider_widths(compiled: CompiledCheck, lack: TooNarrow) -> Widths:
+    """Widths in which the code does not trap so again. Raises OutOfCapacity.
+
+    The reference tells if the trap is one of the spec itself, and which values have to fit.
+    """
+    instance, widths, hit = compiled.instance, compiled.widths, lack.hit
+    if hit is None:
+        return DECLARED
+    site = compiled.native.sites[-1 - hit.number]
+    targets: list[State | Trap] = []
+    try:
+        if hit.kind is HitKind.TRAP:
+            steps = instance.evaluator().successors(compiled.unpack(hit.before))
+            targets = [step.target for step in steps]
+        elif hit.kind is HitKind.INITIAL_TRAP:
+            targets = list(instance.evaluator().initial_states())
+    except OutOfCapacity as short:
+        if short.capacity.key is not StringFact.JOINED:
+            raise
+        return widths.without(site)  # the trace of the trap names the string
+    states = [one for one in targets if not isinstance(one, Trap)]
+    wider = widths.covering(instance.ir, instance.universe, states)
+    if wider != widths:
+        return wider
+    return widths.without(site) if len(states) < len(targets) else widths.widened(instance.ir, site)
