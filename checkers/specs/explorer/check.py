@@ -99,6 +99,7 @@ class ExplorationAttempt:
         self.upgrade = JitTierUpgrade(compiled)
         search: Callable[..., BreadthFirstSearch] = BreadthFirstSearch
         self.unskipped = ""
+        self._lack: TooNarrow | None = None
         if options.partial_order:
             from .partial_order.search import search_factory  # other checks do not pay for it
 
@@ -164,9 +165,8 @@ class ExplorationAttempt:
             try:
                 return self._judged()
             except TooNarrow as lack:
-                from .narrowing.choosing import wider_widths
-
-                return wider_widths(self.compiled, lack)
+                self._lack = lack.with_traceback(None)
+                return self.next_widths()
         except OutOfCapacity as short:
             self.growth.out_of_capacity()
             self.judge.decide(SearchEnd.MEMORY)
@@ -174,6 +174,12 @@ class ExplorationAttempt:
             raise
         finally:
             self.upgrade.close()
+
+    def next_widths(self) -> Widths:
+        """Widths for what this search has lacked. Raises OutOfCapacity."""
+        from .narrowing.choosing import wider_widths
+
+        return wider_widths(self.compiled, self._lack) if self._lack else self.compiled.widths
 
     def _judged(self) -> CheckResult | Widths:
         runs: tuple[ShortestRun | None, ...] = ()
@@ -268,7 +274,7 @@ class _Attempts:
                 break
             # Narrow code begins anew: a value on its way may not fit even in the first levels.
             goes_on = self._narrower is None
-            compiled, self._narrower = self._narrower or self._code(outcome), None
+            compiled, self._narrower = self._narrower or self._wider(outcome), None
         if self._options.remembered and compiled.native.sites and not outcome.cut_short:
             self._options.remembered.keep(self._instance, compiled.widths)
         return outcome
@@ -283,6 +289,11 @@ class _Attempts:
             doubted=self._doubted,
             widths=widths,
         )
+
+    def _wider(self, widths: Widths) -> CompiledCheck:
+        with suppress(SpecErrors):
+            return self._code(widths)
+        return self._code(DECLARED)
 
     def _first_code(self) -> CompiledCheck:
         """Code for the declared types, or narrow code if these are too large for any layout."""
@@ -345,7 +356,10 @@ class _Attempts:
             raise short
         try:
             self._instance.grow(short)
-            return self._code(compiled.widths)
+            widths = compiled.widths
+            with suppress(OutOfCapacity):  # the next attempt meets it
+                widths = self._last.next_widths()
+            return self._wider(widths)
         except (CapacityLimitReached, SpecErrors):
             raise short from None
 

@@ -14,11 +14,14 @@ from dataclasses import replace
 from typing import Any, NamedTuple, TypeVar
 
 from .....language.ir import nodes, types
-from .....language.ir.analysis.guarded_parameters import DrawnParameter, drawn_from, required_source
+from .....language.ir.analysis.guard_values import candidates_of
+from .....language.ir.analysis.guarded_parameters import FEW, DrawnParameter, required_source
+from .....language.ir.capacity import is_open
 from .....language.ir.nodes import Apply, Binder, Expr, Fold, Op, SpecIR, Stmt
 from .....language.ir.signatures import element_type, fits, natural_type
-from .....language.ir.types import IntType, MapType, OptionType, RecordType, Type
+from .....language.ir.types import IntType, MapType, OptionType, RecordType, Type, cardinality
 from .....language.ir.walk import find, parts_of, types_of
+from ..states.layout import LayoutError
 from .widths import NarrowTypes, Widths, is_nominal
 
 T = TypeVar("T")
@@ -35,7 +38,7 @@ class NarrowSpec(NamedTuple):
 
 
 def narrowed(spec: SpecIR, widths: Widths) -> NarrowSpec:
-    """The spec in some widths."""
+    """The spec in some widths. Raises LayoutError."""
     if not widths.spans:
         return NarrowSpec(spec)
     narrow = NarrowTypes(widths, _enumerated_records(spec))
@@ -73,8 +76,18 @@ def _enumerated_records(spec: SpecIR) -> set[str]:
     tried += [one.type for one in find(own, Apply) if one.op is Op.DOMAIN]
     for action in spec.actions:
         numbered = enumerate(action.parameters)
-        tried += [one.type for depth, one in numbered if drawn_from(action, depth) is None]
+        tried += [one.type for depth, one in numbered if _source(action, depth) is None]
     return {kind.name for kind in types_of(tuple(tried)) if is_nominal(kind)}
+
+
+def _source(action: nodes.Action, depth: int) -> Expr | None:
+    """The values of a parameter, whichever guards come first; None if all few of them are tried."""
+    source, parameter = required_source(action, depth), action.parameters[depth]
+    if source is not None or not (is_open(parameter.type) or cardinality(parameter.type) > FEW):
+        return source
+    if (found := candidates_of(action, depth)) is None:
+        raise LayoutError(f"no guard gives the values of {parameter.name}", action.span)
+    return found.values
 
 
 class _Retyper:
@@ -104,7 +117,7 @@ class _Retyper:
             made = replace(action, parameters=plain, body=self.body(action.body))
         parameters: list[nodes.Parameter] = []
         for depth, one in enumerate(plain):
-            source = drawn_from(action, depth)
+            source = _source(action, depth)
             if source is None or required_source(made, depth) is not None:
                 parameters.append(one)
                 continue
