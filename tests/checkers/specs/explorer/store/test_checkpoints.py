@@ -193,8 +193,10 @@ def test_damage_is_never_taken_for_a_checkpoint(name, tmp_path):
 def test_a_later_format_is_refused_by_its_version(tmp_path):
     with pytest.raises(UsageError, match="holds no checkpoint"):
         explore(instance(), resume=tmp_path)
-    (tmp_path / "checkpoint.json").write_text('{"format": "quorate checkpoint", "version": 2}')
-    with pytest.raises(UsageError, match="format version 2, and this release reads version 1"):
+    (tmp_path / "checkpoint.json").write_text('{"format": "quorate checkpoint", "version": 3}')
+    with pytest.raises(
+        UsageError, match="format version 3, and this release reads up to version 2"
+    ):
         explore(instance(), resume=tmp_path)
 
 

@@ -1,0 +1,234 @@
+"""A large search narrows its states, widens them in mid-search, and remembers where it ended."""
+
+# ruff: noqa: RUF012 - the initial values of specs
+
+import json
+import tarfile
+from pathlib import Path
+from typing import Annotated
+
+import pytest
+
+from quorate.checkers.result import PropertyVerdict, Verdict
+from quorate.checkers.specs.explorer import check, explore
+from quorate.checkers.specs.explorer.bfs import search
+from quorate.checkers.specs.explorer.bfs.search import BreadthFirstSearch
+from quorate.checkers.specs.explorer.narrowing import choosing
+from quorate.checkers.specs.explorer.store import checkpoint
+from quorate.language import Node as AnyNode
+from quorate.language import (
+    Nodes,
+    Set,
+    Spec,
+    action,
+    at_most,
+    between,
+    empty,
+    instantiate,
+    invariant,
+    leads_to,
+    require,
+    within,
+    witness,
+)
+from quorate.tests.checkers.specs.explorer.store.small import squeeze
+
+KEPT = Path(__file__).parents[4] / "compatibility" / "checkpoints-of-open-types.tar.xz"
+
+
+class Journal(Spec):
+    """Numbers and a list that outgrow their first room, far from the start."""
+
+    nodes: Nodes
+    clock: int = 0
+    balance: int = 0
+    log: list[tuple[AnyNode, int]] = []
+
+    @action
+    def tick(self) -> None:
+        require(self.clock < 40)
+        self.clock += 1
+        self.balance -= 1000 * (self.clock == 30)
+
+    @action
+    def write(self, node: AnyNode) -> None:
+        require(self.clock >= 38 and len(self.log) < 6)
+        self.log.append((node, self.clock))
+
+    @invariant
+    def ordered(self) -> bool:
+        return all(time <= self.clock for _, time in self.log)
+
+    @witness
+    def early(self) -> bool:
+        return self.clock == 3
+
+
+def journal():
+    return instantiate(Journal, {"nodes": 2})
+
+
+def counts(result):
+    return result.verdict, result.distinct_states, result.generated_states, result.levels
+
+
+@pytest.fixture
+def searches(monkeypatch, tmp_path):
+    """Narrow after five states, and without a look ahead. Lists how each search has begun."""
+    monkeypatch.setenv("QUORATE_CACHE", str(tmp_path / "cache"))
+    monkeypatch.setattr(check, "_pilot_states", lambda _: 5)
+    monkeypatch.setattr(choosing, "_ROUNDS", 0)
+    monkeypatch.setattr(search, "_QUANTUM", 1)
+    begun = []
+    for name in ("_start", "_adopt", "_resume"):
+
+        def noted(self, *arguments, name=name, method=getattr(BreadthFirstSearch, name)):  # noqa: B008
+            begun.append(name)
+            return method(self, *arguments)
+
+        monkeypatch.setattr(BreadthFirstSearch, name, noted)
+    return begun
+
+
+@pytest.fixture(scope="module")
+def wide():
+    return {symmetry: explore(journal(), symmetry=symmetry) for symmetry in (False, True)}
+
+
+@pytest.mark.parametrize("symmetry", [False, True])
+def test_ints_and_collections_widen_without_beginning_anew(symmetry, wide, searches, monkeypatch):
+    squeeze(monkeypatch, most=512)
+    result = explore(journal(), symmetry=symmetry, witness_traces=True, workers=2)
+    assert counts(result) == counts(wide[symmetry])
+    assert result.proposed_bounds == wide[symmetry].proposed_bounds
+    assert result.state_bits < wide[symmetry].state_bits / 8
+    assert len(result.witness_traces["early"].states) == 4
+    assert searches[:2] == ["_start", "_start"]
+    assert set(searches[2:]) == {"_adopt"}
+
+    searches.clear()
+    assert explore(journal(), symmetry=symmetry).state_bits == result.state_bits
+    assert searches == ["_start"]
+
+
+def test_a_checkpoint_outlives_a_widening_whose_save_fails(wide, searches, monkeypatch, tmp_path):
+    folder = tmp_path / "saved"
+    explore(journal(), checkpoint=folder, max_depth=25)
+    with monkeypatch.context() as patch:
+        patch.setattr(checkpoint.os, "fsync", lambda _: checkpoint.os.stat("/nowhere"))
+        explore(journal(), resume=folder, max_depth=42)
+    assert json.loads((folder / "checkpoint.json").read_text())["levels"] == 25
+    searches.clear()
+    explore(journal(), resume=folder, max_depth=42)
+    assert counts(explore(journal(), resume=folder)) == counts(wide[False])
+    assert "_start" not in searches
+
+
+@pytest.mark.parametrize("symmetry", [False, True])
+def test_kept_checkpoints_of_version_1_are_resumed(symmetry, wide, searches, tmp_path):
+    with tarfile.open(KEPT) as kept:
+        for file in ("checkpoint.json", "states"):
+            name = f"{'symmetric' if symmetry else 'plain'}/{file}"
+            (tmp_path / file).write_bytes(kept.extractfile(name).read())
+    explore(journal(), symmetry=symmetry, resume=tmp_path, max_depth=45)
+    result = explore(journal(), symmetry=symmetry, resume=tmp_path, witness_traces=True)
+    assert counts(result) == counts(wide[symmetry])
+    assert "_start" not in searches
+
+
+class Counter(Spec):
+    count: int = 0
+    other: int = 0
+
+    @action
+    def up(self) -> None:
+        require(self.count < 10)
+        self.count += 1
+
+
+class Both(Counter):
+    """On one level an assertion fails, and a value that needs more room violates an invariant."""
+
+    @action
+    def split(self, way: bool) -> None:
+        require(self.count == 10 and self.other == 0)
+        self.other = 1 + way
+
+    @action
+    def fail(self) -> None:
+        assert self.other != 1
+
+    @action
+    def leap(self) -> None:
+        require(self.other == 2)
+        self.other = 1000
+
+    @invariant
+    def small(self) -> bool:
+        return self.other < 1000
+
+
+def test_a_failure_does_not_hide_a_lack_of_room_on_its_level(searches):
+    result = explore(instantiate(Both))
+    assert result.properties["small"] is PropertyVerdict.VIOLATED
+    assert len(result.violations) == 2
+    assert "_adopt" in searches
+
+
+class Stuck(Counter):
+    """Beyond its bound, the last step stores a large number and is then not enabled."""
+
+    @action
+    def leap(self) -> None:
+        within(self.count < 0, "leaps")
+        self.other = 1000
+        require(self.count < 0)
+
+
+def test_a_lack_of_room_beyond_a_bound_does_not_hide_a_deadlock(searches):
+    result = explore(instantiate(Stuck), deadlock=True)
+    assert result.properties["deadlock"] is PropertyVerdict.VIOLATED
+    assert "_adopt" in searches
+
+
+class Waiting(Counter):
+    """No wait begins, not even beyond the bound, where a large number is stored."""
+
+    @action
+    def leap(self) -> None:
+        within(self.count < 0, "leaps")
+        self.other = 1000
+
+    def waiting(self) -> bool:
+        return self.other == 2000
+
+    @leads_to(when="waiting")
+    def answered(self) -> bool:
+        return self.count == 10
+
+
+def test_a_lack_of_room_beyond_a_bound_says_nothing_of_progress(searches):
+    assert explore(instantiate(Waiting)).verdict is Verdict.HOLDS
+    assert "_adopt" in searches
+
+
+Byte = Annotated[int, between(-128, 127)]
+
+
+class Roomy(Spec):
+    """Declared bounds for which no layout has room."""
+
+    pairs: Set[tuple[Byte, Byte]] = empty()
+    log: Annotated[list[Byte], at_most(100_000)] = []
+
+    @action
+    def add(self) -> None:
+        require(len(self.log) < 6)
+        self.pairs.add((len(self.log), 1))
+        self.log.append(len(self.pairs))
+
+
+def test_wide_declared_bounds_are_compiled():
+    result = explore(instantiate(Roomy))
+    assert (result.verdict, result.distinct_states) == (Verdict.HOLDS, 7)
+    assert result.state_bits < 128
