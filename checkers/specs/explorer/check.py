@@ -28,6 +28,7 @@ from .judging.growth import UnboundedGrowthMonitor
 from .judging.properties import PropertyJudge
 from .judging.summary import ENGINE, result_of, unreduced
 from .narrowing.remembering import RememberedRoom
+from .narrowing.scans import is_recodable, recoder
 from .narrowing.widths import DECLARED, Widths, has_slack
 from .states.layout import LayoutError, StateLayout
 from .store.interface import StateStoreError
@@ -321,12 +322,14 @@ class _Attempts:
             chosen_by["partial order reduction"] = options.partial_order
             if not fits(options.checkpoint, compiled, chosen_by, len(self._doubted)):
                 options = replace(options, checkpoint=None)
-        recode = _recoder(last, compiled) if last and goes_on else None
-        if recode is None:
+        before = last if last and goes_on and _can_go_on(last, compiled) else None
+        if before is None:
             self.close()
         attempt = ExplorationAttempt(compiled, options, last.search.deadline.elapsed if last else 0)
-        if last and recode:
-            attempt.search.go_on_from(last.search, recode)
+        if before is not None:
+            layouts = before.compiled.native.codec.layout, compiled.native.codec.layout
+            recode = recoder(*layouts, before.search.figures.distinct)
+            attempt.search.go_on_from(before.search, recode)
         if self._may_narrow:
             attempt.search.ask_at(_pilot_states(compiled), partial(self._narrows, attempt))
         self._last = attempt
@@ -353,15 +356,19 @@ class _Attempts:
         is_small = is_small and not compiled.native.sites and not self._options.checkpoint
         is_foreign = self._doubted or self._marked or is_under_way(self._instance, besides=1)
         if is_small or is_foreign or search.deadline.is_over:
+            self._last.growth.begins_anew(short)
             raise short
         try:
             self._instance.grow(short)
             widths = compiled.widths
             with suppress(OutOfCapacity):  # the next attempt meets it
                 widths = self._last.next_widths()
-            return self._wider(widths)
+            grown = self._wider(widths)
         except (CapacityLimitReached, SpecErrors):
             raise short from None
+        if not _can_go_on(self._last, grown):
+            self._last.growth.begins_anew(short)
+        return grown
 
 
 def _pilot_states(compiled: CompiledCheck) -> int:
@@ -369,17 +376,9 @@ def _pilot_states(compiled: CompiledCheck) -> int:
     return PILOT // (compiled.native.words + _WORDS_A_STATE)
 
 
-def _recoder(last: ExplorationAttempt, compiled: CompiledCheck) -> Callable[[bytes], bytes] | None:
-    """The recoding of an attempt's states for other code; None if that has to begin anew."""
-    from .narrowing.scans import is_recodable, recoder
-
-    old, new = last.compiled.native, compiled.native
-    layouts = old.codec.layout, new.codec.layout
-    is_alike = (old.bounds, old.branches, old.spec.sorts) == (
-        new.bounds,
-        new.branches,
-        new.spec.sorts,
-    )
-    if last.search.closed is None or not is_alike or not is_recodable(*layouts):
-        return None
-    return recoder(*layouts, last.search.figures.distinct)
+def _can_go_on(last: ExplorationAttempt, compiled: CompiledCheck) -> bool:
+    """True if the states and counts of an attempt mean the same to other code."""
+    both = last.compiled.native, compiled.native
+    old, new = ((one.bounds, one.branches, one.spec.sorts) for one in both)
+    is_alike = old == new and is_recodable(*(one.codec.layout for one in both))
+    return is_alike and last.search.closed is not None

@@ -8,7 +8,7 @@ import math
 import sys
 from dataclasses import replace
 
-from .....language.ir.capacity import cells, has_built_strings, is_open
+from .....language.ir.capacity import OutOfCapacity, cells, has_built_strings, is_open
 from .....language.ir.nodes import PropertyKind, Variable
 from .....support.memory import free_memory
 from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchProgress
@@ -93,6 +93,12 @@ class UnboundedGrowthMonitor:
         """Measure a deep search that has run out of capacity."""
         if self.search.figures.depth > _LONG_RUN:  # this may be the last attempt
             self.measure(complete=False)
+
+    def begins_anew(self, short: OutOfCapacity) -> None:
+        """Tell of a long search whose states are given up for more capacity."""
+        if self.search.figures.seconds > CHECK_AFTER:
+            told = "%s: the search has to begin anew with more room, which a bound would avoid"
+            logging.getLogger("quorate").info(told, short)
 
     def measure(self, *, complete: bool) -> None:
         """Look at the values of the variables without bounds."""

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 from .....language.ir import types
 from .....language.ir.nodes import SpecIR
 from .....language.ir.types import IntType, RecordType, Type
+from .....language.ir.walk import state_written
 from .....language.values.core import State, Value
 from .....language.values.tuples import field_value
 from .....language.values.universe import Universe
@@ -92,12 +93,11 @@ class Widths:
     def of(cls, spec: SpecIR, universe: Universe, states: Iterable[State]) -> Widths:
         """Just enough room for some states."""
         seen = _ValueSpans(spec, universe, states).spans
-        return cls(
-            {
-                path: _roomy(kind, path, seen.get(path, _UNSEEN))
-                for path, kind in _places(spec).items()
-            }
-        )
+        spans = {p: _roomy(kind, p, seen.get(p, _UNSEEN)) for p, kind in _places(spec).items()}
+        # An int that no step changes needs no room to spare. With one value it is a constant.
+        changed = frozenset().union(*(state_written(one.body) for one in spec.actions))
+        fixed = [one.name for one in spec.variables if isinstance(one.type, IntType)]
+        return cls(spans | {name: seen[name] for name in seen.keys() & fixed - changed})
 
     def covering(self, spec: SpecIR, universe: Universe, states: Iterable[State]) -> Widths:
         """These widths with room for more states."""

@@ -83,19 +83,17 @@ class Still(Spec):
         return not self.flag
 
 
-@pytest.mark.parametrize("spec", [Unbounded, Unguarded])
-def test_too_large_is_an_error_of_the_spec(spec: type[Spec]) -> None:
+def test_too_large_is_an_error_of_the_spec_at_the_line_that_has_to_change() -> None:
     with pytest.raises(SpecErrors) as caught:
-        explore(instantiate(spec, {"nodes": 1}))
+        explore(instantiate(Unguarded, {"nodes": 1}))
     (diagnostic,) = caught.value.diagnostics
     assert diagnostic.code.value == "Q502"
     assert "1,000,000,000" in diagnostic.message
+    assert "reading.a == reading.b" in str(caught.value) or "def see" in str(caught.value)
 
 
-def test_the_line_that_has_to_change_is_named() -> None:
-    with pytest.raises(SpecErrors) as caught:
-        explore(instantiate(Unbounded, {"nodes": 1}))
-    assert "seen: Set[Reading] = empty()" in str(caught.value)
+def test_a_set_over_many_elements_needs_no_bound() -> None:
+    assert explore(instantiate(Unbounded, {"nodes": 1}), max_depth=2).distinct_states == 1 + 1000
 
 
 def test_with_a_bound_it_is_explored() -> None:

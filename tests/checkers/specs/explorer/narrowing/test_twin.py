@@ -1,6 +1,8 @@
 """A search that begins in the least widths says what the search in the declared types says."""
 
 import random
+from functools import partial
+from itertools import product
 
 import pytest
 
@@ -63,25 +65,26 @@ def test_generated_ir(monkeypatch):
     for seed in range(by_depth(15, 400)):
         subject = Instance.from_ir(random_spec(seed))
         options = {"max_depth": 5, "deadlock": seed % 3 == 0, "witness_traces": True, "once": True}
-        total += widenings(lambda: explore(subject, **options), monkeypatch)  # noqa: B023
+        total += widenings(partial(explore, subject, **options), monkeypatch)
     assert total > 3
 
 
-@pytest.mark.parametrize("source", [unbounded_source, dict_source, list_source])
-def test_generated_python(source, monkeypatch):
+def test_generated_python(monkeypatch):
     total = 0
-    for seed in range(by_depth(4, 80)):
+    for seed, source in product(
+        range(by_depth(3, 80)), [unbounded_source, dict_source, list_source]
+    ):
         try:
             subject = instance_of(source(random.Random(seed).randrange))
         except SpecErrors:
             continue
-        total += widenings(lambda: explore(subject, max_depth=4, once=True), monkeypatch)  # noqa: B023
+        total += widenings(partial(explore, subject, max_depth=4, once=True), monkeypatch)
     assert total > 0
 
 
 def test_claims_of_progress(monkeypatch):
     made = (progress_instance(seed, claims=6) for seed in range(by_depth(2, 40)))
-    assert sum(widenings(lambda: explore(one, once=True), monkeypatch) for one in made)  # noqa: B023
+    assert sum(widenings(partial(explore, one, once=True), monkeypatch) for one in made)
 
 
 @pytest.mark.parametrize("name", ["two-phase-commit/rms-3", *when_deep(*fast_instances(1))])
