@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
-from dataclasses import replace
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
@@ -78,7 +77,6 @@ def explore(
     """
     from .bfs.search import SearchLimits
     from .check import ExplorerOptions, check
-    from .narrowing.remembering import RememberedRoom
 
     limits = SearchLimits(max_states, max_depth, time_limit, max_memory)
     switches = deadlock, witness_traces, once, progress, partial_order
@@ -90,13 +88,10 @@ def explore(
 
             asked = CheckpointClusterOptions(checkpoint, checkpoint_every, resume, cluster, actors)
             options = asked.opened(instance, options, stack)
-        if not (once or partial_order or options.checkpoint):
-            remembered = RememberedRoom(instance, properties, bool(symmetry), deadlock)
-            options = replace(options, remembered=remembered, widths=remembered.take(instance))
         return check(
             instance,
             properties=properties,
             symmetry=bool(symmetry),
-            options=options,
+            options=options.remembering(instance, properties, bool(symmetry)),
             time_limit=time_limit,
         )

@@ -65,6 +65,15 @@ class ExplorerOptions:
     widths: Widths = DECLARED  # to begin with
     remembered: RememberedRoom | None = None
 
+    def remembering(
+        self, instance: Instance, properties: Sequence[str] | None, symmetry: bool
+    ) -> ExplorerOptions:
+        """Options with the room that the same search had last time, which the instance gets."""
+        if self.once or self.partial_order or self.checkpoint:
+            return self
+        remembered = RememberedRoom(instance, properties, symmetry, self.deadlock)
+        return replace(self, remembered=remembered, widths=remembered.take(instance))
+
     def validate(self) -> None:
         """Raise UsageError for numbers that make no sense."""
         limits = self.limits
@@ -178,7 +187,7 @@ class ExplorationAttempt:
 
     def next_widths(self) -> Widths:
         """Widths for what this search has lacked. Raises OutOfCapacity."""
-        from .narrowing.choosing import wider_widths
+        from .width_choice import wider_widths
 
         return wider_widths(self.compiled, self._lack) if self._lack else self.compiled.widths
 
@@ -292,8 +301,10 @@ class _Attempts:
         )
 
     def _wider(self, widths: Widths) -> CompiledCheck:
-        with suppress(SpecErrors):
-            return self._code(widths)
+        """Code in some widths, or in the declared types if that cannot be made."""
+        if widths != DECLARED:
+            with suppress(SpecErrors):
+                return self._code(widths)
         return self._code(DECLARED)
 
     def _first_code(self) -> CompiledCheck:
@@ -301,11 +312,11 @@ class _Attempts:
         widths = self._options.widths
         self._may_narrow = not self._marked and widths == DECLARED and has_slack(self._instance.ir)
         try:
-            return self._code(widths)
+            return self._wider(widths)
         except SpecErrors as errors:
             if not self._may_narrow or errors.diagnostics[0].code is not Code.SIZE:
                 raise
-            from .narrowing.choosing import initial_widths
+            from .width_choice import initial_widths
 
             self._may_narrow = False
             try:
@@ -337,8 +348,8 @@ class _Attempts:
 
     def _narrows(self, attempt: ExplorationAttempt) -> bool:
         """Compile the spec in the widths that a search has needed so far, if that pays."""
-        from .narrowing.choosing import first_widths
         from .narrowing.retyping import narrowed
+        from .width_choice import first_widths
 
         self._may_narrow, wide = False, attempt.compiled
         widths = first_widths(wide, attempt.search, _pilot_states(wide))

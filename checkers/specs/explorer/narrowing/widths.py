@@ -96,8 +96,8 @@ class Widths:
         spans = {p: _roomy(kind, p, seen.get(p, _UNSEEN)) for p, kind in _places(spec).items()}
         # An int that no step changes needs no room to spare. With one value it is a constant.
         changed = frozenset().union(*(state_written(one.body) for one in spec.actions))
-        fixed = [one.name for one in spec.variables if isinstance(one.type, IntType)]
-        return cls(spans | {name: seen[name] for name in seen.keys() & fixed - changed})
+        fixed = {one.name for one in spec.variables if isinstance(one.type, IntType)} - changed
+        return cls(spans | {name: span for name, span in seen.items() if name in fixed})
 
     def covering(self, spec: SpecIR, universe: Universe, states: Iterable[State]) -> Widths:
         """These widths with room for more states."""

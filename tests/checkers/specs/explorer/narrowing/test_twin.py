@@ -9,7 +9,7 @@ import pytest
 from quorate.checkers.specs.explorer import check, explore
 from quorate.checkers.specs.explorer.bfs import search as bfs
 from quorate.checkers.specs.explorer.narrowing import widths
-from quorate.checkers.specs.explorer.narrowing.choosing import initial_widths
+from quorate.checkers.specs.explorer.width_choice import initial_widths
 from quorate.language import Instance, SpecErrors
 from quorate.language.ir.types import IntType
 from quorate.tests.checkers.specs.explorer.store.small import checker, fast_instances

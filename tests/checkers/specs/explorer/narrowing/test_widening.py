@@ -10,10 +10,9 @@ from typing import Annotated
 import pytest
 
 from quorate.checkers.result import PropertyVerdict, Verdict
-from quorate.checkers.specs.explorer import check, explore
+from quorate.checkers.specs.explorer import check, explore, width_choice
 from quorate.checkers.specs.explorer.bfs import search
 from quorate.checkers.specs.explorer.bfs.search import BreadthFirstSearch
-from quorate.checkers.specs.explorer.narrowing import choosing
 from quorate.checkers.specs.explorer.store import checkpoint
 from quorate.language import Node as AnyNode
 from quorate.language import (
@@ -77,7 +76,7 @@ def searches(monkeypatch, tmp_path):
     """Narrow after five states, and without a look ahead. Lists how each search has begun."""
     monkeypatch.setenv("QUORATE_CACHE", str(tmp_path / "cache"))
     monkeypatch.setattr(check, "_pilot_states", lambda _: 5)
-    monkeypatch.setattr(choosing, "_ROUNDS", 0)
+    monkeypatch.setattr(width_choice, "_ROUNDS", 0)
     monkeypatch.setattr(search, "_QUANTUM", 1)
     begun = []
     for name in ("_start", "_adopt", "_resume"):

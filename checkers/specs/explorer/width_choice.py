@@ -7,17 +7,17 @@ import random
 from collections.abc import Iterator
 from itertools import accumulate, takewhile
 
-from .....language.instance import Instance
-from .....language.ir.capacity import OutOfCapacity, StringFact
-from .....language.values.core import State
-from .....language.values.labels import Trap
-from ..bfs.search import BreadthFirstSearch, HitKind, initial_states
-from ..compiled import CompiledCheck, TooNarrow
-from ..jit.functions import SpecEntryPoints
-from ..threads.memory import address_of
-from ..threads.workers import EXPAND, packed
-from .scans import ExtremeStates
-from .widths import DECLARED, Widths
+from ....language.instance import Instance
+from ....language.ir.capacity import OutOfCapacity, StringFact
+from ....language.values.core import State
+from ....language.values.labels import Trap
+from .bfs.search import BreadthFirstSearch, HitKind, initial_states
+from .compiled import CompiledCheck, TooNarrow
+from .jit.functions import SpecEntryPoints
+from .narrowing.scans import ExtremeStates
+from .narrowing.widths import DECLARED, Widths
+from .threads.memory import address_of
+from .threads.workers import EXPAND, packed
 
 _ROUNDS, _WALKS, _STEPS = 10, 24, 24  # each round walks on from the extreme states so far
 _SUCCESSORS = 1 << 12  # of a state on a walk, at most
