@@ -53,6 +53,8 @@ class SetIterationOrderRunner:
         self._copied: set[CodeType] = set()
         self.longest = 0
         """The size of the largest set whose order the last trial has seen."""
+        self.period = 1
+        """Turns that lie so far apart give each set that it has seen the same order."""
         self.sampled = False
         """True once a set has been too large to try every order."""
         self.line = 0
@@ -69,7 +71,7 @@ class SetIterationOrderRunner:
     @contextlib.contextmanager
     def trying(self, turn: int = 0) -> Iterator[None]:
         """Within it, the copy runs. Each `turn` gives the sets another order."""
-        self._turn, self.longest = turn, 0
+        self._turn, self.longest, self.period = turn, 0, 1
         for function, _, copy in self._copies:
             function.__code__ = copy
         for cell, maker in self._factories:
@@ -129,8 +131,9 @@ class SetIterationOrderRunner:
             found.sort(key=self._rank)
         if len(found) <= PERMUTED:
             orders = list(permutations(found))
+            self.period = math.lcm(self.period, len(orders))
             return list(orders[self._turn % len(orders)])
-        at = self._turn % len(found)
+        at, self.period = self._turn % len(found), math.lcm(self.period, len(found))
         return found[::-1] if self._turn < 0 else found[at:] + found[:at]
 
     def _stand_in(self, base: Any) -> type:

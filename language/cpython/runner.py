@@ -120,9 +120,13 @@ class SpecCodeRunner:
             found = [work(trials.sets)]
         if trials.longest < 2:
             return []
+        periods = {0: trials.period}
         for turn in trials.other_turns():
-            with trials.trying(turn):
-                found.append(work(trials.sets))
+            # Some turns would only repeat an earlier run.
+            if turn < 0 or all((turn - earlier) % period for earlier, period in periods.items()):
+                with trials.trying(turn):
+                    found.append(work(trials.sets))
+                periods[turn] = trials.period
         return found
 
     def sees_order(self, work: Callable[[], object]) -> bool:

@@ -28,6 +28,7 @@ def test_a_class_means_what_cpython_does_with_it(body, expected):
         "n = None\nstep go(): self.n = {x for x in self.nodes}.pop()",
         "n = 0\nstep go(): self.n = max(set(range(3)), key=lambda x: x > 0)",
         "n: Seq[int] = empty()\nstep go(): vars(self)['n'] = {1, 2}",
+        "claim: (next(iter(set(range(5)))), list({1, 2, 3})) != (2, [3, 2, 1])",
         "claim: next(iter({1, 2, 3} | {1})) != 2",
         "claim: list({1, 2, 3, 4})[:2] != [1, 3]",
         "n = 0\nstep go(): d = defaultdict(set); d[0].update([1, 2]); self.n = next(iter(d[0]))",
