@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from ....language.instance import Instance
@@ -25,6 +26,8 @@ _WINDOW = 0.2  # share of the levels over which growth is averaged
 _STEADY = 0.95  # a degree of growth that keeps this much of itself is not falling
 _FARTHEST = 6  # times the depth so far; the line says nothing about a later end
 _DRIFT = 1.5  # factor by which the speed and the bytes of a state may still change
+_PACKED = 4, 20  # bytes of a state of a few words in a large search, at least and at most
+_SHRINKING = 8  # times fewer bytes than flat that it usually takes there
 
 
 class SearchForecastRange(NamedTuple):
@@ -60,7 +63,15 @@ def forecast(now: SearchProgress, before: SearchProgress | None = None) -> Searc
 
     seconds = extended(now.seconds, done, pace)
     memory = extended(now.memory_bytes, now.distinct, each)
+    if now.distinct < _SHRINKING * now.flat_states:  # the peak so far is that of flat states
+        memory = SearchForecastRange(*map(partial(_memory_from_flat, now), (low, high), _PACKED))
     return SearchForecast(SearchForecastRange(low, high), seconds, memory)
+
+
+def _memory_from_flat(now: SearchProgress, states: float, packed: int) -> float:
+    """The greater of two peaks: of flat states, and of all states in `packed` bytes each."""
+    flat = now.engine_bytes * max(1, min(states, now.flat_states) / max(now.distinct, 1))
+    return now.memory_bytes - now.engine_bytes + max(flat, states * packed)
 
 
 def total_states(levels: Sequence[int]) -> SearchForecastRange:

@@ -16,6 +16,7 @@ from .....support.memory import peak_memory
 from ....result import SymmetryObstacle
 from .. import control as c
 from ..jit.functions import SpecEntryPoints
+from ..store.flat import flat_capacity
 from ..store.interface import (
     ExpandCounters,
     ExpandStatus,
@@ -59,6 +60,7 @@ class SearchProgress:
     `symmetry_obstacles` are the result's. `stage` says what is done once all states are found.
     `growing` names what has no bounds and keeps growing, and `growth_limits` would stop it.
     `levels` are the sizes of the finished levels. `engine_bytes` is the peak of the engine's data.
+    Up to `flat_states` are stored whole, and all are compressed from there on.
     """
 
     distinct: int
@@ -74,6 +76,7 @@ class SearchProgress:
     growth_limits: Mapping[str, str] = field(default_factory=dict)
     levels: tuple[int, ...] = ()
     engine_bytes: int = 0
+    flat_states: int = 0
 
     @property
     def unreduced(self) -> tuple[str, ...]:
@@ -479,6 +482,7 @@ class BreadthFirstSearch:
             stage=stage,
             levels=tuple(self.space.levels) if figures.depth < _DEEP else (),
             engine_bytes=figures.engine_bytes,
+            flat_states=flat_capacity(self.functions.words, self.budget),
         )
         self._progress(now)
 

@@ -93,3 +93,12 @@ def test_symmetry_gains_no_more_than_is_said() -> None:
 
 def test_symmetry_is_not_advised_where_it_is_not_sound() -> None:
     assert symmetry_gain(instance_of(ORDERED), None) == 1
+
+
+def test_the_bytes_of_flat_states_count_only_as_long_as_they_stay_flat() -> None:
+    now = after(14, 5.0)
+    now = replace(now, engine_bytes=200 * now.distinct, memory_bytes=200 * now.distinct)
+    plain, flat = forecast(now), forecast(replace(now, flat_states=2 * now.distinct))
+    assert 2 * now.memory_bytes <= flat.memory_bytes.low < plain.memory_bytes.low
+    assert flat.memory_bytes.high == 20 * flat.states.high
+    assert forecast(replace(now, flat_states=now.distinct // 10)) == plain
