@@ -12,6 +12,8 @@ from types import CodeType, FunctionType, ModuleType
 from ..syntax.wrappers import is_helper
 from .declaration import ProcessMethod
 
+_MAKING = "__new__", "__init__", "__post_init__"
+
 
 def names_in(code: CodeType) -> set[str]:
     """The globals and attributes that some code names, in inner functions too."""
@@ -52,9 +54,12 @@ def overriding(cls: type, name: str, spec: type) -> list[type]:
 def reached(first: Iterable[object], spec: type) -> list[FunctionType]:
     """The author's functions among some members, and all that these name, directly or not.
 
-    A name stands for each method that has it, since any object may be in the state.
+    A name stands for each method that has it, since any object may be in the state. Python
+    calls special methods without naming them.
     """
     classes = plain_classes(spec)
+    members = (pair for one in classes for pair in vars(one).items())
+    first = (*first, *(one for name, one in members if name[:2] == "__" and name not in _MAKING))
     todo = list(dict.fromkeys(found for one in first for found in _functions(one)))
     for function in todo:
         names = sorted(names_in(function.__code__))

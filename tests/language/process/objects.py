@@ -27,6 +27,14 @@ class Admin:
         spec.limit = 1
 
 
+@dataclass
+class Line:
+    waiting: list[int]
+
+    def __setitem__(self, count, item):
+        self.waiting = [item] * count
+
+
 class Tools:
     @classmethod
     def extend(cls, spec):

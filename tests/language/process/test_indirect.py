@@ -17,7 +17,7 @@ from contextlib import asynccontextmanager, contextmanager
 from dataclasses import dataclass
 from operator import attrgetter
 from quorate.language import *
-from quorate.tests.language.process.objects import Admin, Mailbox, Tools
+from quorate.tests.language.process.objects import Admin, Line, Mailbox, Tools
 """
 CLASS = """
 class Example(Spec):
@@ -146,6 +146,7 @@ CASES = {
     "a variable in place of a tuple": (*later("self.log"), "todo = ()"),
     "an imported method": (loop("self.it.pending"), "self.it.discard()", "it = Mailbox([1, 2])"),
     "one that gets the spec": (loop("self.log"), "self.admin.grow(self)", ADMIN),
+    "an operator": (loop("self.it.waiting"), "self.it[2] = 7", "it = Line([1, 2])"),
     "a class method": (loop("self.log"), "Tools.extend(self)"),
     "the end of a range": (
         loop("range(self.limit)"), "self.admin.lower(self)", ADMIN + "\nlimit = 2"
