@@ -109,7 +109,6 @@ class ExplorationAttempt:
         self.upgrade = JitTierUpgrade(compiled)
         search: Callable[..., BreadthFirstSearch] = BreadthFirstSearch
         self.unskipped = ""
-        self._lack: TooNarrow | None = None
         if options.partial_order:
             from .partial_order.search import search_factory  # other checks do not pay for it
 
@@ -175,8 +174,9 @@ class ExplorationAttempt:
             try:
                 return self._judged()
             except TooNarrow as lack:
-                self._lack = lack.with_traceback(None)
-                return self.next_widths()
+                from .width_choice import wider_widths
+
+                return wider_widths(self.compiled, lack.hit) if lack.hit else DECLARED
         except OutOfCapacity as short:
             self.growth.out_of_capacity()
             self.judge.decide(SearchEnd.MEMORY)
@@ -184,12 +184,6 @@ class ExplorationAttempt:
             raise
         finally:
             self.upgrade.close()
-
-    def next_widths(self) -> Widths:
-        """Widths for what this search has lacked. Raises OutOfCapacity."""
-        from .width_choice import wider_widths
-
-        return wider_widths(self.compiled, self._lack) if self._lack else self.compiled.widths
 
     def _judged(self) -> CheckResult | Widths:
         runs: tuple[ShortestRun | None, ...] = ()
@@ -369,12 +363,11 @@ class _Attempts:
         if is_small or is_foreign or search.deadline.is_over:
             self._last.growth.begins_anew(short)
             raise short
+        from .width_choice import widths_after_growth
+
         try:
             self._instance.grow(short)
-            widths = compiled.widths
-            with suppress(OutOfCapacity):  # the next attempt meets it
-                widths = self._last.next_widths()
-            grown = self._wider(widths)
+            grown = self._wider(widths_after_growth(compiled, search.findings))
         except (CapacityLimitReached, SpecErrors):
             raise short from None
         if not _can_go_on(self._last, grown):

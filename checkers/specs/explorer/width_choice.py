@@ -4,18 +4,18 @@ from __future__ import annotations
 
 import ctypes
 import random
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from itertools import accumulate, takewhile
 
 from ....language.instance import Instance
 from ....language.ir.capacity import OutOfCapacity, StringFact
 from ....language.values.core import State
 from ....language.values.labels import Trap
-from .bfs.search import BreadthFirstSearch, HitKind, initial_states
-from .compiled import CompiledCheck, TooNarrow
+from .bfs.search import BreadthFirstSearch, HitKind, SearchHit, initial_states
+from .compiled import CompiledCheck
 from .jit.functions import SpecEntryPoints
 from .narrowing.scans import ExtremeStates
-from .narrowing.widths import DECLARED, Widths
+from .narrowing.widths import Widths
 from .threads.memory import address_of
 from .threads.workers import EXPAND, packed
 
@@ -69,28 +69,40 @@ def initial_widths(instance: Instance) -> Widths:
     return Widths.of(instance.ir, instance.universe, states)
 
 
-def wider_widths(compiled: CompiledCheck, lack: TooNarrow) -> Widths:
+def wider_widths(compiled: CompiledCheck, hit: SearchHit) -> Widths:
     """Widths in which the code does not trap so again. Raises OutOfCapacity.
 
     The reference tells if the trap is one of the spec itself, and which values have to fit.
     """
-    instance, widths, hit = compiled.instance, compiled.widths, lack.hit
-    if hit is None:
-        return DECLARED
-    site = compiled.native.sites[-1 - hit.number]
-    targets: list[State | Trap] = []
+    site, widths = compiled.native.sites[-1 - hit.number], compiled.widths
     try:
-        if hit.kind is HitKind.TRAP:
-            steps = instance.evaluator().successors(compiled.unpack(hit.before))
-            targets = [step.target for step in steps]
-        elif hit.kind is HitKind.INITIAL_TRAP:
-            targets = list(instance.evaluator().initial_states())
+        targets = _targets(compiled, hit)
     except OutOfCapacity as short:
         if short.capacity.key is not StringFact.JOINED:
             raise
         return widths.without(site)  # the trace of the trap names the string
-    states = [one for one in targets if not isinstance(one, Trap)]
-    wider = widths.covering(instance.ir, instance.universe, states)
-    if wider != widths:
+    if (wider := _covering(compiled, targets)) != widths:
         return wider
-    return widths.without(site) if len(states) < len(targets) else widths.widened(instance.ir, site)
+    is_real = any(isinstance(one, Trap) for one in targets)
+    return widths.without(site) if is_real else widths.widened(compiled.instance.ir, site)
+
+
+def widths_after_growth(compiled: CompiledCheck, hits: Sequence[SearchHit]) -> Widths:
+    """Widths for the steps that trapped, now that the instance has more capacity."""
+    try:
+        return _covering(compiled, [one for hit in hits for one in _targets(compiled, hit)])
+    except OutOfCapacity:  # the next attempt meets it
+        return compiled.widths
+
+
+def _targets(compiled: CompiledCheck, hit: SearchHit) -> Sequence[State | Trap]:
+    """The outcomes of the steps that trapped, by the reference. Raises OutOfCapacity."""
+    evaluator = compiled.instance.evaluator()
+    if hit.kind is HitKind.TRAP:
+        return [step.target for step in evaluator.successors(compiled.unpack(hit.before))]
+    return evaluator.initial_states() if hit.kind is HitKind.INITIAL_TRAP else []
+
+
+def _covering(compiled: CompiledCheck, targets: Sequence[State | Trap]) -> Widths:
+    states = [one for one in targets if not isinstance(one, Trap)]
+    return compiled.widths.covering(compiled.instance.ir, compiled.instance.universe, states)
