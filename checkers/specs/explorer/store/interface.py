@@ -81,7 +81,7 @@ class StateStore(Protocol):
     """The states of a search. They are numbered level by level; levels count from 1.
 
     Methods that add states raise MemoryError and StateStoreError. `most` is the limit of all
-    states.
+    states; a search that has reached it can go on with a higher one.
     """
 
     parts: int

@@ -279,8 +279,11 @@ class LocalStateStore:
         """Empty the table in the middle of a level."""
         fresh = self._table.fresh() if self._stored.packed else self._reorganizer.pack()
         outcome = self._flush(fresh, most)
+        if outcome is ExpandStatus.OUT_OF_STATES:
+            self._table.resize(self._table.capacity)  # it has the keys that the limit left out
+            return outcome
         self._table.empty(self._memory.capacity(self._table.capacity))
-        return outcome or ExpandStatus.MORE
+        return ExpandStatus.MORE
 
     def memory(self) -> int:
         """See `StateStore`."""

@@ -310,3 +310,22 @@ class Fan(Spec):
 def test_a_batch_of_flat_states_outlasts_more_room_for_successors():
     states = visited_states(instantiate(Fan)).states
     assert len(set(states)) == len(states) == 1 + 3 + 2 * 8 + 2000
+
+
+@pytest.mark.parametrize("wide", [False, True])
+def test_a_search_that_goes_on_past_a_limit_of_states_has_lost_none(wide, monkeypatch):
+    subject, run, stops = instance(5, wide=wide), search.BreadthFirstSearch.run, [30, 3000, 6000]
+    plain = explore(subject, properties=[])
+
+    def stopping(self):
+        def go_on():
+            if stops:
+                self.ask_at(stops.pop(0), go_on)
+
+        go_on()
+        return run(self)
+
+    squeeze(monkeypatch, most=400, disk=False)
+    monkeypatch.setattr(search.BreadthFirstSearch, "run", stopping)
+    assert counts(explore(subject, properties=[], workers=1)) == counts(plain)
+    assert not stops
