@@ -16,7 +16,7 @@ WIDEST = 8
 SHARE = 16
 """Flat states take one in so many bytes of a budget, at most."""
 
-MOST = 1 << 29
+MOST = 1 << 30
 """Bytes of flat states in any budget. Larger searches then have the peak of their packed levels."""
 
 _BESIDE = 14  # bytes for each row: its key, and four thirds of an entry
