@@ -31,7 +31,7 @@ _MAKERS = {"set", "frozenset"}
 _NAMES = {*_MAKERS, "keys", "items"}
 PERMUTED = 4
 """Elements of a set, at most, that are tried in every order."""
-_OWN_LOOPS = set.__iter__, frozenset.__iter__
+_OWN_LOOPS = {id(set.__iter__), id(frozenset.__iter__)}
 _READERS = {"iter", "list", "tuple", "deque", "min", "max", "sorted", "enumerate", "zip", "map"}
 _READERS |= {"filter", "join", "extend", "fromkeys", "reduce", "islice", "chain", "combinations"}
 _READERS |= {"Counter", "dict", "OrderedDict", "permutations", "product", "cycle", "extendleft"}
@@ -100,7 +100,7 @@ class SetIterationOrderRunner:
 
     def read(self, value: Any) -> Any:
         """Any set, where code only runs over it, as one with the order of the trial."""
-        found = any(getattr(type(value), "__iter__", None) is one for one in _OWN_LOOPS)
+        found = id(getattr(type(value), "__iter__", None)) in _OWN_LOOPS
         return self.sets[set](value) if found else value
 
     def maker(self, value: Any) -> Any:

@@ -75,7 +75,8 @@ class SpecMachine(PropertyEvaluator):
         self._arguments: dict[ActionRule, ArgumentEnumerator] = {}
         self._labels: dict[tuple[ActionRule, Binding], Label] = {}
         self._calls: dict[tuple[ActionRule, Binding], _Call] = {}
-        self._edited = lru_cache(maxsize=1 << 16)(self.objects.store.edited)
+        self._always: dict[ActionRule, tuple[_Call, ...]] = {}
+        self._edited = lru_cache(maxsize=1 << 17)(self.objects.store.edited)
         loops = expansion_of(program.spec).waiting
         self._undone = UndoneChanges(loops)
         self._trials = {
@@ -112,15 +113,15 @@ class SpecMachine(PropertyEvaluator):
         """The enabled steps out of a state. In the `lifted` actions, `within` does nothing."""
         found: list[MachineStep] = []
         runs, cuts = self._runs, [] if cuts is None else cuts
-        afresh = lifted or not self._remembers(state)
-        for rule in self.rules.actions.values() if rules is None else rules:
-            if afresh:
+        rules = self.rules.actions.values() if rules is None else rules
+        if lifted or not self._remembers(state):
+            for rule in rules:
                 self._run.lifted = rule.name in lifted
                 for binding in self.arguments(rule).bindings(state):
                     found += self.taken(rule, state, binding, cuts)
                 self._run.lifted = False
-            else:
-                self._recall(rule, state, found, cuts)
+        else:
+            found = self._recalled(rules, state, cuts)
         if self._runs != runs:
             self._require_no_change(None)
         return found
@@ -134,28 +135,36 @@ class SpecMachine(PropertyEvaluator):
         finally:
             self._run.lifted = False
 
-    def _recall(
-        self, rule: ActionRule, state: Snapshot, found: list[MachineStep], cuts: list[PrunedStep]
-    ) -> None:
-        """Add the steps of an action. It runs only where it reads values that are new to it."""
-        recall = self._memo.get
-        if (calls := recall(rule, state)) is None:
-            self.objects.read.clear()
-            every = self.arguments(rule).bindings(state)
-            calls = tuple([self._calls.setdefault((rule, one), _Call(rule, one)) for one in every])
-            self._memo.put(rule, state, self.objects.read.taken(), calls)
-        for call in calls:
-            known = recall(call, state) or self._learned(call, state)
-            if known is _DISABLED:
-                continue
-            cuts += known[0]
-            for label, trap, changes, edits in known[1]:
-                target = list(state)
-                for at, value in changes:
-                    target[at] = value
-                for at, edit in edits:
-                    target[at] = edit(state[at])
-                found.append(MachineStep(label, trap or tuple(target)))
+    def _recalled(
+        self, rules: Iterable[ActionRule], state: Snapshot, cuts: list[PrunedStep]
+    ) -> list[MachineStep]:
+        """The steps of some actions. They run only where they read values that are new to them."""
+        found, recall = [], self._memo.get
+        for rule in rules:
+            calls = self._always.get(rule) or recall(rule, state)
+            for call in self._calls_of(rule, state) if calls is None else calls:
+                known = recall(call, state) or self._learned(call, state)
+                if known is _DISABLED:
+                    continue
+                cuts += known[0]
+                for label, trap, changes, edits in known[1]:
+                    target = list(state)
+                    for at, value in changes:
+                        target[at] = value
+                    for at, edit in edits:
+                        target[at] = edit(state[at])
+                    found.append(MachineStep(label, trap or tuple(target)))
+        return found
+
+    def _calls_of(self, rule: ActionRule, state: Snapshot) -> tuple[_Call, ...]:
+        """Find the arguments to try, and remember them."""
+        self.objects.read.clear()
+        every = self.arguments(rule).bindings(state)
+        calls = tuple([self._calls.setdefault((rule, one), _Call(rule, one)) for one in every])
+        self._memo.put(rule, state, self.objects.read.taken(), calls)
+        if not self.arguments(rule).vary:
+            self._always[rule] = calls
+        return calls
 
     def _learned(self, call: _Call, state: Snapshot) -> _Recorded:
         """Run an action with some arguments, and remember what it does."""
@@ -229,8 +238,6 @@ class SpecMachine(PropertyEvaluator):
             found = self._outcomes(trial, state, binding, None, self._undone)[0] or found
         if not unordered or any(map(_is_unfollowed, found)):
             return found
-        if self.on_end is None and not self._may_see_order(rule, state, binding):
-            return found
         tried = self._in_other_orders(
             lambda sets: self._outcomes(rule, state, binding, None, sets)[0]
         )
@@ -245,15 +252,6 @@ class SpecMachine(PropertyEvaluator):
             return list(dict.fromkeys(step for one in (*tried, found) for step in one))
         return [MachineStep(self._label(rule, state, binding), self._order_trap())]
 
-    def _may_see_order(self, rule: ActionRule, state: Snapshot, binding: Binding) -> bool:
-        """False if a trial runs over no set with several elements. It takes no snapshots."""
-        trials = self.objects.trials
-        if self.objects.converts or self.objects.store.holds_library:
-            return True  # A snapshot may turn a set into a `Seq`.
-        with trials.trying():
-            self._outcomes(rule, state, binding, None, trials.sets, ending=False)
-        return trials.longest > 1
-
     def _outcomes(
         self,
         rule: ActionRule,
@@ -261,10 +259,8 @@ class SpecMachine(PropertyEvaluator):
         binding: Binding,
         cuts: list[PrunedStep] | None,
         sets: Mapping[type, type] | None = None,
-        *,
-        ending: bool = True,
     ) -> tuple[list[MachineStep], bool]:
-        """The steps (none without `ending`), and True if the order of a set may play a part."""
+        """The steps, and True if the order of a set may have played a part."""
         run, objects, found, unordered = self._run, self.objects, [], False
         while True:
             live, thawing = objects.live(state, sets)
@@ -280,11 +276,13 @@ class SpecMachine(PropertyEvaluator):
                 with objects.copies(live, thawing).made(self.files):
                     target = self._ended(rule.function, live, arguments)
             else:
-                target = self._ended(rule.function, live, arguments, ending=ending)
+                target = self._ended(
+                    rule.function, live, arguments, is_trial=sets is objects.trials.sets
+                )
             if objects.store.holds_library and not traced:
                 run.sizes, run.chosen = [], []
                 continue
-            if target is not None and ending:
+            if target is not None:
                 self._require_no_change(rule)
                 label = self._label(rule, state, binding)
                 if run.chosen:
@@ -296,6 +294,7 @@ class SpecMachine(PropertyEvaluator):
                 label = self._label(rule, state, binding)
                 cuts.append(PrunedStep(label, str(run.stopped), tuple(run.chosen)))
             unordered = unordered or (self.ordering and self._has_sets(thawing, binding))
+            thawing.live = None  # Without this circle, the objects need no garbage collection.
             if not (run.sizes and run.advance()):
                 return found, unordered
 
@@ -306,7 +305,7 @@ class SpecMachine(PropertyEvaluator):
         return thawing.one(argument)
 
     def _ended(
-        self, function: Function, live: Any, arguments: list[Any], *, ending: bool = True
+        self, function: Function, live: Any, arguments: list[Any], *, is_trial: bool = False
     ) -> Snapshot | Trap | None:
         """The state after a call, or its trap; None if a guard was false, even if it was caught."""
         run = self._run
@@ -322,7 +321,11 @@ class SpecMachine(PropertyEvaluator):
             finally:
                 if self.objects.store.has_weak and not run.stopped:
                     self.objects.require_alive(live)
-            return None if run.stopped or not ending else self.objects.snapshot(live)
+            return (
+                None
+                if run.stopped or (is_trial and self._is_idle())
+                else self.objects.snapshot(live)
+            )
         except ActionDisabled:
             return None
         except MemoryError:
@@ -335,6 +338,11 @@ class SpecMachine(PropertyEvaluator):
             return None if run.stopped else trap_of(error, self.files)
         finally:
             self._runs += 1
+
+    def _is_idle(self) -> bool:
+        """True if the end of a trial is of no use: its only run has seen no order."""
+        may_see = self.objects.converts or self._run.sizes  # A snapshot can make a `Seq` of a set.
+        return self.objects.trials.longest < 2 and not may_see and self.on_end is None
 
     def _label(self, rule: ActionRule, state: Snapshot, binding: Binding) -> Label:
         label = self._labels.get((rule, binding))

@@ -195,14 +195,19 @@ class MemoByReadSet:
     def __init__(self) -> None:
         self._trees: dict[Hashable, Any] = {}
         self._size = 0
-        self._answer = lru_cache(maxsize=1 << 16)(_answer)
+        self._answer = lru_cache(maxsize=1 << 18)(_answer)
 
     def get(self, method: Hashable, state: Snapshot) -> Any:
         """An earlier result that holds in a state too; None if there is none."""
         node = self._trees.get(method)
         while type(node) is list:
             table, at, asked = node
-            node = table.get(self._key(state[at], asked) if asked else state[at].shell)
+            if not asked:  # The commonest cases of `_key`, without the time of its call.
+                node = table.get(state[at].shell)
+            elif type(asked) is FrozenObject:
+                node = table.get(self._answer(state[at], asked))
+            else:
+                node = table.get(self._key(state[at], asked))
         return node
 
     def put(self, method: Hashable, state: Snapshot, reads: Iterable[Read], result: object) -> None:

@@ -21,7 +21,7 @@ from .library import SetVariableValue
 
 _LISTS: list[Any] = [set, frozenset, dict, range, tuple, list, deque, type({}.keys())]
 _LISTS += [type({}.items()), Set, SetVariableValue, FrozenSet, Seq, Map, Bag, FrozenMap]
-_SEARCHES = [cls.__contains__ for cls in _LISTS]
+_SEARCHES = {id(cls.__contains__) for cls in _LISTS}
 
 
 class ProbeRangeSplit(BaseException):
@@ -116,8 +116,7 @@ def _is_below(probe: ParameterProbe, other: Any, more: int) -> bool:
 
 def is_listing(items: object) -> bool:
     """True for a collection that contains what a loop over it gives, and nothing else."""
-    search = getattr(type(items), "__contains__", None)
-    return any(search is one for one in _SEARCHES)
+    return id(getattr(type(items), "__contains__", None)) in _SEARCHES
 
 
 def contains(item: Any, items: Any) -> bool:

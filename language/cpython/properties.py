@@ -23,7 +23,8 @@ class PropertyEvaluator(SpecCodeRunner):
 
     def allowed(self, state: Snapshot) -> bool:
         """The constraint. Raises `Trapped`."""
-        return all(self.is_true(one, [state]) for one in self.rules.constraints.values())
+        constraints = self.rules.constraints
+        return not constraints or all(self.is_true(one, [state]) for one in constraints.values())
 
     def is_true(
         self, function: Function | None, states: Sequence[Snapshot], arguments: Sequence[Any] = ()

@@ -351,7 +351,7 @@ class SnapshotStore:
             made.fixed, made.value = True, _python(made, SnapshotReader((), None, None))
             self._by_id[id(made.value)] = made
         elif identity and not made.linked and "__dict__" not in names and _can_be_copied(made):
-            made.thaw, made.template = _copied, None
+            made.thaw = _copied
             made.is_instance = kind is object and can_be_watched(cls)
             hollow = tuple([one.cls if one.is_instance else one.shell for one in parts])
             if hollow != parts and (made.is_instance or kind is not object):
@@ -435,7 +435,7 @@ class SnapshotStore:
         made = FrozenObject()
         made.thaw, made.cls, made.head, made.parts = thaw, cls, head, parts
         made.fixed = made.is_instance = False
-        made.shell, made.number = made, len(self._table)
+        made.shell, made.number, made.template = made, len(self._table), None
         linked, unordered, fixed = thaw is _shared or thaw is _the_spec, False, True
         for one in parts:
             linked, unordered = linked or one.linked, unordered or one.unordered
@@ -484,7 +484,7 @@ def _copied(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
             return _python(frozen, thawing)
         made = own = other(frozen.template)
     elif cls is dict or cls is list or cls is set:
-        made = own = cls(frozen.template)
+        made = own = set(frozen.template) if cls is set else frozen.template.copy()
     else:
         made = object.__new__(cls)
         own = made.__dict__
@@ -647,7 +647,11 @@ def is_set_of_values(frozen: FrozenObject) -> bool:
 
 
 def _set(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
-    return held(frozen.cls, frozen.head, set(_inside(frozen, thawing)))
+    if frozen.value is None or frozen.unordered:
+        return held(frozen.cls, frozen.head, set(_inside(frozen, thawing)))
+    if frozen.template is None:  # A copy of it needs no hashes.
+        frozen.template = set(frozen.value)
+    return held(frozen.cls, frozen.head, frozen.template.copy())
 
 
 def _bag(frozen: FrozenObject, thawing: SnapshotReader) -> Any:
