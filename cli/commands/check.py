@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import gc
+import math
 from dataclasses import replace
 from pathlib import Path
 from typing import Annotated, Any
@@ -20,6 +21,7 @@ from ..running.check import run
 from ..running.engines import CheckLimits, require_options
 from ..running.results import CheckReport
 from ..running.saving import say_unsaved
+from ..terminal.detail import is_verbose
 from ..terminal.interrupts import is_quorate_command
 from ..terminal.options import (
     ClusterOption,
@@ -132,6 +134,7 @@ def command(
     limits = replace(limits, confirm=confirm, cluster=cluster, seeds=seeds, actors=actors)
     limits = replace(limits, memory_bytes=max_memory, all_cores=workers is None, resume=resume)
     limits = replace(limits, checkpoint=checkpoint, checkpoint_every=checkpoint_every)
+    limits = replace(limits, proposals_up_to=math.inf if json or is_verbose() else 0)
     require_options(engine, settings, limits)
     output = JsonOutput(json)
     require_trace_dir(trace_dir)

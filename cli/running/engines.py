@@ -57,6 +57,7 @@ class CheckLimits:
     checkpoint_every: float | None = None
     resume: Path | None = None
     shortest_runs: float = 0
+    proposals_up_to: float = 1 << 20  # which take a tenth of a second
 
     def given(self, *names: str) -> dict[str, object]:
         """The values of those of these fields that are set, by the names of their options."""
@@ -154,6 +155,7 @@ def _explore(job: _EngineInputs) -> CheckResult:
             cluster=job.limits.cluster,
             actors=job.limits.actors,
             shortest_runs=job.limits.shortest_runs,
+            proposals_up_to=job.limits.proposals_up_to,
             progress=lambda figures: job.progress.show(figures, advice),
         )
 

@@ -38,7 +38,6 @@ from ..terminal.progress import not_reduced
 from ..terminal.screen import ScreenSection, heading, more, to_copy, window
 from .results import CheckReport, left_out_by_refinements
 
-_BOUNDS_PAY = 100_000  # states
 _GOOD = {"holds", "reached"}
 
 
@@ -270,8 +269,6 @@ def _brief_verdicts(report: CheckReport) -> Iterator[ScreenSection]:
         for number, line in enumerate(text.split("\n")):
             yield Text.assemble((("" if number else name).ljust(width), style), "  ", line)
     yield from _obligations(result, every=False)
-    if (result.distinct_states or 0) >= _BOUNDS_PAY:
-        yield from _bounds(result)
     yield from more("each property, the steps taken, and these limits in full")
 
 
@@ -337,9 +334,7 @@ def _obligations(result: CheckResult, *, every: bool) -> Iterator[Text]:
 def _bounds(result: CheckResult) -> Iterator[Text]:
     if not result.proposed_bounds:
         return
-    large = (result.distinct_states or 0) >= _BOUNDS_PAY
-    use = "declare them to save time and memory" if large else "they pay in larger searches"
-    yield Text("\nbounds seen", style="bold").append(f" ({use})", style="not bold")
+    yield Text("\nbounds seen", style="bold").append(" (declared, they catch mistakes)", "not bold")
     for name, annotation in result.proposed_bounds.items():
         record, _, field = name.rpartition(".")
         yield Text(f"  {field}: {annotation}{f'  # in {record}' if record else ''}")

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
+from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
@@ -46,6 +49,7 @@ def explore(
     cluster: str | None = None,
     actors: int | None = None,
     shortest_runs: float = 0,
+    proposals_up_to: float = math.inf,
 ) -> CheckResult:
     """Check properties in every reachable state, breadth first.
 
@@ -59,6 +63,7 @@ def explore(
     `within`. `progress` is called a few times a second. `witness_traces` asks for a run to each
     witness, not only its length. `once` says that this spec will not be checked again: no time goes
     into code for the next check. `shortest_runs` are seconds for `CheckResult.shortest_runs`.
+    Bounds are proposed after a search of at most `proposals_up_to` states.
 
     Without `workers`, a large search takes all cores. `max_memory` is in bytes of the engine's own
     data, by default most of what the process may use; near it, levels go to disk. Closed levels are
@@ -81,6 +86,7 @@ def explore(
     limits = SearchLimits(max_states, max_depth, time_limit, max_memory)
     switches = deadlock, witness_traces, once, progress, partial_order
     options = ExplorerOptions(workers, limits, *switches, shortest_runs=shortest_runs)
+    options = replace(options, proposals_up_to=proposals_up_to)
     options.validate()
     with ExitStack() as stack:
         if checkpoint or resume or checkpoint_every or cluster or actors is not None:
@@ -88,10 +94,6 @@ def explore(
 
             asked = CheckpointClusterOptions(checkpoint, checkpoint_every, resume, cluster, actors)
             options = asked.opened(instance, options, stack)
-        return check(
-            instance,
-            properties=properties,
-            symmetry=bool(symmetry),
-            options=options.remembering(instance, properties, bool(symmetry)),
-            time_limit=time_limit,
-        )
+        chosen = partial(check, instance, properties=properties, symmetry=bool(symmetry))
+        options = options.remembering(instance, properties, bool(symmetry))
+        return chosen(options=options, time_limit=time_limit)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass, field, replace
@@ -62,6 +63,7 @@ class ExplorerOptions:
     checkpoint: Checkpoint | None = None
     team: ShardHosts | None = None
     shortest_runs: float = 0
+    proposals_up_to: float = math.inf
     widths: Widths = DECLARED  # to begin with
     remembered: RememberedRoom | None = None
 
@@ -192,8 +194,11 @@ class ExplorationAttempt:
             if reason is SearchEnd.RECODE:
                 return self.compiled.widths
             self.judge.judge(reason)
-            if reason is not SearchEnd.FOUND:
-                self.growth.measure(complete=reason is SearchEnd.COMPLETE)
+            is_few = self.search.figures.distinct <= self.options.proposals_up_to
+            if reason not in (SearchEnd.FOUND, SearchEnd.COMPLETE):
+                self.growth.measure(complete=False)
+            elif reason is SearchEnd.COMPLETE and is_few:
+                self.growth.measure(complete=True)
             if reason is SearchEnd.COMPLETE and self.options.shortest_runs:
                 runs = self._shortest_runs()
             if reason is not SearchEnd.INTERRUPTED:

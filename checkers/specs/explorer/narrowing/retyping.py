@@ -20,7 +20,7 @@ from .....language.ir.capacity import is_open
 from .....language.ir.nodes import Apply, Binder, Expr, Fold, Op, SpecIR, Stmt
 from .....language.ir.signatures import element_type, fits, natural_type
 from .....language.ir.types import IntType, MapType, OptionType, RecordType, Type, cardinality
-from .....language.ir.walk import find, parts_of, types_of
+from .....language.ir.walk import find, parts_of, reads_names, types_of
 from ..states.layout import LayoutError
 from .widths import NarrowTypes, Widths, is_nominal
 
@@ -222,12 +222,16 @@ class _Retyper:
         return self.converted(made, _holding(made.type, element))
 
     def _alike(self, both: Sequence[Expr], hint: Type | None) -> tuple[Expr, ...]:
-        """Two values in one type. Without a hint it has room for both."""
+        """Two values in one type. Without a hint it has room for all that they may read."""
         if hint is not None:
             return tuple(self.fitted(one, hint) for one in both)
         first, second = made = tuple(map(self.expr, both))
         if first.type is second.type or isinstance(first.type, IntType):
             return made
+        if not reads_names(both[1]):  # a constant, such as the empty set
+            return first, self.fitted(both[1], first.type)
+        if not reads_names(both[0]):
+            return self.fitted(both[0], second.type), second
         return tuple(self.converted(one, self._narrow(both[0].type)) for one in made)
 
     # Expressions
@@ -258,15 +262,22 @@ class _Retyper:
 
     def _comprehension(self, expr: nodes.Comprehension, hint: Type | None) -> Expr:
         kind, default = hint or self._narrow(expr.type), self.optional(expr.default)
-        item = kind.value if isinstance(kind, MapType) else None
+        binders, body = self._over(expr.binders, lambda: self._item(expr, kind, hint))
         if expr.fold is Fold.SET:
-            kind = _holding(expr.type, item := element_type(kind))
+            is_kept = hint is None and self._narrow.site_in(body.type)
+            kind = _holding(expr.type, body.type if is_kept else element_type(kind))
+        return replace(expr, type=kind, binders=binders, body=body, default=default)
 
-        def body() -> Expr:
-            return self.expr(expr.body) if item is None else self.fitted(expr.body, item)
-
-        binders, value = self._over(expr.binders, body)
-        return replace(expr, type=kind, binders=binders, body=value, default=default)
+    def _item(self, expr: nodes.Comprehension, kind: Type, hint: Type | None) -> Expr:
+        """The body of a comprehension. Without a hint, a set keeps the room of what it collects."""
+        if isinstance(kind, MapType):
+            return self.fitted(expr.body, kind.value)
+        if expr.fold is Fold.SET and hint is not None:
+            return self.fitted(expr.body, element_type(hint))
+        body = self.expr(expr.body)
+        if expr.fold is not Fold.SET or self._narrow.site_in(body.type):
+            return body
+        return self.converted(body, element_type(kind))
 
     def _coercion(self, expr: Apply, kind: Type) -> Expr:
         (inner,) = expr.args

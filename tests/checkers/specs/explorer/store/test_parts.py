@@ -8,7 +8,7 @@ import pickle
 import pytest
 
 from quorate.checkers.result import Verdict
-from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.explorer import check, explore, width_choice
 from quorate.checkers.specs.explorer.distributed import actors as team
 from quorate.checkers.specs.explorer.distributed import shard
 from quorate.checkers.specs.explorer.distributed.driver import DistributedStateStore
@@ -16,6 +16,7 @@ from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
 from quorate.support.ray import connection
 from quorate.tests.checkers.specs.explorer.bfs.test_search import counts
+from quorate.tests.checkers.specs.explorer.narrowing.test_widening import journal
 from quorate.tests.checkers.specs.explorer.store.small import (
     checker,
     facts,
@@ -85,6 +86,17 @@ def test_generated_specs(seed, monkeypatch):
     plain = explore(subject, **options)
     monkeypatch.setattr(Hosts, "lost", {seed % 40})
     assert facts(explore(subject, cluster="local", actors=2, **options)) == facts(plain)
+
+
+@pytest.mark.parametrize("worth", [0, 1])
+def test_parts_go_on_after_a_look_at_the_widths_and_after_a_widening(worth, monkeypatch):
+    plain = explore(journal(), once=True)
+    monkeypatch.setattr(check, "_pilot_states", lambda _: 5)
+    monkeypatch.setattr(check, "_WORTH", worth)
+    monkeypatch.setattr(width_choice, "_ROUNDS", 0)
+    parted = explore(journal(), cluster="local", actors=2, once=True)
+    assert counts(parted) == counts(plain)
+    assert (parted.state_bits < plain.state_bits) == bool(worth)
 
 
 @pytest.mark.parametrize("call", range(0, 110, by_depth(7, 1)))
