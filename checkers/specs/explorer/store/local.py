@@ -256,7 +256,7 @@ class LocalStateStore:
                 table.resize(min(4 * table.capacity, flat.most))
                 return ExpandStatus.MORE
             self._reorganizer.compress()
-            if self._reorganizer.is_broad():
+            if self._reorganizer.is_overdue:
                 return self._shrink(most)
         capacity = self._memory.capacity(table.capacity * (3 if packed else 4) // 2)
         if capacity < table.capacity * 9 // 8 or table.lacks_addresses():

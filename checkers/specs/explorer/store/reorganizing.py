@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from itertools import accumulate
 
 from .. import control as c
 from ..threads.workers import SearchThreadPool
@@ -41,6 +42,7 @@ class BfsLevelCompactor:
     _frontier: PackedFrontier
     _memory: StoreMemoryBudget
     is_due: bool = False  # the table has become large: the kernels are to stop after this level
+    is_overdue: bool = False  # its levels would be packed by now if they had not been flat
     may_unpack: bool = True
     candidates: int = 0  # keys that the table has collected for the open level
 
@@ -72,15 +74,12 @@ class BfsLevelCompactor:
         if due and stored.total >= self._reshape_at:
             self._reshape_at = _AGAIN * stored.total
             self._reshape()
-        if due and not stored.packed and self.is_broad():
+        is_broad = self.is_overdue or BROAD * stored.sizes[-1] >= stored.total
+        if due and not stored.packed and is_broad:
             self.pack()
             self._table.empty(self._memory.next_capacity(stored.sizes[-1]))
         elif stored.packed and self.may_unpack and self._is_deep():
             self._unpack()
-
-    def is_broad(self) -> bool:
-        """True if the last closed level has a good part of all states."""
-        return BROAD * sum(self._stored.sizes[-1:]) >= max(1, self._stored.total)
 
     def compress(self) -> None:
         """Move flat states to a tree. The table has to be resized or emptied then."""
@@ -88,6 +87,9 @@ class BfsLevelCompactor:
         self._table.release()
         self._memory.note_peak(self._stored.compress())
         self._reshape_at = max(self._reshape_at, _AGAIN * self._stored.total)
+        levels = zip(self._stored.sizes, accumulate(self._stored.sizes), strict=True)
+        was_broad = any(BROAD * size >= total >= self._large for size, total in levels)
+        self.is_due = self.is_overdue = was_broad and not self._is_deep()
 
     def _is_deep(self) -> bool:
         """True if thin levels have cost about as much as unpacking all would, and they fit."""
@@ -129,7 +131,7 @@ class BfsLevelCompactor:
 
         These and the keys on offer stay where they are until the level ends.
         """
-        table = self._table
+        table, self.is_overdue = self._table, False
         self._memory.note_peak()
         table.release()
         self._stored.pack(self._memory.available() // 4)

@@ -12,7 +12,14 @@ from quorate.checkers.specs.explorer.bfs import search
 from quorate.checkers.specs.explorer.control import FILL
 from quorate.checkers.specs.explorer.judging import growth
 from quorate.checkers.specs.explorer.queries.visited import visited_states
-from quorate.checkers.specs.explorer.store import flat, levels, local, reorganizing, sorting
+from quorate.checkers.specs.explorer.store import (
+    checkpoint,
+    flat,
+    levels,
+    local,
+    reorganizing,
+    sorting,
+)
 from quorate.checkers.specs.explorer.store.interface import StateStoreError
 from quorate.checkers.specs.explorer.threads import memory
 from quorate.language import Spec, action, always_possible, between, instantiate, invariant, require
@@ -329,3 +336,22 @@ def test_a_search_that_goes_on_past_a_limit_of_states_has_lost_none(wide, monkey
     monkeypatch.setattr(search.BreadthFirstSearch, "run", stopping)
     assert counts(explore(subject, properties=[], workers=1)) == counts(plain)
     assert not stops
+
+
+@pytest.mark.parametrize("saves", [False, True])
+def test_a_search_that_was_broad_while_flat_is_packed_afterwards(saves, monkeypatch, tmp_path):
+    pack, depths = levels.FinishedBfsLevels.pack, []
+    monkeypatch.setattr(
+        levels.FinishedBfsLevels, "pack", lambda s, n: depths.append(len(s.sizes)) or pack(s, n)
+    )
+    monkeypatch.setattr(reorganizing, "LARGE", 500)
+    monkeypatch.setattr(local, "MOST_LEVELS", 1)
+    if saves:
+        monkeypatch.setattr(checkpoint.Checkpoint, "is_due", lambda _, depth: depth == 13)
+    else:
+        monkeypatch.setattr(local, "flat_capacity", lambda *_: two_phase(5) - 20)
+    saved = tmp_path if saves else None
+    result = explore(instance(5, wide=True), properties=[], workers=1, checkpoint=saved)
+    [depth] = depths
+    assert reorganizing.BROAD * result.levels[depth - 1] < sum(result.levels[:depth])
+    assert result.distinct_states == two_phase(5)
