@@ -232,6 +232,9 @@ class BreadthFirstSearch:
             reason = self._search()
         except KeyboardInterrupt:
             reason = SearchEnd.INTERRUPTED
+        if self._before is not None:  # the adoption was cut off
+            self.figures = self._before[0].figures
+            return reason
         self._count()
         closed = self.space.levels
         rest = self.figures.distinct - sum(closed)
@@ -348,8 +351,8 @@ class BreadthFirstSearch:
         return None
 
     def _save(self) -> None:
-        """Bring the checkpoint up to the last closed level."""
-        if self._checkpoint is None or self.findings:
+        """Bring the checkpoint up to the last closed level, unless these are half adopted."""
+        if self._checkpoint is None or self.findings or self._before is not None:
             return
         found = {HitKind.PREDICATE: self.witnesses, HitKind.STEP: self.step_witnesses}
         hits = [hit for witnesses in found.values() for hit in witnesses.values()]
@@ -380,7 +383,7 @@ class BreadthFirstSearch:
         """Put in the closed levels of another search."""
         assert other.closed is not None
         depth, counters, self.uncounted = other.closed
-        self._initial, self._earlier, self._before = other._initial, other._earlier, None
+        self._initial, self._earlier = other._initial, other._earlier
 
         def moved(state: Words) -> Words:
             words = self._canonical(recode(packed([state])))
@@ -397,6 +400,7 @@ class BreadthFirstSearch:
             self.space.adopt(sizes, map(recode, next(states)), counters)
             both = other.space.memory() + self.space.peak()
             self.figures.engine_bytes = max(other.figures.engine_bytes, both)
+        self._before = None
         self._save()
         return self._go_on()
 

@@ -113,7 +113,7 @@ def unreduced(compiled: CompiledCheck) -> tuple[SymmetryObstacle, ...]:
 
 
 def _resumable(checkpoint: Checkpoint | None, verdict: Verdict) -> str:
-    is_open = verdict is Verdict.INCONCLUSIVE and checkpoint and checkpoint.levels
+    is_open = verdict is Verdict.INCONCLUSIVE and checkpoint and checkpoint.can_be_resumed
     return str(checkpoint.folder) if checkpoint and is_open else ""
 
 

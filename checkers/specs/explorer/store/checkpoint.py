@@ -59,6 +59,7 @@ class Checkpoint:
             raise UsageError(f"no checkpoint can be saved in {folder}: {error.strerror}") from None
         self.summary = self._read() if resume else {}  # now that no other search changes it
         self._kept = int(self.summary.get("length", 0))  # the bytes that the last save needs
+        self.can_be_resumed = self.levels > 0  # also from what an earlier attempt saved
 
     def _opened(self, resume: bool) -> int:
         path = self.folder / _STATES
@@ -165,6 +166,7 @@ class Checkpoint:
             os.fsync(file.fileno())
         new.replace(self.folder / _SUMMARY)
         self.summary, self._kept = summary, summary["length"]
+        self.can_be_resumed = self.levels > 0
         with suppress(OSError):  # it counts from now on, whatever follows
             folder = os.open(self.folder, os.O_RDONLY)
             try:

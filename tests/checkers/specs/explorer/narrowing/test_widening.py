@@ -4,6 +4,7 @@
 
 import json
 import tarfile
+from itertools import islice
 from pathlib import Path
 from typing import Annotated
 
@@ -13,7 +14,7 @@ from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.checkers.specs.explorer import check, explore, width_choice
 from quorate.checkers.specs.explorer.bfs import search
 from quorate.checkers.specs.explorer.bfs.search import BreadthFirstSearch
-from quorate.checkers.specs.explorer.store import checkpoint
+from quorate.checkers.specs.explorer.store import checkpoint, local
 from quorate.language import Node as AnyNode
 from quorate.language import (
     Nodes,
@@ -121,6 +122,22 @@ def test_a_checkpoint_outlives_a_widening_whose_save_fails(wide, searches, monke
     explore(journal(), resume=folder, max_depth=42)
     assert counts(explore(journal(), resume=folder)) == counts(wide[False])
     assert "_start" not in searches
+
+
+def test_a_checkpoint_outlives_a_recoding_without_memory(wide, searches, monkeypatch, tmp_path):
+    def cut_off(sizes, *rest, cut=local.cut_at_levels):
+        yield from islice(cut(sizes, *rest), 3)
+        raise MemoryError
+
+    folder = tmp_path / "saved"
+    before = explore(journal(), checkpoint=folder, max_depth=25)
+    with monkeypatch.context() as patch:
+        patch.setattr(local, "cut_at_levels", cut_off)
+        patch.setattr(local.BfsLevelCompactor, "are_thin", lambda *_: False)
+        short = explore(journal(), resume=folder)
+    assert counts(explore(journal(), resume=folder)) == counts(wide[False])
+    assert (short.verdict, short.resumable) == (Verdict.INCONCLUSIVE, str(folder))
+    assert short.generated_states >= short.distinct_states >= before.distinct_states
 
 
 @pytest.mark.parametrize("symmetry", [False, True])
