@@ -12,12 +12,13 @@ from __future__ import annotations
 import ctypes
 import random
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from itertools import accumulate
 
 from ....language.values.labels import Trap
 from ...errors import InternalDisagreement
 from .bfs.search import TRAPS, BreadthFirstSearch
-from .compiled import CompiledCheck
+from .compiled import CompiledCheck, TooNarrow
 from .jit.native import NativeSpec
 from .store.interface import StateStore
 from .threads.workers import Words, packed
@@ -44,7 +45,8 @@ def require_symmetry(compiled: CompiledCheck, space: StateStore) -> None:
     chance = random.Random(2)
     mirror = _SymmetrySpotCheck(compiled, chance)
     for state in _split(space.states(_sample(space.levels, chance)), compiled.native):
-        mirror.compare(state)
+        with suppress(TooNarrow):  # In another order of nodes, other values are met on the way.
+            mirror.compare(state)
 
 
 def _sample(sizes: Sequence[int], chance: random.Random) -> list[int]:
@@ -125,13 +127,13 @@ class _SymmetrySpotCheck:
         """The answers as bits; None where one of them has no value."""
         trap = ctypes.c_int64(0)
         bits = _call(self._native.addresses[function], *states, ctypes.byref(trap)) % 2**64
-        return None if trap.value else bits
+        return None if _has_trapped(trap) else bits
 
     def _abstract(self, number: int, abstract: NativeSpec, state: bytes) -> object:
         """The abstract state and what follows it, up to renaming; None where there is none."""
         image, trap = ctypes.create_string_buffer(8 * abstract.words), ctypes.c_int64(0)
         _call(self._native.addresses[f"abstract_{number}"], state, image, ctypes.byref(trap))
-        if trap.value:
+        if _has_trapped(trap):
             return None
         followers = _expanded(abstract, image.raw)
         forms = [_canonical(abstract, after) for after in followers or ()]
@@ -185,6 +187,13 @@ def _call(address: int, *arguments: object) -> int:
     return int(prototype(address)(*arguments))
 
 
+def _has_trapped(trap: ctypes.c_int64) -> bool:
+    """True for a trap of the spec itself. Raises TooNarrow."""
+    if trap.value < 0:
+        raise TooNarrow
+    return trap.value > 0
+
+
 def _renamed(native: NativeSpec, state: bytes, renaming: list[int]) -> bytes:
     image = ctypes.create_string_buffer(len(state))
     _call(native.addresses["permute"], state, packed([tuple(renaming)]), image)
@@ -207,7 +216,7 @@ def _expanded(native: NativeSpec, state: bytes, function: int | None = None) -> 
     while True:
         out = ctypes.create_string_buffer(capacity * len(state))
         count = _call(expand, state, out, capacity, coverage, ctypes.byref(trap))
-        if trap.value:
+        if _has_trapped(trap):
             return None
         if count >= 0:
             return _split(ctypes.string_at(out, count * len(state)), native)

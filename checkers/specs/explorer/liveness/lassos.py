@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from itertools import pairwise
 
 from ....errors import InternalDisagreement
-from ..compiled import CompiledCheck
+from ..compiled import CompiledCheck, TooNarrow
 from ..control import NONE
 from ..kernels.graph import fields as f
 from ..threads.workers import Words
@@ -173,6 +173,8 @@ class LassoBuilder:
         packed = ctypes.c_uint64 * len(state)
         given = packed(*state)
         address = graph.call("listed", ctypes.addressof(given), NONE)
+        if graph[f.TRAP] < 0:  # The search has only expanded a renaming of this state.
+            raise TooNarrow
         head = words_at(address, f.LIST_EDGES)
         found = LivenessStateEdges(bool(head[f.LIST_BUSY] & case))
         size = f.ENTRY_KEY + graph[f.KEY_WORDS]

@@ -109,7 +109,8 @@ class _Retyper:
         self._assigned: set[str] = set()  # locals whose type a `Bind` has settled
         chosen = [one.binder.name for one in parts_of(root) if type(one) is nodes.Choose]
         times = Counter([*chosen, *(one.name for one in find(root, nodes.Bind))])
-        self._shared = {name for name in chosen if times[name] > 1}
+        self._reassigned = {name for name, count in times.items() if count > 1}
+        self._shared = self._reassigned.intersection(chosen)
 
     def action(self, action: nodes.Action) -> nodes.Action:
         plain = tuple(replace(one, type=self._narrow(one.type)) for one in action.parameters)
@@ -182,7 +183,10 @@ class _Retyper:
         elif stmt.name in self._assigned:
             value = self.fitted(stmt.value, kind := self._locals[stmt.name])
         else:
-            kind = (value := self.expr(stmt.value)).type
+            value = self.expr(stmt.value)
+            if stmt.name in self._reassigned:
+                value = self._for_others(value, stmt.type)
+            kind = value.type
         self._locals[stmt.name] = kind
         self._assigned.add(stmt.name)
         return replace(stmt, type=kind, value=value)
@@ -221,6 +225,15 @@ class _Retyper:
     def _of_elements(self, made: Expr, element: Type) -> Expr:
         return self.converted(made, _holding(made.type, element))
 
+    def _for_others(self, made: Expr, declared: Type) -> Expr:
+        """A retyped expression in a type that other values of its declared type can be given.
+
+        The capacity of `a + b` or `a - b` is narrow, but has no site to widen if they do not fit.
+        """
+        if isinstance(made.type, types.Collection) and not self._narrow.has_path(made.type):
+            return self.converted(made, _holding(declared, made.type.element))
+        return made
+
     def _alike(self, both: Sequence[Expr], hint: Type | None) -> tuple[Expr, ...]:
         """Two values in one type. Without a hint it has room for all that they may read."""
         if hint is not None:
@@ -229,8 +242,10 @@ class _Retyper:
         if first.type is second.type or isinstance(first.type, IntType):
             return made
         if not reads_names(both[1]):  # a constant, such as the empty set
+            first = self._for_others(first, both[0].type)
             return first, self.fitted(both[1], first.type)
         if not reads_names(both[0]):
+            second = self._for_others(second, both[1].type)
             return self.fitted(both[0], second.type), second
         return tuple(self.converted(one, self._narrow(both[0].type)) for one in made)
 

@@ -160,9 +160,13 @@ class NarrowTypes:
         """The sites that are narrow in the types given so far."""
         return tuple(sorted(set(map(site_of, self._paths.values()))))
 
+    def has_path(self, kind: Type) -> bool:
+        """True for an int or a collection whose own room is that of a path."""
+        return id(kind) in self._paths
+
     def site_in(self, kind: Type) -> str:
         """The site whose room a value of this type may lack; empty if there is none."""
-        if id(kind) in self._paths:
+        if self.has_path(kind):
             return site_of(self._paths[id(kind)])
         inner = () if is_nominal(kind) else inner_paths(kind, "")
         return next(filter(None, (self.site_in(one) for one, _ in inner)), "")

@@ -1,6 +1,9 @@
 """A search that begins in the least widths says what the search in the declared types says."""
 
+# ruff: noqa: RUF012 - the initial values of specs
+
 import random
+from dataclasses import dataclass
 from functools import partial
 from itertools import product
 
@@ -10,7 +13,21 @@ from quorate.checkers.specs.explorer import check, explore
 from quorate.checkers.specs.explorer.bfs import search as bfs
 from quorate.checkers.specs.explorer.narrowing import widths
 from quorate.checkers.specs.explorer.width_choice import initial_widths
-from quorate.language import Instance, SpecErrors
+from quorate.language import (
+    Instance,
+    Map,
+    Node,
+    Nodes,
+    Spec,
+    SpecErrors,
+    action,
+    each,
+    eventually,
+    instantiate,
+    invariant,
+    require,
+    weak_fairness,
+)
 from quorate.language.ir.types import IntType
 from quorate.tests.checkers.specs.explorer.store.small import checker, fast_instances
 from quorate.tests.depth import by_depth, when_deep
@@ -90,3 +107,74 @@ def test_claims_of_progress(monkeypatch):
 @pytest.mark.parametrize("name", ["two-phase-commit/rms-3", *when_deep(*fast_instances(1))])
 def test_built_in_instances(name, monkeypatch):
     widenings(checker(name), monkeypatch)
+
+
+@dataclass(frozen=True)
+class Note:
+    number: int
+
+
+class Notes(Spec):
+    sent: set[Note] = set()
+
+    @action
+    def send(self) -> None:
+        self.sent.add(Note(0))
+
+
+class Compared(Notes):
+    """A difference has less room than the constant that it is compared with."""
+
+    @invariant
+    def other(self) -> bool:
+        return self.sent - {Note(0)} != {Note(0), Note(1)}
+
+
+class Extended(Notes):
+    """A local begins as a difference, and outgrows its room."""
+
+    @invariant
+    def two(self) -> bool:
+        rest = self.sent - {Note(0)}
+        rest.add(Note(0))
+        rest.add(Note(1))
+        return len(rest) == 2
+
+
+@pytest.mark.parametrize("spec", [Compared, Extended])
+def test_the_capacity_of_a_computed_collection_limits_no_other_value(spec, monkeypatch):
+    widenings(partial(explore, instantiate(spec), once=True), monkeypatch)
+
+
+class Elected(Notes):
+    """Only where the first node leads is a number looked for that has no room."""
+
+    nodes: Nodes
+    leads: Map[Node, bool] = each(False)
+    beat: bool = False
+
+    @action
+    def elect(self, node: Node) -> None:
+        require(not any(self.leads[one] for one in self.nodes))
+        self.leads[node] = True
+
+    @action
+    def heartbeat(self) -> None:
+        require(any(self.leads[one] for one in self.nodes))
+        require(any(not self.leads[one] or Note(1) in self.sent for one in self.nodes))
+        self.beat = not self.beat
+
+
+class Hopeless(Elected):
+    fair = weak_fairness("elect", "heartbeat")
+
+    @eventually
+    def never(self) -> bool:
+        return False
+
+
+@pytest.mark.parametrize("spec", [Elected, Hopeless])
+def test_a_renamed_state_may_need_more_room_than_its_representative(spec, monkeypatch):
+    widenings(
+        partial(explore, instantiate(spec, {"nodes": 2}), symmetry=True, once=True), monkeypatch
+    )
