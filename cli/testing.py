@@ -224,7 +224,8 @@ def interleaved(
     from ..checkers.code.interleaving import interleave
     from ..checkers.code.interleaving.result import SavedSchedule
 
-    allowed = "time_limit", "schedules", "seed", "faults", "max_delay", "workers"
+    allowed: tuple[str, ...] = "time_limit", "schedules", "seed", "faults", "max_delay", "workers"
+    allowed += "lines", "preemptions"
     if unnamed or options.keys() - allowed:
         raise UsageError(f"the marker interleave takes only {'=, '.join(allowed)}= and schedule=")
     if not inspect.iscoroutinefunction(inspect.unwrap(function)):

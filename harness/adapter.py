@@ -208,6 +208,20 @@ class ConcurrentAdapter(Protocol):
 
 
 @runtime_checkable
+class ThreadedAdapter(Protocol):
+    """A scheduled adapter of code that works with threads and locks."""
+
+    @property
+    def threaded(self) -> bool:
+        """True if a plain `apply` runs in a thread of its own, and threads stop within steps."""
+
+
+def is_threaded(adapter: object) -> bool:
+    """True for an adapter with `threaded = True`."""
+    return isinstance(adapter, ThreadedAdapter) and bool(adapter.threaded)
+
+
+@runtime_checkable
 class CancellableAdapter(Protocol):
     """A scheduled adapter of code whose requests may be cancelled, as when a client hangs up."""
 

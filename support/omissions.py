@@ -193,7 +193,8 @@ class OmissionKind(Enum):
     CUT_RUNS = _DOUBT, "{}", "raise --time-limit, or shorten the program"
     ESCAPED_RUNS = _DOUBT, "{}", "replace that part with one that the loop can schedule"
     CANCELLED_RUNS = _DOUBT, "{}", "catch it there, or cancel another task with cancel=FUNCTION"
-    OWN_THREAD = _DOUBT, "{}", "look for data races with another tool"
+    OWN_THREAD = _DOUBT, "{}", "set `threaded = True` in the adapter"
+    THREAD_SWITCHES = _LIMIT, "{}", "add --lines, or look for data races with another tool"
     STALE_SCHEDULE = _DOUBT, "{}", "search again, without the saved schedule"
     UNSHRUNK_FAILURE = _LIMIT, "there was no time to shrink the failure fully", "raise --time-limit"
 

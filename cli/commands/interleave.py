@@ -1,4 +1,4 @@
-"""`quorate interleave`: runs an async function under many schedules."""
+"""`quorate interleave`: runs a function under many schedules."""
 
 from __future__ import annotations
 
@@ -40,10 +40,12 @@ from ..terminal.status import guarded, say
 
 EPILOG = "Exit status: 1 a failure was found, 2 wrong input, 3 none was, or it cannot be scheduled."
 
-_PROGRAM = "An async function without arguments, as path/to/file.py:name or package.module:name."
+_PROGRAM = "A function without arguments, as path/to/file.py:name or package.module:name."
 _FAULT = "Also inject cancel[=FUNCTION], reset, partition[=FUNCTION], crash=FUNCTION or loss."
 _WITH = "Install this release of a library in a separate folder, and run on it."
 _DELAY = "The most that a run is delayed in all. The program's time-outs must then survive it."
+_LINES = "Let threads change between any two lines of your own files."
+_PREEMPTIONS = "First try every order of the threads with up to N preemptions. Default: 2."
 
 
 def _on_interrupt(program: str, json: str | None = None, **_: Any) -> None:
@@ -56,6 +58,8 @@ def command(
     program: Annotated[str, typer.Argument(metavar="FILE.py:FUNCTION", help=_PROGRAM)],
     fault: Annotated[list[str] | None, text_option("KIND", _FAULT, "--fault", "--faults")] = None,
     max_delay: Annotated[float | None, seconds_option(_DELAY)] = None,
+    lines: Annotated[bool, typer.Option("--lines", help=_LINES)] = False,
+    preemptions: Annotated[int | None, int_option(_PREEMPTIONS, 0, 1000)] = None,
     time_limit: Annotated[float, seconds_option("Stop after this time.")] = TIME_LIMIT,
     schedules: Annotated[int | None, int_option("Stop after N runs.")] = None,
     seed: Annotated[int, int_option("Seed of the search.", 0, (1 << 31) - 1)] = 0,
@@ -65,10 +69,11 @@ def command(
     trace_dir: TraceDirOption = None,
     json: JsonOption = None,
 ) -> CommandResult[Interleaving]:
-    """Run an async function under many schedules, and shrink the first that fails."""
+    """Run a function under many schedules, and shrink the first that fails."""
     output = JsonOutput(json)
     require_trace_dir(trace_dir)
-    if schedule is not None and (fault or max_delay or schedules or seed):
+    is_of_threads = lines or preemptions is not None
+    if schedule is not None and (fault or max_delay or schedules or seed or is_of_threads):
         raise UsageError("--schedule repeats a run: it takes no option of the search")
     saved = None if schedule is None else SavedSchedule.read(schedule)
     _with_hash_seed(saved.hash_seed if saved else os.environ.get("PYTHONHASHSEED", ""), seed)
@@ -84,6 +89,8 @@ def command(
             max_delay=max_delay,
             workers=workers,
             saved=saved,
+            lines=lines,
+            preemptions=preemptions,
             progress=progress.say,
         )
     path = schedule or _save(found, program, trace_dir or DEFAULT_TRACE_DIR)
@@ -124,17 +131,15 @@ def _program(target: str) -> Program:
     except UsageError:
         raise UsageError(f"{target!r} is not FILE.py:FUNCTION or MODULE:FUNCTION") from None
     function: Program = member(load_module(place), name, "function")
-    if not (inspect.iscoroutinefunction(function) or _wraps_one(function)):
-        raise UsageError(f"{name} in {place} is not an `async def`")
+    inner = inspect.unwrap(function)
+    is_generator = inspect.isgeneratorfunction(inner) or inspect.isasyncgenfunction(inner)
+    if not callable(function) or inspect.isclass(function) or is_generator:
+        raise UsageError(f"{name} in {place} is not an `async def` or a `def` without `yield`")
     try:
         inspect.signature(function, follow_wrapped=False).bind()
     except TypeError as error:
         raise UsageError(f"{name} in {place} must run without arguments: {error}") from None
     return function
-
-
-def _wraps_one(function: Any) -> bool:
-    return callable(function) and inspect.iscoroutinefunction(inspect.unwrap(function))
 
 
 def _save(found: Interleaving, program: str, folder: Path) -> Path | None:

@@ -20,6 +20,7 @@ import subprocess
 import sys
 import threading
 import time
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
@@ -29,7 +30,7 @@ from types import BuiltinFunctionType, CellType, FunctionType, MemberDescriptorT
 from typing import Any
 
 from ..user_errors import is_own
-from . import threads
+from . import switching, threads
 from .scheduler import Scheduler, here
 from .set_order import hash_by_number
 from .sockets import FIRST_FD, SimulatedSocket, SocketEndpoint, is_local
@@ -37,6 +38,8 @@ from .sockets import FIRST_FD, SimulatedSocket, SocketEndpoint, is_local
 _MISSING, _HEAP_TYPE = object(), 1 << 9
 _gmtime, _localtime, _gettime = time.gmtime, time.localtime, time.clock_gettime
 _getaddrinfo, _seed, _as_completed = socket.getaddrinfo, random.Random.seed, asyncio.as_completed
+_lock, _LOCKS = threading.Lock, (_thread.LockType, _thread.RLock)
+_TAKING = "acquire", "release", "_acquire_restore"
 _users = 0
 _undo = ExitStack()
 
@@ -90,6 +93,8 @@ def _install() -> None:
     ]
     for owner, name, virtual in methods:
         _set(owner, name, _routed(getattr(owner, name), virtual))
+    for owner, name, operation in switching.operations():
+        _set(owner, name, operation)
     _set(random, "seed", vars(random)["_inst"].seed)
     _set(socket.socket, "__new__", _new_socket)
     _set(threading, "Lock", threads.SimulatedLock)
@@ -150,9 +155,9 @@ def _put(holder: dict[Any, Any], key: Any, value: Any) -> None:
     holder[key] = value
 
 
-def _replace(new: dict[int, Any], old: Iterable[Any]) -> None:
+def _replace(new: dict[int, Any], old: Iterable[Any], *spared: object) -> None:
     """Replace objects in all variables, attributes, closures and default arguments."""
-    ours = {id(globals()), id(vars(threads))}
+    ours = {id(globals()), id(vars(threads)), *map(id, spared)}
     ours |= {id(cell) for one in new.values() for cell in getattr(one, "__closure__", None) or ()}
     ours |= {id(part) for one in new.values() for part in (one, vars(one), *vars(one).values())}
     holders = [one for one in gc.get_referrers(*old) if id(one) not in ours and one is not old]
@@ -177,8 +182,10 @@ def _restore(holder: Any, now: Any, put_back: Callable[[], object]) -> None:
 def _contents(holder: Any) -> Iterator[tuple[Any, Callable[[Any], object]]]:
     """The values that an object refers to, each with a way to put another in its place."""
     kind = type(holder)
-    if kind in (dict, list):
-        pairs = [*holder.items()] if kind is dict else enumerate(holder)
+    if kind is defaultdict:
+        yield holder.default_factory, partial(setattr, holder, "default_factory")
+    if kind in (dict, defaultdict, list):
+        pairs = enumerate(holder) if kind is list else [*holder.items()]
         yield from ((value, partial(holder.__setitem__, key)) for key, value in pairs)
     elif kind in (CellType, FunctionType):
         name = "cell_contents" if kind is CellType else "__defaults__"
@@ -211,7 +218,7 @@ def _replace_locks() -> None:
     wrapped: dict[int, Any] = {}
     modules = [vars(one) for one in [*sys.modules.values()] if type(one) is ModuleType]
     for space in modules:
-        if space.get("Lock") is _thread.allocate_lock:  # `from threading import Lock`
+        if space.get("Lock") is _lock:  # `from threading import Lock`
             _put(space, "Lock", threads.SimulatedLock)
     spaces = [one for one in modules if is_own(one.get("__file__") or "<")]
     names = {space.get("__name__") for space in spaces}
@@ -219,10 +226,32 @@ def _replace_locks() -> None:
     inner = (one for one in inner if (one if type(one) is type else type(one)).__module__ in names)
     for space in (*spaces, *(_dictionary(one) for one in [*inner])):
         for key, value in [*space.items()]:
-            if type(value) in (_thread.LockType, _thread.RLock):
+            if type(value) in _LOCKS:
                 wrapped.setdefault(id(value), threads.SimulatedLock(value))
             if id(value) in wrapped:
                 _put(space, key, wrapped[id(value)])
+
+
+def wrap_all_locks() -> None:
+    """Wrap every older lock, wherever it is kept: a thread may be stopped while it holds one.
+
+    The process must be `intercepting`, and have no other threads.
+    """
+    wrappers, locks, methods = list[Any](), list[Any](), list[Any]()
+    kinds = dict.fromkeys(map(id, _LOCKS), locks)
+    kinds |= {id(threads.SimulatedLock): wrappers, id(BuiltinFunctionType): methods}
+    for one in gc.get_objects():
+        if id(type(one)) in kinds:
+            kinds[id(type(one))].append(one)
+    new: dict[int, Any] = {id(one): threads.SimulatedLock(one) for one in locks}
+    new |= {id(one._real): one for one in wrappers}
+    # A condition keeps the methods of its lock.
+    methods = [one for one in methods if id(one.__self__) in new and one.__name__ in _TAKING]
+    new |= {id(one): getattr(new[id(one.__self__)], one.__name__) for one in methods}
+    new[id(_lock)] = threads.SimulatedLock  # as a `default_factory`
+    spared = vars(_thread), locks, methods, *wrappers, *map(vars, wrappers)
+    _replace(new, [*locks, *methods, _lock], *spared)
+    _forget_methods()
 
 
 def _dictionary(owner: Any) -> dict[str, Any]:

@@ -153,6 +153,10 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             self.before_turn()
         if not scheduler.fault_free:
             self._decide(f"{scheduler.last} +{scheduler.since}", timer=False)
+        if (stepwise := self.threads.stepwise) is not None:
+            stepwise.run_others(lambda: self._ready or self._stopping or self._scheduled)
+            if self._scheduled or self.network.open:
+                stepwise.give_up()
         while True:
             scheduler.complete()
             timer = self._scheduled[0] if self._scheduled else None
@@ -242,7 +246,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
 
     def time(self) -> float:
         """The virtual time."""
-        return self.scheduler.time()
+        is_asked = self.threads.stepwise and sys._getframe(1).f_code.co_name != "_run_once"
+        return self.scheduler.time(by_program=bool(is_asked))
 
     def call_at(self, when: float, callback: Any, *args: Any, **options: Any) -> Any:  # type: ignore[override]
         """Set a timer."""
@@ -331,7 +336,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         """End a run in which everything waits. An exception is the likelier cause."""
         self.find_unretrieved()
         first = [f"{who} blocks the loop ({innermost_line(blocked)})"] if blocked else []
-        waiting = (*first, *self.waiting())
+        waiting = self.threads.deadlock or (*first, *self.waiting())
         self.scheduler.end(AbortReason(AbortKind.STUCK, "it waits for ever", "waits", waiting))
 
     def find_unretrieved(self) -> None:

@@ -7,7 +7,7 @@ import time
 from dataclasses import asdict, dataclass, field
 from typing import Any, Self
 
-LATE, STALL = "late", "stall"
+LATE, STALL, SWITCH = "late", "stall", "switch"
 CANCEL, RESET, PARTITION, CRASH, LOSS = FAULTS = "cancel", "reset", "partition", "crash", "loss"
 
 
@@ -19,6 +19,7 @@ class ScheduleDecision:
        its task or connection and a count, so the name survives changes elsewhere in the run.
     2. A LATE event completes `seconds` and then `turns` later. In a STALL the loop loses `seconds`.
     3. A fault strikes `target`. A partition or a crash lasts `seconds`.
+    4. At a point of a thread, LATE holds that thread up, and a SWITCH lets `target` run.
     """
 
     at: str
@@ -34,7 +35,8 @@ class Schedule:
 
     `seed` is for `random`. `wall` and `monotonic` are the clocks at the start; a `wall` of 0 is
     the real time. `faults` are those that were asked for, as `KIND` or `KIND=FUNCTION`; they say
-    which tasks are hosts.
+    which tasks are hosts. With `lines`, every line of the program is a point at which threads can
+    change. If it is `stepwise`, they take turns by switches instead of delays.
     """
 
     decisions: tuple[ScheduleDecision, ...] = ()
@@ -42,6 +44,8 @@ class Schedule:
     faults: tuple[str, ...] = ()
     wall: int = field(default_factory=lambda: math.ceil(time.time()))
     monotonic: int = field(default_factory=lambda: math.ceil(time.monotonic()))
+    lines: bool = False
+    stepwise: bool = False
 
     @classmethod
     def fixed(cls, seed: int = 0) -> Self:
@@ -56,7 +60,8 @@ class Schedule:
     def document(self) -> dict[str, Any]:
         """The schedule as JSON."""
         decisions = [{k: v for k, v in asdict(one).items() if v} for one in self.decisions]
-        return {**asdict(self), "faults": list(self.faults), "decisions": decisions}
+        fields = {k: v for k, v in asdict(self).items() if v is not False}
+        return {**fields, "faults": list(self.faults), "decisions": decisions}
 
     @classmethod
     def read(cls, document: Any) -> Self:
@@ -72,8 +77,10 @@ class Schedule:
             raise ValueError("`at`, `target` and `faults` must be strings")
         if not all(type(one) is int and 0 <= one < 1 << 63 for one in whole):
             raise ValueError("`seed`, the clocks and `turns` must be whole numbers from 0")
+        if not (type(made.lines) is type(made.stepwise) is bool):
+            raise ValueError("`lines` and `stepwise` must be true or false")
         for one in decisions:
-            if one.kind not in (LATE, STALL, *FAULTS):
+            if one.kind not in (LATE, STALL, SWITCH, *FAULTS):
                 raise ValueError(f"unknown kind of decision {one.kind!r}")
             if type(one.seconds) not in (int, float) or not 0 <= one.seconds < 1e9:
                 raise ValueError(f"{one.seconds!r} is not a number of seconds")

@@ -116,6 +116,16 @@ class DelayChooser:
         """The stall or fault before a turn of the loop. With `timer`, one is about to fire."""
         return self._listed.get(key)
 
+    def point(self, key: str, is_main: bool, /) -> ScheduleDecision | None:
+        """The delay of a thread that could go on."""
+        return self._listed.get(key)
+
+    def switch(
+        self, key: str, others: tuple[str, ...], preempts: bool, /
+    ) -> ScheduleDecision | None:
+        """The switch to one of the other threads, in a schedule that is `stepwise`."""
+        return self._listed.get(key)
+
 
 class _CurrentScheduler(threading.local):
     scheduler: Scheduler | None = None
@@ -153,6 +163,8 @@ class Scheduler:
         """While it is set, there are no decisions, and events are not counted."""
         self.wake_at = math.inf
         """The time at which the next event completes, as of the last pass."""
+        self.is_timed = False
+        """True once the program has read a clock, or a thread has waited with a deadline."""
         self._fresh: list[PendingEvent] = []
         self._counts: dict[str, int] = {}
 
@@ -166,8 +178,9 @@ class Scheduler:
         """True if an event is under way, or a thread sleeps."""
         return bool(self._fresh or self.pending) or self.wake_at < math.inf
 
-    def time(self) -> float:
+    def time(self, *, by_program: bool = True) -> float:
         """Read the monotonic clock."""
+        self.is_timed |= by_program
         self.now += TICK
         return self.now
 

@@ -18,6 +18,7 @@ from ..user_errors import is_own
 from .scheduler import here
 
 _HEAP_TYPE, _IMMUTABLE = 1 << 9, 1 << 8
+_FUTURES = "concurrent.futures._base"  # `wait` and `as_completed` go through sets of them
 _hashes: dict[int, int] = {}
 _references: dict[int, weakref.ref[Any]] = {}
 
@@ -51,7 +52,9 @@ def _subclasses(base: type) -> Iterator[Any]:
 
 def _is_plain(cls: Any) -> bool:
     module = sys.modules.get(name := str(vars(cls).get("__module__")))
-    if not (name.startswith("asyncio.") or is_own(getattr(module, "__file__", None) or "<")):
+    if not (
+        name.startswith(("asyncio.", _FUTURES)) or is_own(getattr(module, "__file__", None) or "<")
+    ):
         return False
     if issubclass(cls, asyncio.AbstractEventLoop):  # it is hashed for every step of a task
         return False
@@ -64,8 +67,8 @@ def _hash_of(cls: Any, classes: set[type]) -> Any:
         if type(self) not in classes:
             return int(super(cls, self).__hash__())
         if id(self) not in _hashes:
-            scheduler = here.scheduler
-            _keep(self, int(scheduler.numbered(" ")) if scheduler else object.__hash__(self))
+            scheduler, series = here.scheduler, "  " if cls.__module__ == _FUTURES else " "
+            _keep(self, int(scheduler.numbered(series)) if scheduler else object.__hash__(self))
         return _hashes[id(self)]
 
     return numbered

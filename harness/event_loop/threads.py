@@ -1,30 +1,40 @@
 """Threads under the scheduler. They are real, but only one runs at a time.
 
 A thread runs until it blocks, and a job of an executor also stops before it begins and before it
-reports to the loop. Each of these stops is an event, which can be late.
+reports to the loop. Each of these stops is an event, which can be late. A schedule can also stop a
+thread at each of the points that `switching` lays.
 """
 
 from __future__ import annotations
 
 import _thread
+import asyncio
+import inspect
 import logging
 import math
 import sys
 import threading
 import time
-from asyncio import current_task
-from collections.abc import Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import contextmanager
-from typing import Any
+from contextlib import contextmanager, suppress
+from typing import Any, TypeVar
 
 from ..user_errors import is_own
-from .frames import caller, function_name, innermost_line, thread_stack
-from .scheduler import TASK_GROUP, PendingEvent, Scheduler, TaskGroup, here
+from .frames import IN_PYTHON, caller, function_name, innermost_line, thread_stack
+from .schedule import LATE, ScheduleDecision
+from .scheduler import TASK_GROUP, Deadlocked, PendingEvent, RunAborted, Scheduler, TaskGroup, here
+from .stepwise import Contender, StepwiseOrder
+
+T = TypeVar("T")
 
 _start, _join = threading.Thread.start, threading.Thread.join
 _submit, _clock = ThreadPoolExecutor.submit, time.monotonic
 _BLOCKED = 0.9  # seconds
+_SLICE = 10_000  # points after which a thread gives way by itself, since it may spin for another
+_LAST_POINTS = 200  # after the end of a run; until then a thread may still release its locks
+_GENEROUS = 0.99  # seconds of a time-out that only guards against a hang
+_IMPORTS = vars(sys.modules["_frozen_importlib"])["_module_locks"]
 
 
 class _CurrentThread(threading.local):
@@ -53,6 +63,76 @@ class ThreadScheduler:
         """A thread that has waited in real time, as for the lock of a database."""
         self.around: Callable[[ScheduledThread, Callable[[], None]], None] = lambda _, run: run()
         """Wraps each stretch that a thread runs."""
+        self.on_pass: Callable[[], None] = lambda: None
+        """Is called again and again while the loop's thread blocks."""
+        self.tracer: Callable[[], Any] | None = None
+        """Makes the trace function that lays points at the lines of this thread. Without it, there
+        are no points."""
+        is_stepwise = scheduler.chooser.schedule.stepwise
+        self.stepwise = StepwiseOrder(scheduler, self.alive.values()) if is_stepwise else None
+        self.points = self.streak = 0
+        """The number of points so far, and since threads last changed."""
+        self.expired = math.inf
+        """The shortest generous time-out that has run out."""
+        self.is_plain = False
+        """True while the loop's thread runs a plain function."""
+        self.deadlock: tuple[str, ...] = ()
+        """The lines of all threads when that function was found to wait for ever."""
+        self._imports, self._is_main_traced = len(_IMPORTS), False
+
+    def point(self) -> None:
+        """Let others run first, if the schedule says so. No import is ever interrupted."""
+        scheduler, thread = self.scheduler, local.thread
+        self.streak += 1
+        if scheduler.ending is not None and (self.ended or thread is None):
+            if self.streak > _LAST_POINTS:
+                self.streak = 0
+                raise RunAborted if thread is None else SystemExit
+        elif (
+            self.tracer
+            and self.alive
+            and not scheduler.fault_free
+            and len(_IMPORTS) <= self._imports
+        ):
+            self.points += 1
+            with suppress(SystemExit, RunAborted):  # a lock may be about to be released
+                self._give_way(thread)
+
+    def _give_way(self, thread: ScheduledThread | None) -> None:
+        scheduler, stepwise = self.scheduler, self.stepwise
+        if stepwise is not None:
+            if stepwise.is_preempted(thread or stepwise.main):
+                stepwise.run_others(None) if thread is None else thread.stop()
+            return
+        who = Contender.label if thread is None else thread.label
+        key = scheduler.numbered(f"{who} point ")
+        if (decision := scheduler.chooser.point(key, thread is None)) is not None:
+            scheduler.take(decision, f"{who} is preempted ({caller()}), and goes on")
+        elif self.streak > _SLICE:
+            decision = ScheduleDecision(key, LATE, 0.001)
+        else:
+            return
+        due, self.streak = scheduler.now + decision.seconds, 0
+        event = PendingEvent(key, actor(), "", lambda: None, due=due, turns=decision.turns)
+        scheduler.pending.append(event)
+        if thread is None:
+            wait(scheduler, lambda: event not in scheduler.pending, None)
+        else:
+            event.action, event.group = thread.resume, thread.group
+            thread.stop()
+
+    def trace_lines(self) -> None:
+        """Lay points at the lines of the functions that this thread calls from now on."""
+        if self.tracer is not None:
+            sys.settrace(self.tracer())
+
+    def trace_main(self) -> None:
+        """Lay points at the lines of the loop's thread, also in the functions that it is in."""
+        if self.tracer is not None and not self._is_main_traced:
+            self._is_main_traced, entered = True, self.tracer()
+            for frame, _ in thread_stack(sys._getframe()):
+                frame.f_trace = entered(frame, "call", None)
+            sys.settrace(entered)
 
     def waiting(self) -> list[str]:
         """Describe the threads that are in the middle of something."""
@@ -69,11 +149,12 @@ class ThreadScheduler:
         log.disabled = disabled
 
 
-class ScheduledThread:
+class ScheduledThread(Contender):
     """A scheduled thread. A thread of a pool has a `name` only while it has a job."""
 
     def __init__(self, threads: ThreadScheduler, real: threading.Thread, name: str) -> None:
         self.threads, self.real, self.name, self.actor = threads, real, name, name
+        self.label = name or threads.scheduler.numbered("pool thread#")
         self.group: TaskGroup | None = current_group() if name else None
         self._go, self._back, self._done = _thread.allocate_lock(), _thread.allocate_lock(), False
         self._go.acquire()
@@ -85,6 +166,7 @@ class ScheduledThread:
         here.scheduler, local.threads, local.thread = self.threads.scheduler, self.threads, self
         try:
             if not self.threads.ended:
+                self.threads.trace_lines()
                 body()
         except SystemExit:
             pass
@@ -101,13 +183,13 @@ class ScheduledThread:
 
     def resume(self) -> None:
         """Let it run until it stops again. Called by the loop's thread."""
-        self.threads.running = self
+        self.threads.running, self.threads.streak = self, 0
         self.threads.around(self, self._switch)
         if self._done:
             with _really():
                 _join(self.real)
             del self.threads.alive[self.real]
-        self.threads.running = None
+        self.threads.running, self.threads.streak = None, 0
 
     def _switch(self) -> None:
         name, began, used = self.name, _clock(), time.process_time()
@@ -139,13 +221,18 @@ class ScheduledThread:
 
     def pause(self, doing: str, *, acts: bool = True) -> None:
         """Let others run first."""
-        if self.name:
+        if self.threads.stepwise is not None:
+            self.threads.point()
+        elif self.name:
             self.later(doing, acts=acts)
             self.stop()
 
     def watch(self, until: Callable[[], object], deadline: float) -> None:
         """Have it resumed once a condition holds, or at a deadline."""
         scheduler = self.threads.scheduler
+        if self.threads.stepwise is not None:
+            self.until, self.deadline = until, deadline
+            return
 
         def poll() -> float:
             if scheduler.now < deadline and not until():
@@ -160,19 +247,78 @@ class ScheduledThread:
 def wait(scheduler: Scheduler, until: Callable[[], object], timeout: float | None) -> bool:
     """Block this thread, while all else goes on but the loop if it is this thread's."""
     deadline = math.inf if timeout is None else scheduler.now + timeout
-    thread, passed = local.thread, False
+    thread, threads, passed = local.thread, local.threads, False
     while not until():
+        scheduler.is_timed |= deadline < math.inf
         if scheduler.now >= deadline:
             return False
         if thread is not None:
             thread.watch(until, deadline)
             thread.stop()
-        else:
-            if passed:
+            continue
+        try:
+            if threads.stepwise is not None:
+                threads.stepwise.run_others(until, deadline)
+            elif passed:
+                threads.on_pass()
                 scheduler.advance(deadline)
-            scheduler.complete()
-            passed = True
+        except Deadlocked as error:
+            if threads.is_plain:  # at once: on its way out it releases locks
+                line = caller()
+                main = [f"{Contender.label} ({line})"] * (line != IN_PYTHON)
+                threads.deadlock = (*main, *threads.waiting())
+                threads.raised("", error)
+            raise
+        scheduler.complete()
+        passed = True
     return True
+
+
+def _wait_for(scheduler: Scheduler, until: Callable[[], object], timeout: float | None) -> bool:
+    """`wait` for another thread, with a time-out of the program."""
+    has_come = wait(scheduler, until, timeout)
+    if not has_come and timeout is not None and timeout >= _GENEROUS:
+        local.threads.expired = min(local.threads.expired, timeout)
+    return has_come
+
+
+def call_plain(function: Callable[[], T]) -> T:
+    """Call a plain function from a coroutine of a run, as if there were no loop."""
+    threads, loop = local.threads, asyncio._get_running_loop()
+    before, threads.is_plain = threads.is_plain, True
+    asyncio._set_running_loop(None)
+    try:
+        return function()
+    finally:
+        asyncio._set_running_loop(loop)
+        threads.is_plain = before
+
+
+def join_remaining() -> None:
+    """Wait for the threads that are no daemons, and for all jobs, as Python does when it exits."""
+    threads = local.threads
+
+    def have_ended() -> bool:
+        alive = threads.alive.values()
+        is_busy = any(one.name and not one.real.daemon for one in alive)
+        return not is_busy and all(one.done() for one in threads.jobs)
+
+    call_plain(lambda: wait(threads.scheduler, have_ended, None))
+
+
+def as_program(function: Callable[[], Any]) -> Callable[[], Awaitable[Any]]:
+    """An async function that runs a plain one as the whole program. An async one stays."""
+    if inspect.iscoroutinefunction(inspect.unwrap(function)):
+        return function
+
+    async def program() -> None:
+        if inspect.isawaitable(result := call_plain(function)):
+            await result
+        else:
+            join_remaining()
+
+    program.__qualname__ = getattr(function, "__qualname__", "main")
+    return program
 
 
 def actor() -> str:
@@ -180,7 +326,7 @@ def actor() -> str:
     if local.thread is not None:
         return local.thread.actor
     try:
-        return getattr(current_task(), "label", "callback")
+        return getattr(asyncio.current_task(), "label", "callback")
     except RuntimeError:  # the loop stands still
         return "callback"
 
@@ -207,6 +353,9 @@ def start(scheduler: Scheduler, real: threading.Thread) -> None:
         name = function_name(getattr(target, "__qualname__", "thread"))
         name = scheduler.numbered(f"thread {name}#")
         threads.started[caller()] = None
+    is_plain = threads.is_plain and asyncio._get_running_loop() is None
+    if local.thread is None and (is_plain or threads.stepwise or scheduler.chooser.schedule.lines):
+        threads.trace_main()  # for coroutines, it would slow down every run
     thread, body = ScheduledThread(threads, real, name), real.run
     real.run = lambda: thread.run(body)  # type: ignore[method-assign]
     with _really():
@@ -218,7 +367,7 @@ def start(scheduler: Scheduler, real: threading.Thread) -> None:
 def join(scheduler: Scheduler, real: threading.Thread, timeout: float | None = None) -> None:
     """`ScheduledThread.join`."""
     if real in (alive := local.threads.alive):
-        wait(scheduler, lambda: real not in alive, timeout)
+        _wait_for(scheduler, lambda: real not in alive, timeout)
     elif real.is_alive():
         scheduler.escape("it waits for a thread that began before the run")
     else:
@@ -235,12 +384,13 @@ def submit(
     def job() -> Any:
         thread = local.thread
         assert thread is not None
-        thread.name, thread.actor, thread.group = name, owner, side
+        thread.name, thread.label, thread.actor, thread.group = name, name, owner, side
         try:
-            thread.pause("runs")
+            if threads.stepwise is None:  # else the operations on its future are points
+                thread.pause("runs")
             return None if owner in threads.dropped else function(*args, **options)
         finally:
-            if not threads.ended:
+            if not threads.ended and threads.stepwise is None:
                 thread.pause("is reported done", acts=False)
             thread.name = ""
 
@@ -260,7 +410,7 @@ class SimulatedLock:
     """`threading.Lock`, which waits in virtual time within a run. It may wrap an older lock."""
 
     def __init__(self, real: Any = None) -> None:
-        self._real = real or _thread.allocate_lock()
+        self._real: Any = real or _thread.allocate_lock()
 
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
         """Take the lock."""
@@ -269,15 +419,32 @@ class SimulatedLock:
             return bool(real.acquire(blocking, timeout))
         deadline = math.inf if timeout < 0 else scheduler.now + timeout
         while not real.acquire(False):
-            # An RLock has no other way to tell if it is free.
-            if not wait(scheduler, lambda: "<unlocked" in repr(real), deadline - scheduler.now):
+            if not _wait_for(scheduler, self._is_free, deadline - scheduler.now):
                 return False
         return True
 
     __enter__ = acquire
 
+    def release(self) -> None:
+        """Give the lock back."""
+        self._real.release()
+
     def __exit__(self, *_: object) -> None:
         self._real.release()
 
+    def locked(self) -> bool:
+        """True if a thread holds it."""
+        return not self._is_free()
+
+    def _is_free(self) -> bool:
+        return "<unlocked" in repr(self._real)  # an RLock has no other way to tell
+
+    def _restore(self, state: Any) -> None:
+        """`_acquire_restore` of an RLock, by which a condition takes it back."""
+        if here.scheduler is not None:
+            wait(here.scheduler, self._is_free, None)
+        self._real._acquire_restore(state)
+
     def __getattr__(self, name: str) -> Any:
-        return getattr(object.__getattribute__(self, "_real"), name)
+        found = getattr(object.__getattribute__(self, "_real"), name)
+        return self._restore if name == "_acquire_restore" else found

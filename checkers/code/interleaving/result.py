@@ -16,6 +16,7 @@ from ....support.files import read_text, write_whole
 from ....support.omissions import Omission, OmissionKind, doubt_lines, sentences
 from ....support.plurals import counted
 from ....support.results import Status, StrVerdictEnum
+from .enumeration import ThreadCoverage
 from .running import ScheduledRun
 from .timeline import table_lines
 
@@ -84,6 +85,7 @@ class Interleaving:
     2. `obstacle` kept the program from being searched at all.
     3. `schedules` counts the runs, and `different` their different orders of events.
     4. `faults` counts the injected faults by kind. `omissions` are what the search left out.
+    5. `coverage` tells how far the orders of the threads were all tried.
     """
 
     failure: ScheduledRun | None = None
@@ -95,6 +97,7 @@ class Interleaving:
     max_delay: float = 0.0
     faults: Mapping[str, int] = field(default_factory=dict)
     omissions: tuple[Omission, ...] = ()
+    coverage: ThreadCoverage | None = None
 
     def __bool__(self) -> bool:
         return self.verdict is InterleavingVerdict.NOTHING_FOUND
@@ -171,6 +174,8 @@ class Interleaving:
         elif self and self.max_delay:
             faults = ", ".join(f"{kind} {count:,} times" for kind, count in self.faults.items())
             yield f"delays of up to {duration(self.max_delay)} a run; {faults or 'no faults'}"
+        if self and self.coverage is not None:
+            yield str(self.coverage)
         yield from (f"note: {one}" for one in self.omissions if not one.is_doubt)
 
     def save(self, path: Path, program: str) -> str:
@@ -203,5 +208,7 @@ class Interleaving:
             "seconds": self.seconds,
             "max_delay": self.max_delay,
             "faults": dict(self.faults),
+            "preemptions": self.coverage and self.coverage.preemptions,
+            "complete": bool(self.coverage and self.coverage.is_complete),
             "notes": list(self.notes),
         }

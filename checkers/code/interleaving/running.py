@@ -14,6 +14,7 @@ from dataclasses import dataclass, replace
 from types import FrameType
 from typing import Any
 
+from ....harness.event_loop import switching
 from ....harness.event_loop.frames import innermost_line, thread_stack
 from ....harness.event_loop.loop import SimulatedLoop
 from ....harness.event_loop.schedule import CANCEL, Schedule, duration
@@ -53,12 +54,17 @@ class ScheduledRun:
     refused: tuple[str, ...] = ()
     functions: frozenset[str] = frozenset()
     is_cut_short: bool = False
+    sampled: frozenset[str] = frozenset()
+    """The things that have decided it besides the order of its threads."""
+    is_overdue: bool = False
+    """True if a thread's time-out of a second or more ran out, and delays made up half of it."""
 
     @property
     def course(self) -> tuple[object, ...]:
         """All that a repetition must share."""
         lines = [(one.who, one.file, one.line) for one in self.rows]
-        return self.ending and self.ending.signature, self.digest, self.shape.turns, lines
+        size = self.shape.turns, self.shape.points
+        return self.ending and self.ending.signature, self.digest, size, lines
 
 
 class _HangDetector:
@@ -103,7 +109,13 @@ class _HangDetector:
 
 
 def run(
-    program: Program, chooser: DelayChooser, *, patience: float, limit: float, traced: bool = False
+    program: Program,
+    chooser: DelayChooser,
+    *,
+    patience: float,
+    limit: float,
+    traced: bool = False,
+    preemptive: bool = True,
 ) -> ScheduledRun:
     """Run a program as `asyncio.run` would. The process must be `intercepting`, and its own.
 
@@ -116,7 +128,7 @@ def run(
     if isinstance(chooser, RandomDelayChooser):
         chooser.loop = loop
     random.seed(chooser.schedule.seed)
-    is_cut_short = False
+    is_cut_short, chance = False, chooser.schedule.stepwise and random.getstate()
     with ExitStack() as contexts, suppress(RunAborted):
         contexts.callback(asyncio.set_event_loop, None)
         asyncio.set_event_loop(loop)
@@ -124,11 +136,15 @@ def run(
         contexts.enter_context(loop.entered())
         if table is not None:
             contexts.enter_context(table.recording())
+        if preemptive:
+            contexts.enter_context(_preempting(loop))
         try:
             is_cut_short = _to_the_end(loop, program)
         except Deadlocked:
             loop.stuck()
-    shape = BaselineRunSize(scheduler.events, loop.timers, loop.turns, tuple(_durations(loop))[:64])
+    durations, points = tuple(_durations(loop))[:64], loop.threads.points
+    shape = BaselineRunSize(scheduler.events, loop.timers, loop.turns, durations, points)
+    is_random = chance and ("entropy" in vars(scheduler) or random.getstate() != chance)
     found = ScheduledRun(
         replace(chooser.schedule, decisions=tuple(one for one, _ in scheduler.taken)),
         _judged(scheduler.ending, loop, hurried=bool(waiting.stride)),
@@ -141,9 +157,30 @@ def run(
         tuple(filter(None, loop.network.refused.values())),
         frozenset(loop.faults.met),
         is_cut_short,
+        frozenset(["times"] * scheduler.is_timed + ["random values"] * bool(is_random)),
+        2 * sum(one.seconds for one, _ in scheduler.taken) >= loop.threads.expired,
     )
     loop.close()
     return found
+
+
+@contextmanager
+def _preempting(loop: SimulatedLoop) -> Iterator[None]:
+    """Let threads change at lines, and watch a plain function for a hang."""
+    threads, schedule, outer = loop.threads, loop.scheduler.chooser.schedule, sys.gettrace()
+    detect_hang = loop.before_turn
+
+    def count_pass() -> None:
+        if threads.is_plain and detect_hang is not None:  # it stands for a turn of the loop
+            loop.turns += 1
+            detect_hang()
+
+    threads.on_pass = count_pass
+    threads.tracer = lambda: switching.line_tracer(sys.gettrace(), every=schedule.lines)
+    try:
+        yield
+    finally:
+        sys.settrace(outer)
 
 
 def _judged(

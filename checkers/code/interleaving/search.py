@@ -20,16 +20,24 @@ from functools import partial
 from itertools import count
 from typing import Any, TypeVar
 
-from ....harness.event_loop.intercepting import intercepting
+from ....harness.event_loop.intercepting import intercepting, wrap_all_locks
 from ....harness.event_loop.schedule import CANCEL, CRASH, FAULTS, PARTITION, Schedule, duration
 from ....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser
 from ....harness.event_loop.set_order import hash_by_number
+from ....harness.event_loop.threads import as_program
 from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
 from ....support.memory import usable_cores
 from ....support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
 from ....support.plurals import counted
 from ....support.processes import ProcessDied, ProcessPool
+from .enumeration import (
+    PREEMPTIONS,
+    ChoiceRecorder,
+    ThreadChoice,
+    ThreadCoverage,
+    ThreadEnumeration,
+)
 from .result import Interleaving, SavedSchedule
 from .running import Program, ScheduledRun, run
 from .shrinking import shrunk
@@ -51,7 +59,7 @@ _FAILURES = AbortKind.RAISED, AbortKind.STUCK, AbortKind.ENDLESS
 
 
 def interleave(
-    program: Program,
+    program: Callable[[], Any],
     *,
     time_limit: float = TIME_LIMIT,
     schedules: int | None = None,
@@ -61,20 +69,28 @@ def interleave(
     workers: int | None = None,
     saved: SavedSchedule | None = None,
     fixed_clocks: bool = False,
+    lines: bool = False,
+    preemptions: int | None = None,
+    preemptive: bool = True,
     progress: Callable[[str], None] = lambda _: None,
 ) -> Interleaving:
-    """Run an async function without arguments under many schedules, or under a `saved` one.
+    """Run a function without arguments under many schedules, or under a `saved` one.
 
     The search ends at a failure, after `time_limit` seconds, or after that many `schedules`.
     `faults` are `KIND` or `KIND=FUNCTION`. `max_delay` bounds the seconds of a run's delays.
+    With `lines`, threads change between any two lines of the program. All their orders with up to
+    that many `preemptions` come first; if it is not given, they get half of the time and the runs.
+    Unless it is `preemptive`, a thread runs until it blocks.
     With `fixed_clocks`, the runs are those of `Schedule.fixed`. Raises UsageError.
     """
     faults = [faults] if isinstance(faults, str) else faults
     _require(
         faults, time_limit=time_limit, schedules=schedules, max_delay=max_delay, workers=workers
     )
+    if preemptions is not None and (type(preemptions) is not int or preemptions < 0):
+        raise UsageError(f"preemptions is {preemptions!r}; it has to be a whole number from 0")
     start = Schedule.fixed() if fixed_clocks else Schedule()
-    plain = replace(start, seed=seed * SEEDS, faults=tuple(faults))
+    plain = replace(start, seed=seed * SEEDS, faults=tuple(faults), lines=bool(lines))
     shared = multiprocessing.RawArray("q", 2)  # the runs so far; 1 after Ctrl-C
     cores = workers or usable_cores()
     most = schedules or math.inf
@@ -82,10 +98,15 @@ def interleave(
     def searching(_: None) -> Interleaving:
         with intercepting():
             hash_by_number()  # also for classes that are newer than an outer interception
+            if preemptive:
+                wrap_all_locks()
             gc.disable()  # `run` collects at fixed points
             gc.freeze()
             # Only now the time begins: in a large process, the above takes seconds.
-            search = _ScheduleSearch(program, plain, time_limit, most, max_delay, cores, shared)
+            limits = time_limit, most, max_delay, cores
+            search = _ScheduleSearch(
+                as_program(program), plain, *limits, shared, preemptions, preemptive
+            )
             return search.result() if saved is None else search.repeated(saved)
 
     def stop() -> None:
@@ -121,6 +142,7 @@ class _ScheduleBatchResult:
     """Each with its number of runs; 0 if it is about the whole search."""
     functions: set[str] = field(default_factory=set)
     failed: ScheduledRun | None = None
+    coverage: ThreadCoverage | None = None
 
     def add(self, other: _ScheduleBatchResult) -> None:
         self.runs += other.runs
@@ -139,6 +161,8 @@ class _ScheduleSearch:
     max_delay: float | None
     workers: int
     shared: Any
+    preemptions: int | None = None
+    preemptive: bool = True
     patience: float = math.inf
     isolated: bool = False
     """True if each run needs a new process."""
@@ -156,7 +180,14 @@ class _ScheduleSearch:
 
     def _run(self, chooser: DelayChooser, *, traced: bool = False) -> ScheduledRun:
         limit = self._limit(traced=traced)
-        found = run(self.program, chooser, patience=self.patience, limit=limit, traced=traced)
+        found = run(
+            self.program,
+            chooser,
+            patience=self.patience,
+            limit=limit,
+            traced=traced,
+            preemptive=self.preemptive,
+        )
         gc.collect(0)
         return found
 
@@ -185,16 +216,21 @@ class _ScheduleSearch:
 
     def _gave_up(self, found: ScheduledRun) -> bool:
         timed_out = found.ending is not None and found.ending.timed_out
-        return timed_out and self.max_delay is None and found.schedule.delay > _PATIENT
+        is_late = timed_out and found.schedule.delay > _PATIENT
+        is_overdue = found.is_overdue and found.ending is not None
+        return (is_late or is_overdue) and self.max_delay is None
 
     def _count(self, tally: _ScheduleBatchResult, found: ScheduledRun) -> None:
         tally.runs += 1
         tally.digests.add(found.digest)
         tally.faults.update(one.kind for one in found.schedule.decisions if one.kind in FAULTS)
         tally.functions |= found.functions
-        for line in found.threads:
-            text = f"a thread starts at {line}; it gives way only where it blocks"
-            tally.omissions[OmissionKind.OWN_THREAD.of(text)] = 0
+        for line in found.threads[:1]:
+            where = "within a line or a library" if self.plain.lines else "at every line"
+            how = f"threads do not change {where}" if self.preemptive else "it runs until it blocks"
+            text = f"a thread starts at {line}; {how}"
+            kind = OmissionKind.THREAD_SWITCHES if self.preemptive else OmissionKind.OWN_THREAD
+            tally.omissions[kind.of(text)] = 0
         if self._fails(found):
             tally.failed = found
         elif self._gave_up(found):
@@ -245,15 +281,54 @@ class _ScheduleSearch:
             return self._at_once(first, first.ending)
         self.limit = max(min(self.time_limit / 2, 10), 2, 50 * first.seconds)
         self._try_reuse()
-        start = 1
-        while (failed := self._next_failure(start)) is not None:
+        start, failed = 1, self._enumerated()
+        while (failed := failed or self._next_failure(start)) is not None:
             if self._fresh(self.plain).ending is not None:
                 text = "a run changes something outside its process, such as a file, so the next"
                 return self._ended(obstacle=_escaped(f"{text} one fails: {_text(failed)}"))
             if (confirmed := self._confirmed(self._smallest(failed))) is not None:
                 return self._ended(confirmed)
-            start = failed.schedule.seed - self.plain.seed + 1
+            start, failed = failed.schedule.seed - self.plain.seed + 1, None
+            self.tally.coverage = None
         return self._ended()
+
+    def _enumerated(self) -> ScheduledRun | None:
+        """Go through the orders of the threads, if they are all that varies. Return a failure."""
+        shape = self.first.shape
+        is_threaded = self.preemptive and (shape.points or self.first.threads)
+        if not is_threaded or shape.durations or self.plain.faults:
+            return None
+        share = 0.5 if self.preemptions is None else 1
+        deadline = Deadline(self.deadline.remaining * share)
+        work = partial(self._enumerate, deadline, (self.most - 1) * share)
+        try:
+            tally = work() if self.isolated else self._apart(work, deadline.remaining + self.limit)
+        except (ProcessDied, LimitReached):
+            return None
+        self.tally.add(tally)
+        self.most -= tally.runs
+        covered = self.tally.coverage = tally.coverage
+        if covered is not None and covered.is_exhausted and not covered.sampled:
+            self.most = 0
+        return tally.failed
+
+    def _enumerate(self, deadline: Deadline, most: float) -> _ScheduleBatchResult:
+        def attempt(schedule: Schedule) -> tuple[ScheduledRun, list[ThreadChoice]]:
+            def work() -> tuple[ScheduledRun, list[ThreadChoice]]:
+                return self._run(recorder := ChoiceRecorder(schedule)), recorder.choices
+
+            return self._apart(work, self.limit) if self.isolated else work()
+
+        tally, bound = _ScheduleBatchResult(), self.preemptions
+        orders = ThreadEnumeration(self.plain, PREEMPTIONS if bound is None else bound)
+        for found in orders.runs(attempt) if most >= 1 else ():
+            if found.ending is None or found.ending.kind is not AbortKind.OUT_OF_TIME:
+                self._count(tally, found)
+            self.shared[0] = tally.runs
+            if self.shared[1] or deadline.is_over or tally.runs + 1 > most:
+                break
+        tally.coverage = orders.coverage
+        return tally
 
     def _at_once(self, first: ScheduledRun, ending: AbortReason) -> Interleaving:
         """The result if even the plain run fails, or cannot be scheduled."""
@@ -389,6 +464,7 @@ class _ScheduleSearch:
             omissions = [*self._missed(faults), *omissions]
             slower = "runs differ within one process, so each had its own, which is slower"
             omissions += [OmissionKind.SAMPLE.of(slower)] * self.isolated
+            omissions += self._unreached()
         omissions += [INTERRUPTION] * bool(self.shared[1] and failure is None)
         return Interleaving(
             failure,
@@ -400,7 +476,17 @@ class _ScheduleSearch:
             self.max_delay or MAX_DELAY,
             faults,
             as_limits(omissions) if failure else tuple(omissions),
+            None if failure or obstacle else tally.coverage,
         )
+
+    def _unreached(self) -> Iterator[Omission]:
+        """The bound on preemptions, if it was asked for and not reached."""
+        covered, bound = self.tally.coverage, self.preemptions
+        if bound is not None and not (
+            covered and (covered.is_exhausted or covered.preemptions >= bound)
+        ):
+            text = f"not every order with up to {counted(bound, 'preemption')} was tried"
+            yield OmissionKind.SAMPLE.of(f"{text}: it is too large, or has timers, I/O or faults")
 
     def _missed(self, faults: Mapping[str, int]) -> Iterator[Omission]:
         """The runs that could not be judged, and the faults that never struck."""

@@ -30,6 +30,7 @@ class BaselineRunSize(NamedTuple):
     timers: int
     turns: int
     durations: tuple[float, ...]
+    points: int = 0
 
 
 class RandomDelayChooser(DelayChooser):
@@ -54,6 +55,23 @@ class RandomDelayChooser(DelayChooser):
         self.free = 6 * (shape.events + shape.timers) + 10
         """The decisions that are left. A run must be left alone at last, so that it can end."""
         self._overtaken: dict[str, int] = {}
+        self.of_point, self._preemptions = 0.0, 3 * shape.points
+        if shape.points:
+            self._at_points = Random(f"points {schedule.seed}")
+            few = self._at_points.choice((1, 2, 3, 5)) / (shape.points + 1)
+            self.of_point = self._at_points.choice((0, 0, few, few, few, 0.3))
+            if self.of_point and self._at_points.random() < 0.5:  # delays keep threads apart
+                self.of_event = 0
+
+    def point(self, key: str, is_main: bool) -> ScheduleDecision | None:
+        """See `DelayChooser`. The main thread, which others are timed by, is held up briefly."""
+        if not (self.of_point and self._preemptions) or self._at_points.random() >= self.of_point:
+            return None
+        self._preemptions, self.free = self._preemptions - 1, self.free + 1
+        if (how := self._at_points.random()) < 0.3:
+            return self._within(key, LATE, 0, self._at_points.randint(1, 3))
+        brief = self._at_points.choice((0.001, 0.001, 0.002, 0.02))
+        return self._within(key, LATE, brief if how < 0.8 or is_main else self._time())
 
     def event(self, event: PendingEvent) -> ScheduleDecision | None:
         """See `DelayChooser`."""

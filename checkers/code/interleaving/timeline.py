@@ -55,6 +55,10 @@ class TimelineRecorder:
         self._loop, self._scheduler = loop, loop.scheduler
         self._moved: set[FrameType] = set()
         self._last: Line | None = None
+        self._preemption: list[TimelineRow] = []
+        self._task: object = None
+        self._began = 0.0
+        """The time at which the loop's thread last went on."""
         loop.scheduler.note = self._decided
         loop.threads.around = self._thread
 
@@ -85,9 +89,10 @@ class TimelineRecorder:
         return self._line
 
     def _callback(self, handle: Any, run: Callable[[Any], None]) -> None:
-        task = getattr(handle._callback, "__self__", None)
-        began, fault_free = self._scheduler.now, self._scheduler.fault_free
+        task = self._task = getattr(handle._callback, "__self__", None)
+        self._began, fault_free = self._scheduler.now, self._scheduler.fault_free
         run(handle)
+        began = self._began
         if fault_free or (task is not None and task is self._loop.hidden):
             self._moved, self._last = set(), None
         elif isinstance(task, asyncio.Task):
@@ -96,12 +101,20 @@ class TimelineRecorder:
             self._stretch(began, "callback", [])
 
     def _thread(self, thread: ScheduledThread, run: Callable[[], None]) -> None:
-        outer, self._moved, self._last = (self._moved, self._last), set(), None
+        self._loop_stops()
         began, name = self._scheduler.now, thread.name
         run()
         lines = thread_stack(sys._current_frames().get(thread.real.ident or 0))
         self._stretch(began, name or thread.name or "thread", lines)
-        self._moved, self._last = outer
+        self.rows += self._preemption
+        self._preemption, self._began = [], self._scheduler.now
+
+    def _loop_stops(self) -> None:
+        """End the stretch of the loop's thread, if that blocks in the middle of a callback."""
+        if self._moved:
+            task = self._task
+            who = task_name(task) if isinstance(task, asyncio.Task) else "callback"
+            self._stretch(self._began, who, thread_stack(sys._getframe()))
 
     def _stretch(self, began: float, who: str, waits: list[Line]) -> None:
         lines = [one for one in program_lines(waits) if one[0] in self._moved]
@@ -117,7 +130,12 @@ class TimelineRecorder:
 
     def _decided(self, decision: ScheduleDecision, subject: str) -> None:
         time = self._scheduler.now - self._scheduler.began
-        self.rows.append(TimelineRow(time, "", "", 0, told(decision, subject)))
+        row = TimelineRow(time, "", "", 0, told(decision, subject))
+        if self._loop.threads.running is None:
+            self._loop_stops()
+            self.rows.append(row)
+        else:
+            self._preemption.append(row)  # it follows the stretch that it ends
 
 
 _BLOCKS = "with ", "async with ", "finally"  # their lines run again when the block is left

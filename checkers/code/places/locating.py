@@ -15,7 +15,7 @@ from random import Random
 from types import CodeType
 from typing import TypeVar, cast
 
-from ....harness.adapter import AnyAdapter, Control
+from ....harness.adapter import AnyAdapter, Control, is_threaded
 from ....harness.event_loop.intercepting import intercepting
 from ....harness.event_loop.loop import SimulatedLoop
 from ....harness.event_loop.scheduler import DelayChooser
@@ -145,7 +145,13 @@ class DivergenceLocator:
         with intercepting():
             threading.settrace(tracer.entered)
             sys.settrace(tracer.entered)
-            run(program, DelayChooser(saved.schedule), patience=saved.patience, limit=_RUN)
+            run(
+                program,
+                DelayChooser(saved.schedule),
+                patience=saved.patience,
+                limit=_RUN,
+                preemptive=is_threaded(self.adapter),
+            )
             sys.settrace(None)
         found = [x for x in executions([visits]) if x.visit.code.co_name != "__init__"][-_MOST:]
         return named(around_fault(found) if overlap.fault else around_overtaking(found))

@@ -12,9 +12,15 @@ from functools import partial
 from itertools import count, takewhile
 from typing import Any, TypeVar, cast
 
-from .....harness.adapter import AnyAdapter, ConcurrentAdapter, NondeterministicStep, StepRefused
+from .....harness.adapter import (
+    AnyAdapter,
+    ConcurrentAdapter,
+    NondeterministicStep,
+    StepRefused,
+    is_threaded,
+)
 from .....harness.event_loop.frames import IN_PYTHON
-from .....harness.event_loop.intercepting import intercepting
+from .....harness.event_loop.intercepting import intercepting, wrap_all_locks
 from .....harness.event_loop.loop import SimulatedLoop
 from .....harness.event_loop.moments import StepMoments
 from .....harness.event_loop.schedule import Schedule
@@ -73,6 +79,7 @@ class CaseRunner(ABC):
         self._paths = LabelFollower(self.instance)
         adapter, self._deadline = self.adapter, NO_DEADLINE
         self._concurrent = isinstance(adapter, ConcurrentAdapter) and bool(adapter.concurrent)
+        self._threaded = is_threaded(adapter)
 
     @abstractmethod
     async def _test(self, case: OverlapCase, driver: SessionDriver) -> object:
@@ -123,7 +130,13 @@ class CaseRunner(ABC):
 
         program = partial(self._in_session, case, keep)
         limit = min(_RUN, max(self._deadline.remaining, _LAST_RUN))
-        ending = run(program, DelayChooser(Schedule.fixed()), patience=_TURNS, limit=limit).ending
+        ending = run(
+            program,
+            DelayChooser(Schedule.fixed()),
+            patience=_TURNS,
+            limit=limit,
+            preemptive=self._threaded,
+        ).ending
         gc.collect(0)
         _raise_if_ours(ending)
         return next(iter(found), None), ending
@@ -137,6 +150,8 @@ class CaseRunner(ABC):
             self._deadline = deadline
             with intercepting():
                 hash_by_number()  # also for classes that are newer than an outer interception
+                if self._threaded:
+                    wrap_all_locks()
                 gc.disable()  # `_ran` collects at fixed points
                 gc.freeze()
                 return [
@@ -164,14 +179,21 @@ class CaseRunner(ABC):
     def _shown_again(self, case: OverlapCase) -> Interleaving:
         """Run a case that has failed without delays once more, for its table."""
         self.cases = [case]
-        return interleave(self.overlap, schedules=1, time_limit=_RUN, workers=1, fixed_clocks=True)
+        return interleave(
+            self.overlap,
+            schedules=1,
+            time_limit=_RUN,
+            workers=1,
+            fixed_clocks=True,
+            preemptive=self._threaded,
+        )
 
     def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
         """Run the case that a trace has saved. Raises ValueError if that is damaged."""
         assert trace.meta.overlap is not None
         saved = SavedSchedule.of(trace.meta.overlap.schedule)
         self.prepare(trace)
-        found = interleave(self.overlap, saved=saved)
+        found = interleave(self.overlap, saved=saved, preemptive=self._threaded)
         return found, self._group(found)
 
     def prepare(self, trace: Trace) -> None:

@@ -186,6 +186,7 @@ class OverlapTester(CaseRunner):
                 time_limit=left,
                 max_delay=_DELAY,
                 fixed_clocks=True,
+                preemptive=self._threaded,
                 **search.options,
             )
             case = found.failure and self._case_of(found.failure.schedule)

@@ -1,0 +1,92 @@
+"""Threads that take turns by choice, not by delays: the order that a complete search goes through.
+
+A thread goes on for as long as it can, and then the oldest that can. A decision names another. Time
+passes only while all of them wait.
+"""
+
+from __future__ import annotations
+
+import gc
+import math
+from collections.abc import Callable, Iterable
+from typing import NoReturn
+
+from .frames import caller
+from .scheduler import NEVER, SLACK, AbortKind, AbortReason, Deadlocked, RunAborted, Scheduler
+
+_MOST_CHOICES = 2000
+
+
+class Contender:
+    """A thread that can go on once `until` holds, if there is one, or at its `deadline`."""
+
+    label = "the main thread"
+    until: Callable[[], object] | None = None
+    deadline = math.inf
+
+    def resume(self) -> None:
+        """Let it run until it stops again."""
+
+
+class StepwiseOrder:
+    """Decides which thread runs. `main` is the loop's, which resumes the `others`."""
+
+    def __init__(self, scheduler: Scheduler, others: Iterable[Contender]) -> None:
+        self._scheduler, self._others, self.main = scheduler, others, Contender()
+        self._chosen: Contender | None = None
+        self._choices = 0
+
+    def is_preempted(self, current: Contender) -> bool:
+        """Choose at a point of a thread that could go on. If True, it has to stop."""
+        current.until = None
+        chosen = self._choose(current, self._ready())
+        self._chosen = None if chosen is current else chosen
+        return chosen is not current
+
+    def run_others(self, until: Callable[[], object] | None, deadline: float = math.inf) -> None:
+        """Return when it is the main thread's turn. Raises Deadlocked, RunAborted."""
+        scheduler, current = self._scheduler, self.main
+        current.until, current.deadline = until, deadline
+        while scheduler.ending is None:
+            if scheduler.is_busy:
+                self.give_up()
+            current, self._chosen = self._chosen or self._choose(current, self._awaited()), None
+            if current is self.main:
+                return
+            current.resume()
+        raise RunAborted
+
+    def give_up(self) -> NoReturn:
+        """End a run that is too long, or has timers or sockets, which only delays can reorder."""
+        self._scheduler.end(AbortReason(AbortKind.OUT_OF_TIME, "it is not a small program"))
+        raise RunAborted
+
+    def _ready(self) -> list[Contender]:
+        now, every = self._scheduler.now, (self.main, *self._others)
+        return [one for one in every if one.until is None or one.deadline <= now or one.until()]
+
+    def _awaited(self) -> list[Contender]:
+        while not (ready := self._ready()):
+            deadline = min(one.deadline for one in (self.main, *self._others))
+            if deadline < self._scheduler.now + NEVER:
+                self._scheduler.now = deadline + SLACK
+            elif not gc.collect(1):  # a finalizer may yet release something
+                raise Deadlocked
+        return ready
+
+    def _choose(self, current: Contender, ready: list[Contender]) -> Contender:
+        scheduler, goes_on = self._scheduler, current in ready
+        self._choices += 1
+        if self._choices > _MOST_CHOICES:
+            self.give_up()
+        key, usual = scheduler.numbered(f"{current.label} point "), current if goes_on else ready[0]
+        others = {one.label: one for one in ready if one is not usual}
+        decision = scheduler.chooser.switch(key, tuple(others), goes_on) if others else None
+        if decision is None or decision.target not in others:
+            return usual
+        text = f"{decision.target} runs before {usual.label}"
+        if goes_on:
+            text = f"{usual.label} is preempted ({caller()}), and {decision.target} runs"
+        scheduler.take(decision, text)
+        scheduler.happened(f"{key} {decision.target}")
+        return others[decision.target]

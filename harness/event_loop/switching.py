@@ -1,0 +1,124 @@
+"""The points at which a thread that could go on may give way to another.
+
+They lie before and after each operation on a lock, condition, event, queue or future, and before
+the program's lines that change something, or before all its lines. A point without a decision
+leaves no mark on the run.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import dis
+import inspect
+import queue
+import sys
+import threading
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
+from functools import cache, wraps
+from pathlib import Path
+from types import CodeType, FrameType
+from typing import Any
+
+from ..user_errors import is_foreign, is_own
+from .scheduler import here
+from .threads import SimulatedLock, local
+
+_LOCK = "acquire release __enter__ __exit__"
+_QUEUE = "put get put_nowait get_nowait empty qsize"
+_OPERATIONS: dict[type, str] = {
+    SimulatedLock: f"{_LOCK} locked",
+    vars(threading)["_PyRLock"]: _LOCK,
+    threading.Semaphore: _LOCK,
+    threading.BoundedSemaphore: "release",
+    threading.Condition: "__enter__ __exit__ wait wait_for notify notify_all",
+    threading.Event: "set clear wait is_set",
+    threading.Barrier: "wait reset abort",
+    threading.Thread: "start join is_alive",
+    threading.Timer: "cancel",
+    queue.Queue: f"{_QUEUE} full join task_done",
+    vars(queue)["_PySimpleQueue"]: _QUEUE,
+    ThreadPoolExecutor: "submit shutdown",
+    Future: "result exception done running cancel cancelled add_done_callback set_result"
+    " set_exception set_running_or_notify_cancel",
+}
+_STORES = {
+    f"{how}_{what}"
+    for how in ("STORE", "DELETE")
+    for what in ("ATTR", "SUBSCR", "SLICE", "GLOBAL", "DEREF")
+}
+_CHANGING = {
+    *("add", "append", "appendleft", "clear", "discard", "extend", "insert", "pop", "popitem"),
+    *("popleft", "remove", "setdefault", "update", "move_to_end", "heappush", "heappop"),
+    *("open", "close", "write", "flush", "dump", "truncate", "read_text", "read_bytes", "touch"),
+    *("write_text", "write_bytes", "rename", "replace", "unlink", "mkdir", "makedirs", "rmdir"),
+}
+"""The functions and methods by which a line changes a collection, or reaches a file."""
+_REWRITING = Path.write_text.__code__, Path.write_bytes.__code__  # the file is empty in between
+
+
+def point() -> None:
+    """Let other threads run first, if the schedule says so."""
+    if here.scheduler is not None:
+        local.threads.point()
+
+
+def operations() -> Iterator[tuple[type, str, Any]]:
+    """The methods that synchronize threads, each with a replacement that has points."""
+    for owner, names in _OPERATIONS.items():
+        for name in names.split():
+            yield owner, name, _with_points(getattr(owner, name), of_pool=owner in _POOLS)
+
+
+_POOLS = Future, ThreadPoolExecutor
+
+
+def _with_points(real: Any, *, of_pool: bool) -> Any:
+    @wraps(real)
+    def operation(*args: Any, **options: Any) -> Any:
+        if here.scheduler is None:
+            return real(*args, **options)
+        threads, file = local.threads, sys._getframe(1).f_code.co_filename
+        # Within Python's library, an operation is a part of another. Jobs have events instead.
+        is_pools = of_pool and threads.stepwise is not None and "/concurrent/futures/" in file
+        if not (is_foreign(file) or file == contextlib.__file__ or is_pools):
+            return real(*args, **options)
+        threads.point()
+        result = real(*args, **options)
+        threads.point()
+        return result
+
+    return operation
+
+
+def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], Any]:
+    """A trace function with points at lines. It also serves an `outer` one that is Python's."""
+    outer = outer if inspect.ismethod(outer) else None
+
+    def entered(frame: FrameType, event: str, arg: Any) -> Any:
+        inner, code = outer and outer(frame, event, arg), frame.f_code
+        if not (is_own(code.co_filename) or code is _REWRITING[0] or code is _REWRITING[1]):
+            return inner
+        if not (lines := _lines(code, code.co_filename, every=every)):
+            return inner
+
+        def traced(frame: FrameType, event: str, arg: Any) -> Any:
+            if event == "line" and frame.f_lineno in lines:
+                _ = inner and inner(frame, event, arg)  # it is told of both stretches
+                point()
+            _ = inner and inner(frame, event, arg)
+            return traced
+
+        return traced
+
+    return entered
+
+
+@cache
+def _lines(code: CodeType, _file: str, *, every: bool) -> frozenset[int | None]:
+    def changes(one: dis.Instruction) -> bool:
+        is_call = one.opname in ("LOAD_ATTR", "LOAD_METHOD", "LOAD_GLOBAL")
+        return one.opname in _STORES or (is_call and one.argval in _CHANGING)
+
+    found = (one.positions for one in dis.get_instructions(code) if every or changes(one))
+    return frozenset(one.lineno for one in found if one)
