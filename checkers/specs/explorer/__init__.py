@@ -80,8 +80,9 @@ def explore(
     always depends on the order of such nodes, InternalDisagreement where the engine contradicts
     the reference.
     """
+    from .attempt import ExplorerOptions
     from .bfs.search import SearchLimits
-    from .check import ExplorerOptions, check
+    from .check import check
 
     limits = SearchLimits(max_states, max_depth, time_limit, max_memory)
     switches = deadlock, witness_traces, once, progress, partial_order

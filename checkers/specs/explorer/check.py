@@ -1,44 +1,26 @@
-"""One check: compile, search, and make a result of what was found."""
+"""One check: attempts with other widths, capacities or symmetry, until one has a result."""
 
 from __future__ import annotations
 
-import math
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from contextlib import closing, suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING
 
 from ....language.base.diagnostics import Code, SpecErrors
 from ....language.instance import Instance
-from ....language.ir.bounds import without_bounds
 from ....language.ir.capacity import CapacityLimitReached, OutOfCapacity, is_open
-from ....language.ir.nodes import Fairness, For, PropertyKind
+from ....language.ir.nodes import Fairness, For
 from ....language.retries import is_under_way
-from ....support.errors import UsageError
-from ....support.limits import Deadline
-from ...result import CheckResult, ShortestRun
+from ...result import CheckResult
 from ..capacity import retries_with_capacity
-from .bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits, SearchProgress
-from .compiled import CompiledCheck, TooNarrow, restricted_to
-from .counterexamples import TraceBuilder
-from .jit.functions import SpecEntryPoints
-from .jit.native import compile_quickly
-from .jit_tiers import JitTierUpgrade
-from .judging.growth import UnboundedGrowthMonitor
-from .judging.properties import PropertyJudge
-from .judging.summary import ENGINE, result_of, unreduced
-from .narrowing.remembering import RememberedRoom
+from .attempt import ExplorationAttempt, ExplorerOptions
+from .compiled import CompiledCheck, restricted_to
+from .judging.summary import ENGINE
 from .narrowing.scans import is_recodable, recoder
 from .narrowing.widths import DECLARED, Widths, has_slack
 from .states.layout import LayoutError, StateLayout
-from .store.interface import StateStoreError
 from .symmetry_reduction import SymmetryUnsound
-
-if TYPE_CHECKING:
-    from .distributed.actors import ShardHosts
-    from .store.checkpoint import Checkpoint
-    from .store.interface import StateStore
 
 DEEPEST = 1_000_000
 """The default depth limit if a variable has no bounds: a lone counter would fill the memory."""
@@ -46,179 +28,6 @@ PILOT = 1 << 22
 """Words of states that are searched in the declared types: about the time of a compilation."""
 _WORDS_A_STATE = 8  # that take as long as the fixed work on a state
 _WORTH = 0.75  # of the words of a state, at most, for narrow code to be made
-_FOR_RUNS = 0.1  # of the seconds of a search: the time for `shortest_runs`, besides the given one
-
-
-@dataclass(frozen=True)
-class ExplorerOptions:
-    """The options of a check, as `explore` takes them."""
-
-    workers: int | None = 1
-    limits: SearchLimits = field(default_factory=SearchLimits)
-    deadlock: bool = False
-    witness_traces: bool = False
-    once: bool = False
-    progress: Callable[[SearchProgress], None] | None = None
-    partial_order: bool = False
-    checkpoint: Checkpoint | None = None
-    team: ShardHosts | None = None
-    shortest_runs: float = 0
-    proposals_up_to: float = math.inf
-    widths: Widths = DECLARED  # to begin with
-    remembered: RememberedRoom | None = None
-
-    def remembering(
-        self, instance: Instance, properties: Sequence[str] | None, symmetry: bool
-    ) -> ExplorerOptions:
-        """Options with the room that the same search had last time, which the instance gets."""
-        if self.once or self.partial_order or self.checkpoint:
-            return self
-        remembered = RememberedRoom(instance, properties, symmetry, self.deadlock)
-        return replace(self, remembered=remembered, widths=remembered.take(instance))
-
-    def validate(self) -> None:
-        """Raise UsageError for numbers that make no sense."""
-        limits = self.limits
-        if self.workers is not None and not 1 <= self.workers <= 64:
-            raise UsageError(f"workers is {self.workers}; allowed: 1 to 64")
-        for name, value in (
-            ("max_states", limits.max_states),
-            ("max_depth", limits.max_depth),
-            ("time_limit", limits.seconds),
-            ("max_memory", limits.memory_bytes),
-        ):
-            if value is not None and value <= 0:
-                raise UsageError(f"{name} is {value}; it has to be above 0")
-
-
-def _goals(compiled: CompiledCheck, deadlock: bool) -> SearchGoals:
-    return SearchGoals(
-        always=compiled.mask(PropertyKind.ALWAYS),
-        sometimes=compiled.mask(PropertyKind.SOMETIMES),
-        steps=compiled.mask(PropertyKind.STEP) | compiled.mask(PropertyKind.SOMETIMES_STEP),
-        step_witnesses=compiled.mask(PropertyKind.SOMETIMES_STEP),
-        refinements=tuple(range(len(compiled.refinements))),
-        deadlock=deadlock,
-    )
-
-
-class ExplorationAttempt:
-    """One search with its judging. Other widths, capacities or symmetry take another."""
-
-    def __init__(self, compiled: CompiledCheck, options: ExplorerOptions, spent: float = 0) -> None:
-        self.compiled = compiled
-        self.options = options
-        self.upgrade = JitTierUpgrade(compiled)
-        search: Callable[..., BreadthFirstSearch] = BreadthFirstSearch
-        self.unskipped = ""
-        if options.partial_order:
-            from .partial_order.search import search_factory  # other checks do not pay for it
-
-            deadline = Deadline(options.limits.seconds or None, spent)
-            search, self.unskipped = search_factory(compiled, options.deadlock, deadline)
-            spent = deadline.elapsed
-        functions = compiled.functions()
-        self._code = [compiled.native, *compiled.abstract]
-        if options.deadlock and compiled.native.bounds:
-            spec = without_bounds(compiled.native.spec)
-            self._code.append(compile_quickly(spec, once=options.once, sites=compiled.native.sites))
-            functions = replace(functions, unbounded=self._code[-1].addresses["expand"])
-        unbounded = functions.unbounded
-
-        def faster() -> SpecEntryPoints | None:
-            found = None if options.once else self.upgrade()
-            return found and replace(found, unbounded=unbounded)
-
-        self.search = search(
-            functions,
-            _goals(compiled, options.deadlock),
-            options.limits,
-            workers=options.workers,
-            progress=self._progress if options.progress else None,
-            faster=faster,
-            spent=spent,
-            space=self._on_cluster(functions),
-            checkpoint=options.checkpoint,
-            hopeless=self._reason_to_stop,
-        )
-        witness = TraceBuilder(compiled, ENGINE)
-        self.judge = PropertyJudge(compiled, self.search, witness, options.witness_traces)
-        may_be_huge = bool(options.checkpoint or options.team or options.limits.max_states)
-        self.growth = UnboundedGrowthMonitor(
-            compiled, self.search, measures=not options.once, may_be_huge=may_be_huge
-        )
-
-    def _on_cluster(self, functions: SpecEntryPoints) -> StateStore | None:
-        options = self.options
-        if options.team is None:
-            return None
-        from .distributed.driver import DistributedStateStore
-        from .distributed.shard import PortableLlvmCode
-
-        program, memory = PortableLlvmCode.of(functions, self._code), options.limits.memory_bytes
-        folder = options.checkpoint.folder if options.checkpoint else None
-        return DistributedStateStore(options.team, program, options.workers, memory, folder)
-
-    def _reason_to_stop(self, states: int) -> SearchEnd | None:
-        return self.growth.reason_to_stop(states)
-
-    def _progress(self, figures: SearchProgress) -> None:
-        assert self.options.progress is not None
-        figures = self.growth.with_growth(figures)
-        self.options.progress(replace(figures, symmetry_obstacles=unreduced(self.compiled)))
-
-    def run(self) -> CheckResult | Widths:
-        """Search, evaluate, report; or give the widths in which the search has to go on.
-
-        Raises OutOfCapacity, SymmetryUnsound. The caller closes the search.
-        """
-        try:
-            try:
-                return self._judged()
-            except TooNarrow as lack:
-                from .width_choice import wider_widths
-
-                return wider_widths(self.compiled, lack.hit) if lack.hit else DECLARED
-        except OutOfCapacity as short:
-            self.growth.out_of_capacity()
-            self.judge.decide(SearchEnd.MEMORY)
-            short.so_far = self._result(SearchEnd.MEMORY)
-            raise
-        finally:
-            self.upgrade.close()
-
-    def _judged(self) -> CheckResult | Widths:
-        runs: tuple[ShortestRun | None, ...] = ()
-        try:
-            reason = self.search.run()
-            if reason is SearchEnd.RECODE:
-                return self.compiled.widths
-            self.judge.judge(reason)
-            is_few = self.search.figures.distinct <= self.options.proposals_up_to
-            if reason not in (SearchEnd.FOUND, SearchEnd.COMPLETE):
-                self.growth.measure(complete=False)
-            elif reason is SearchEnd.COMPLETE and is_few:
-                self.growth.measure(complete=True)
-            if reason is SearchEnd.COMPLETE and self.options.shortest_runs:
-                runs = self._shortest_runs()
-            if reason is not SearchEnd.INTERRUPTED:
-                self.upgrade.settle()
-        except StateStoreError as error:
-            reason, self.search.failure = SearchEnd.STORE, self.search.failure or str(error)
-            self.judge.decide(reason)
-        return replace(self._result(reason), shortest_runs=runs)
-
-    def _shortest_runs(self) -> tuple[ShortestRun | None, ...]:
-        from .queries.shortest_runs import ShortestRunFinder
-
-        seconds = self.options.shortest_runs + _FOR_RUNS * self.search.figures.seconds
-        return ShortestRunFinder(self.compiled, self.search).runs(Deadline(seconds))
-
-    def _result(self, reason: SearchEnd) -> CheckResult:
-        verdicts, checkpoint = self.judge.verdicts, self.options.checkpoint
-        return result_of(
-            self.compiled, self.search, reason, verdicts, self.growth, checkpoint, self.unskipped
-        )
 
 
 @retries_with_capacity(ENGINE)

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from ....language.instance import Instance
 from ....support.errors import UsageError
-from .check import ExplorerOptions
+from .attempt import ExplorerOptions
 from .checkpoint_identity import saved_widths
 from .store.checkpoint import Checkpoint
 

@@ -32,7 +32,7 @@ from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 
 # The package has functions of these names, too.
-check_module = importlib.import_module("quorate.checkers.specs.explorer.check")
+attempt_module = importlib.import_module("quorate.checkers.specs.explorer.attempt")
 native_module = importlib.import_module("quorate.checkers.specs.explorer.jit.native")
 search_module = importlib.import_module("quorate.checkers.specs.explorer.bfs.search")
 
@@ -95,7 +95,7 @@ def explored(spec: Instance, at: int, folder: Path, **options: Any) -> tuple[Che
     SwitchThen.folder = folder / "fast"
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("QUORATE_CACHE", str(folder / "quick"))  # where no fast code is
-        patch.setattr(check_module, "JitTierUpgrade", SwitchThen)
+        patch.setattr(attempt_module, "JitTierUpgrade", SwitchThen)
         patch.setattr(search_module, "_SLICE", 0.0)  # smaller and smaller parts of a level
         patch.setattr(search_module, "_QUANTUM", 8)
         return facts(explore(spec, **options)), SwitchThen.calls

@@ -83,7 +83,9 @@ def test_a_search_that_begins_anew_has_the_time_that_is_left(
             return super().run()
 
     monkeypatch.setattr(
-        importlib.import_module("quorate.checkers.specs.explorer.check"), "BreadthFirstSearch", Slow
+        importlib.import_module("quorate.checkers.specs.explorer.attempt"),
+        "BreadthFirstSearch",
+        Slow,
     )
     result = explore(instantiate(loop_specs.OneOfSeveral), symmetry=True, time_limit=100)
     assert len(begun) == 2
