@@ -262,8 +262,9 @@ class CheckResult:
 
     1. `distinct_states`, `generated_states` and `depth` are counted as in TLC; None if the engine
        counts no states. `levels` has the distinct states per depth, from depth 1.
-    2. `seconds` covers the search alone. `engine_bytes` is the peak size of the engine's data,
-       `peak_memory_bytes` that of the process. The explorer packs a state into `state_bits`.
+    2. `seconds` covers the search, with the code that is compiled for other widths on its way.
+       `engine_bytes` is the peak size of the engine's data, `peak_memory_bytes` that of the
+       process. The explorer packs a state into `state_bits` in the end.
     3. `properties` has every requested property. Those still undecided when a violation stops the
        search are inconclusive.
     4. `witnesses` has the length in states of a shortest run to each reached witness.
@@ -277,8 +278,9 @@ class CheckResult:
     9. `symmetry_obstacles` explain why a requested symmetry reduction was not applied.
     10. `left_out` counts the steps that each model bound (`within`) cut off, if the engine knows.
     11. `proposed_bounds` has annotations for the variables and record fields without bounds, after
-        a complete search. After one that reached a limit, `growing` names those that kept growing,
-        and `growth_limits` has for each a condition that would stop it (see `growth.py`).
+        a complete search of at most `proposals_up_to` states (see `explore`). After one that
+        reached a limit, `growing` names those that kept growing, and `growth_limits` has for each
+        a condition that would stop it (see `growth.py`).
     12. `fair_runs` tells for a claim of progress if any run satisfies its assumptions. A claim is
         missing if the engine does not know. Commands add these `progress_assumptions`.
         `remarks` are the engine's lines on each claim; `assumptions` has them too.

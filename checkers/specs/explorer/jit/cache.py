@@ -1,4 +1,4 @@
-"""The folder where compiled code and verdicts are kept: written whole or not at all, and bounded.
+"""The folder that keeps compiled code, widths and verdicts: each whole or not at all, and bounded.
 
 `$QUORATE_CACHE`, or the user's cache folder; never beside the package, which may not be writable.
 Any number of processes use it at once. A cache that cannot be read or written is no error: code is

@@ -3,9 +3,9 @@
 A search begins with all keys in the table, where the kernels go through level after level by
 themselves. States of a few words are flat while they take a small part of the memory, and then move
 to a tree. Once a search that is not flat is large and broad, or memory is short, its levels are
-packed into sorted runs.
-From then on the table only collects the keys of the next level, which are flushed to the runs when
-the level ends or the table is full. The oldest runs go to disk to keep the budget.
+packed into sorted runs. From then on the table only collects the keys of the next level, which are
+flushed to the runs when the level ends or the table is full. The oldest runs go to disk to keep the
+budget.
 """
 
 from __future__ import annotations
