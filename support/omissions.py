@@ -195,6 +195,11 @@ class OmissionKind(Enum):
     CANCELLED_RUNS = _DOUBT, "{}", "catch it there, or cancel another task with cancel=FUNCTION"
     OWN_THREAD = _DOUBT, "{}", "set `threaded = True` in the adapter"
     THREAD_SWITCHES = _LIMIT, "{}", "add --lines, or look for data races with another tool"
+    UNFOLLOWED_WRITE = (
+        _DOUBT,
+        "crashes lost nothing of some files: {}",
+        "write with `open` or `os`, in a folder that the run makes",
+    )
     STALE_SCHEDULE = _DOUBT, "{}", "search again, without the saved schedule"
     UNSHRUNK_FAILURE = _LIMIT, "there was no time to shrink the failure fully", "raise --time-limit"
 

@@ -7,14 +7,16 @@ import gc
 import inspect
 from collections.abc import Callable, Coroutine
 from contextvars import Context, copy_context
+from dataclasses import replace
 from functools import partial
 from types import CoroutineType, FunctionType
 from typing import Any
 
 from .frames import await_stack, innermost_line, is_own
 from .schedule import CANCEL, CRASH, PARTITION, RESET, ScheduleDecision
-from .scheduler import TASK_GROUP, TaskGroup
+from .scheduler import TASK_GROUP, HostDied, TaskGroup
 from .sockets import SimulatedNetwork, SocketEndpoint
+from .threads import current_group
 
 Call = Callable[[], Coroutine[Any, Any, Any]]
 
@@ -28,9 +30,13 @@ class FaultTargets:
         self._network, self._loop, self._scheduler = network, loop, network.scheduler
         self._asked = [one.partition("=")[::2] for one in self._scheduler.chooser.schedule.faults]
         self._hosts: dict[str, tuple[TaskGroup, asyncio.Future[float]]] = {}  # those that are up
+        self._up: dict[str, tuple[TaskGroup, asyncio.Future[float]]] = {}  # the last life of each
         self._first_life: asyncio.Task[Any] | None = None  # of the host that is being started
+        self._interrupted: set[TaskGroup] = set()  # the lives that ended within their code
         self._cancelled: set[str] = set()
         self._starting = False
+        self.operations = 0
+        """The number of moments within turns at which a host could crash."""
         self.met: set[str] = set()
         """The named functions that were started as tasks."""
 
@@ -59,21 +65,25 @@ class FaultTargets:
         self._starting = True
         life = self._loop.create_task(call(), context=context)
         self._starting, life.label = False, name
+        self._up[name] = group, self._loop.create_future()
         return life
 
     async def _supervise(self, call: Call, name: str, life: Any) -> Any:
         """Wait for a host, and start it again with the same arguments whenever it has died."""
         while True:
-            group, died = self._hosts[name] = life.group, self._loop.create_future()
+            group, died = self._up[name]
+            self._hosts |= {} if group.dead else {name: self._up[name]}
             try:
                 await asyncio.wait([life, died], return_when=asyncio.FIRST_COMPLETED)
+                if life.done() and not life.cancelled() and not life._exception:
+                    self._offer_last(group)
             except asyncio.CancelledError:
                 if group.dead:
                     raise
                 life.cancel()
             finally:
                 self._hosts.pop(name, None)
-            if not group.dead or life.done():
+            if not group.dead or (life.done() and group not in self._interrupted):
                 return await life
             await asyncio.sleep(died.result())
             life = self._live(call, name)
@@ -146,11 +156,39 @@ class FaultTargets:
             text = f"{name} is cut off"
             scheduler.cuts[name] = scheduler.now + decision.seconds
         else:
-            text = f"{name} dies, and is down"
-            group, died = self._hosts.pop(name)
-            self.kill(group)
-            died.set_result(decision.seconds)
+            self._crash(decision, "")
+            return
         scheduler.take(decision, text)
+
+    def reach(self, moment: str) -> None:
+        """Let the host whose code runs crash here, if the schedule says so. Raises HostDied."""
+        if (group := current_group()) is not None and self._offer(group, moment):
+            raise HostDied
+
+    def _offer(self, group: TaskGroup, moment: str) -> bool:
+        if group.dead or group.name not in self._up or self._scheduler.fault_free:
+            return False
+        self.operations += 1
+        key = self._scheduler.numbered(f"{group.name} operation ")
+        if (decision := self._scheduler.chooser.operation(key, group.name)) is not None:
+            self._scheduler.digest = hash((self._scheduler.digest, key))
+            self._interrupted.add(group)
+            self._crash(replace(decision, target=group.name), f" {moment}")
+        return decision is not None
+
+    def _offer_last(self, group: TaskGroup) -> None:
+        """Let a host crash as it returns, if it has anything to lose."""
+        if any(one.host is group for one in self._scheduler.files.disk.unsynced):
+            self._offer(group, "as it returns")
+
+    def _crash(self, decision: ScheduleDecision, moment: str) -> None:
+        files, (group, died) = self._scheduler.files, self._up[decision.target]
+        self._hosts.pop(group.name, None)
+        self.kill(group)
+        died.set_result(decision.seconds)
+        text = f"{group.name} dies{moment}{files.release(group)}, and is down"
+        self._scheduler.take(decision, text)
+        files.forget(lambda change: change.host is group)
 
 
 def _call_of(coroutine: CoroutineType[Any, Any, Any]) -> Call:

@@ -31,9 +31,11 @@ from typing import Any
 
 from ..user_errors import is_own
 from . import switching, threads
+from .files import file_functions
 from .scheduler import Scheduler, here
 from .set_order import hash_by_number
 from .sockets import FIRST_FD, SimulatedSocket, SocketEndpoint, is_local
+from .sqlite_locks import sleeping_virtually
 
 _MISSING, _HEAP_TYPE = object(), 1 << 9
 _gmtime, _localtime, _gettime = time.gmtime, time.localtime, time.clock_gettime
@@ -102,6 +104,7 @@ def _install() -> None:
     _set(threading, "_CRLock", None)
     functions: dict[Any, Callable[..., Any]] = {
         **_clocks(),
+        **file_functions(),
         os.urandom: lambda scheduler, size: scheduler.entropy.randbytes(size),
         **dict.fromkeys((os.system, os.fork, os.posix_spawn), program),
         **dict.fromkeys((os.kill, signal.raise_signal), _escapes("it sends a signal")),
@@ -119,6 +122,7 @@ def _install() -> None:
     _replace(new, [*functions, queue.SimpleQueue])
     _replace_locks()
     _replace_now()
+    _undo.enter_context(sleeping_virtually())
     hash_by_number(_set)
     _undo.callback(_forget_methods)
     _forget_methods()
@@ -140,6 +144,15 @@ class _InterceptedBuiltin:
             return self._real(*args, **options)
         return self._virtual(scheduler, *args, **options)
 
+    def __eq__(self, other: object) -> bool:
+        return other is self or other is self._real  # for `os.supports_dir_fd` and its like
+
+    def __hash__(self) -> int:
+        return hash(self._real)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(object.__getattribute__(self, "_real"), name)
+
 
 def _set(owner: Any, name: str, value: Any) -> None:
     before = vars(owner).get(name, _MISSING)
@@ -159,6 +172,7 @@ def _replace(new: dict[int, Any], old: Iterable[Any], *spared: object) -> None:
     """Replace objects in all variables, attributes, closures and default arguments."""
     ours = {id(globals()), id(vars(threads)), *map(id, spared)}
     ours |= {id(cell) for one in new.values() for cell in getattr(one, "__closure__", None) or ()}
+    ours |= {id(x._virtual.args) for x in new.values() if type(vars(x).get("_virtual")) is partial}
     ours |= {id(part) for one in new.values() for part in (one, vars(one), *vars(one).values())}
     holders = [one for one in gc.get_referrers(*old) if id(one) not in ours and one is not old]
     tuples = [one for one in holders if type(one) is tuple]

@@ -20,6 +20,7 @@ from typing import Any
 from ..user_errors import is_own, place
 from . import threads
 from .faults import FaultTargets
+from .files import FileWatcher
 from .frames import IN_PYTHON, await_stack, function_name, innermost_line, program_lines
 from .schedule import STALL
 from .scheduler import (
@@ -29,6 +30,7 @@ from .scheduler import (
     AbortReason,
     Deadlocked,
     DelayChooser,
+    HostDied,
     RunAborted,
     Scheduler,
     TaskGroup,
@@ -110,6 +112,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.network = self.scheduler.network = SimulatedNetwork(self.scheduler)
         self.threads = threads.ThreadScheduler(self.scheduler, self.raised)
         self.faults = FaultTargets(self.network, self)
+        self.files = self.scheduler.files = FileWatcher(self)
         self.tasks: dict[DeterministicTask, None] = {}
         """The tasks that are not done."""
         self.killed: list[DeterministicTask] = []
@@ -329,7 +332,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             line = innermost_line(list(traceback.walk_tb(error.__traceback__)))
             text = f"it needs a socket's real descriptor ({line})"
             self.scheduler.end(AbortReason(AbortKind.ESCAPED, text))
-        elif not isinstance(error, RunAborted):
+        elif not isinstance(error, RunAborted) and not _follows_a_death(error):
             self.scheduler.end(_described(who, error, handled=handled))
 
     def stuck(self, blocked: list[Any] | None = None, who: str = "") -> None:
@@ -386,6 +389,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
                 with suppress(BaseException):
                     task.get_coro().close()
         self.network.remove_files()
+        self.files.end()
         super().close()
 
 
@@ -397,6 +401,11 @@ def task_name(task: asyncio.Task[Any]) -> str:
 
 def _has_raised(task: Any) -> bool:
     return task.done() and task._exception is not None
+
+
+def _follows_a_death(error: BaseException | None) -> bool:
+    """True if it was raised while the code of a dead host was unwound."""
+    return error is not None and (type(error) is HostDied or _follows_a_death(error.__context__))
 
 
 def _has_false_descriptor(error: BaseException) -> bool:

@@ -9,6 +9,7 @@ from typing import Any, Self
 
 LATE, STALL, SWITCH = "late", "stall", "switch"
 CANCEL, RESET, PARTITION, CRASH, LOSS = FAULTS = "cancel", "reset", "partition", "crash", "loss"
+FORGET = "forget"
 
 
 @dataclass(frozen=True)
@@ -27,6 +28,8 @@ class ScheduleDecision:
     seconds: float = 0.0
     turns: int = 0
     target: str = ""
+    kept: int = 0
+    """The bytes that are left of an unsynced change which a crash makes the disk FORGET."""
 
 
 @dataclass(frozen=True)
@@ -57,6 +60,11 @@ class Schedule:
         """The seconds of all decisions together."""
         return sum(one.seconds for one in self.decisions)
 
+    @property
+    def size(self) -> int:
+        """The number of decisions. A crash counts as one with its first loss."""
+        return len(self.decisions) - any(one.kind == FORGET for one in self.decisions)
+
     def document(self) -> dict[str, Any]:
         """The schedule as JSON."""
         decisions = [{k: v for k, v in asdict(one).items() if v} for one in self.decisions]
@@ -73,14 +81,15 @@ class Schedule:
             raise ValueError(f"a field is missing or unknown ({error})") from None
         texts = [*made.faults, *(text for one in decisions for text in (one.at, one.target))]
         whole = [made.seed, made.wall, made.monotonic, *(one.turns for one in decisions)]
+        whole += [one.kept for one in decisions]
         if not all(type(one) is str for one in texts):
             raise ValueError("`at`, `target` and `faults` must be strings")
         if not all(type(one) is int and 0 <= one < 1 << 63 for one in whole):
-            raise ValueError("`seed`, the clocks and `turns` must be whole numbers from 0")
+            raise ValueError("`seed`, the clocks, `turns` and `kept` must be whole numbers from 0")
         if not (type(made.lines) is type(made.stepwise) is bool):
             raise ValueError("`lines` and `stepwise` must be true or false")
         for one in decisions:
-            if one.kind not in (LATE, STALL, SWITCH, *FAULTS):
+            if one.kind not in (LATE, STALL, SWITCH, FORGET, *FAULTS):
                 raise ValueError(f"unknown kind of decision {one.kind!r}")
             if type(one.seconds) not in (int, float) or not 0 <= one.seconds < 1e9:
                 raise ValueError(f"{one.seconds!r} is not a number of seconds")

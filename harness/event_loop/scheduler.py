@@ -5,7 +5,8 @@ from __future__ import annotations
 import math
 import threading
 import time
-from collections.abc import Callable, Hashable
+from collections.abc import Callable, Hashable, Iterator, Mapping
+from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from enum import Enum
@@ -55,6 +56,10 @@ class AbortReason:
 
 class RunAborted(BaseException):
     """Unwinds a run that has an `AbortReason`. It is raised again if the program swallows it."""
+
+
+class HostDied(RunAborted):
+    """Unwinds the code of a host that has crashed in the middle of it. The run goes on."""
 
 
 class Deadlocked(BaseException):
@@ -126,6 +131,14 @@ class DelayChooser:
         """The switch to one of the other threads, in a schedule that is `stepwise`."""
         return self._listed.get(key)
 
+    def operation(self, key: str, host: str, /) -> ScheduleDecision | None:
+        """The crash of a host between two turns, as before an operation on a file."""
+        return self._listed.get(key)
+
+    def losses(self, changes: Mapping[str, int], /) -> list[ScheduleDecision]:
+        """The losses in a crash, among the unsynced changes. Each has its number of bytes."""
+        return [self._listed[key] for key in changes if key in self._listed]
+
 
 class _CurrentScheduler(threading.local):
     scheduler: Scheduler | None = None
@@ -135,9 +148,23 @@ here = _CurrentScheduler()
 """`here.scheduler` is set in the threads of a run. Elsewhere, all intercepted calls are real."""
 
 
+@contextmanager
+def unscheduled() -> Iterator[None]:
+    """Let the intercepted calls of this thread be real."""
+    scheduler, here.scheduler = here.scheduler, None
+    try:
+        yield
+    finally:
+        here.scheduler = scheduler
+
+
 class Scheduler:
     """One run's clock and pending events. Only one thread uses it at a time."""
 
+    files: Any
+    """The `FileWatcher`."""
+    has_waited_long = False
+    """True once SQLite has waited a second for a lock. A failure may then be its time-out."""
     network: Any
     """The sockets, which are built on the scheduler."""
 

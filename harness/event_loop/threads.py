@@ -15,15 +15,24 @@ import math
 import sys
 import threading
 import time
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from typing import Any, TypeVar
 
 from ..user_errors import is_own
 from .frames import IN_PYTHON, caller, function_name, innermost_line, thread_stack
 from .schedule import LATE, ScheduleDecision
-from .scheduler import TASK_GROUP, Deadlocked, PendingEvent, RunAborted, Scheduler, TaskGroup, here
+from .scheduler import (
+    TASK_GROUP,
+    Deadlocked,
+    PendingEvent,
+    RunAborted,
+    Scheduler,
+    TaskGroup,
+    here,
+    unscheduled,
+)
 from .stepwise import Contender, StepwiseOrder
 
 T = TypeVar("T")
@@ -186,7 +195,7 @@ class ScheduledThread(Contender):
         self.threads.running, self.threads.streak = self, 0
         self.threads.around(self, self._switch)
         if self._done:
-            with _really():
+            with unscheduled():
                 _join(self.real)
             del self.threads.alive[self.real]
         self.threads.running, self.threads.streak = None, 0
@@ -336,15 +345,6 @@ def current_group() -> TaskGroup | None:
     return TASK_GROUP.get() if local.thread is None else local.thread.group
 
 
-@contextmanager
-def _really() -> Iterator[None]:
-    scheduler, here.scheduler = here.scheduler, None
-    try:
-        yield
-    finally:
-        here.scheduler = scheduler
-
-
 def start(scheduler: Scheduler, real: threading.Thread) -> None:
     """`ScheduledThread.start`."""
     threads, name = local.threads, ""
@@ -358,7 +358,7 @@ def start(scheduler: Scheduler, real: threading.Thread) -> None:
         threads.trace_main()  # for coroutines, it would slow down every run
     thread, body = ScheduledThread(threads, real, name), real.run
     real.run = lambda: thread.run(body)  # type: ignore[method-assign]
-    with _really():
+    with unscheduled():
         _start(real)
     threads.alive[real] = thread
     thread.watch(lambda: True, math.inf)

@@ -58,6 +58,8 @@ class ScheduledRun:
     """The things that have decided it besides the order of its threads."""
     is_overdue: bool = False
     """True if a thread's time-out of a second or more ran out, and delays made up half of it."""
+    unfollowed: tuple[str, ...] = ()
+    """The writes that a crash could not lose."""
 
     @property
     def course(self) -> tuple[object, ...]:
@@ -149,7 +151,7 @@ def run(
         replace(chooser.schedule, decisions=tuple(one for one, _ in scheduler.taken)),
         _judged(scheduler.ending, loop, hurried=bool(waiting.stride)),
         tuple(told(*one) for one in scheduler.taken) if traced else (),
-        shape,
+        shape._replace(operations=loop.faults.operations),
         scheduler.digest,
         time.perf_counter() - began,
         tuple(table.rows) if table else (),
@@ -159,6 +161,7 @@ def run(
         is_cut_short,
         frozenset(["times"] * scheduler.is_timed + ["random values"] * bool(is_random)),
         2 * sum(one.seconds for one, _ in scheduler.taken) >= loop.threads.expired,
+        unfollowed=tuple(loop.files.omissions()),
     )
     loop.close()
     return found
@@ -193,6 +196,8 @@ def _judged(
     if loop.threads.blocked:
         text = f"{loop.threads.blocked} waits in native code, while all other threads stand still"
         return AbortReason(AbortKind.ESCAPED, f"{text}; then {ending.text}")
+    if loop.scheduler.has_waited_long:
+        ending = replace(ending, timed_out=True)
     return None if hurried else ending  # the hurried clock fires the program's time-outs
 
 

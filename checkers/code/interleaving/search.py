@@ -231,6 +231,8 @@ class _ScheduleSearch:
             text = f"a thread starts at {line}; {how}"
             kind = OmissionKind.THREAD_SWITCHES if self.preemptive else OmissionKind.OWN_THREAD
             tally.omissions[kind.of(text)] = 0
+        for one in OmissionKind.UNFOLLOWED_WRITE.each(found.unfollowed):
+            tally.omissions[one] = 0
         if self._fails(found):
             tally.failed = found
         elif self._gave_up(found):
@@ -385,7 +387,7 @@ class _ScheduleSearch:
         work = partial(self._shrunk, failed, lambda: not deadline.is_over)
         with suppress(ProcessDied, LimitReached):
             best = work() if self.isolated else self._apart(work, deadline.remaining + self.limit)
-            can_be_smaller = len(best.schedule.decisions) > 1 and best.course[0] != "endless"
+            can_be_smaller = best.schedule.size > 1 and best.course[0] != "endless"
             if can_be_smaller and not self.isolated:
                 work = partial(self._smaller, best, deadline)
                 best = self._apart(work, deadline.remaining + self.limit)
@@ -401,7 +403,7 @@ class _ScheduleSearch:
             return next(runs) < _MOST_RUNS and not deadline.is_over
 
         for seed in range(first, first + _OTHERS):
-            if len(best.schedule.decisions) < 2 or not may_run():
+            if best.schedule.size < 2 or not may_run():
                 break
             schedule = replace(self.plain, seed=seed)
             one = self._run(strategy(schedule, self.first.shape, self.max_delay or MAX_DELAY))

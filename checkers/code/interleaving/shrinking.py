@@ -46,6 +46,8 @@ def _simpler(one: ScheduleDecision) -> Iterator[ScheduleDecision]:
     shorter = [seconds for seconds in _ROUND if seconds < one.seconds]
     if one.seconds and (one.turns or one.kind not in (LATE, STALL)):
         yield replace(one, seconds=0.0)
+    for kept in range(min(one.kept, 2)):
+        yield replace(one, kept=kept)
     for seconds in shorter:
         yield replace(one, seconds=seconds, turns=0)
     for turns in range(not one.seconds, min(one.turns, 20)):

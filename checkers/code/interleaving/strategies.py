@@ -7,12 +7,15 @@ which a time-out fires. So a delay is more often aimed at another event than dra
 from __future__ import annotations
 
 import math
+from collections.abc import Mapping
+from functools import cached_property
 from random import Random
 from typing import NamedTuple
 
 from ....harness.event_loop.loop import SimulatedLoop
 from ....harness.event_loop.schedule import (
     CRASH,
+    FORGET,
     LATE,
     LOSS,
     PARTITION,
@@ -21,6 +24,8 @@ from ....harness.event_loop.schedule import (
     ScheduleDecision,
 )
 from ....harness.event_loop.scheduler import SLACK, DelayChooser, PendingEvent
+
+_CRASHES = 4  # in a run, after which none comes within a turn
 
 
 class BaselineRunSize(NamedTuple):
@@ -31,6 +36,7 @@ class BaselineRunSize(NamedTuple):
     turns: int
     durations: tuple[float, ...]
     points: int = 0
+    operations: int = 0
 
 
 class RandomDelayChooser(DelayChooser):
@@ -110,6 +116,28 @@ class RandomDelayChooser(DelayChooser):
             return None
         seconds = self._time() if kind in (PARTITION, CRASH) else 0
         return self._within(key, kind, seconds, target=self.chance.choice(targets))
+
+    @cached_property
+    def _of_operation(self) -> float:
+        return self.chance.choice((0, 1, 1, 1, 2, 3)) / (self.shape.operations + 1)
+
+    def operation(self, key: str, host: str) -> ScheduleDecision | None:
+        """See `DelayChooser`. A recovery is short, so it gets a larger chance."""
+        crashes = sum(one.kind == CRASH for one, _ in self.loop.scheduler.taken)
+        chance = max(self._of_operation, 0.1 * (crashes == 1 and self.schedule.seed % 4 == 0))
+        if CRASH not in self.kinds or crashes >= _CRASHES or self.chance.random() >= chance:
+            return None
+        return self._within(key, CRASH, self.chance.choice((0, self._time())), target=host)
+
+    def losses(self, changes: Mapping[str, int]) -> list[ScheduleDecision]:
+        """See `DelayChooser`. It loses nothing, all, or some; a write may be torn."""
+        chance, found = self.chance, []
+        share = chance.choice((0, 1, 0.5, 1 / len(changes), 1 / len(changes)))
+        for key, size in changes.items():
+            if chance.random() < share:
+                kept = chance.choice((0, chance.choice((1, size - 1, chance.randint(0, size)))))
+                found.append(ScheduleDecision(key, FORGET, kept=kept if 0 < kept < size else 0))
+        return found
 
     def _aimed(self) -> float:
         """The time until a timer fires or another event completes; 0 if none does soon."""

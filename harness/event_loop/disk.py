@@ -1,0 +1,303 @@
+"""A disk that forgets: the changes of a run's files that are not yet synced, and their undoing.
+
+The files are real, and have a copy in memory. A crash rewrites them from it.
+
+1. A file's changes last once the file is synced, and a name once its folder is.
+2. A lost change takes with it the later ones that build on it. So a file loses a tail and never has
+   a hole, and a rename is atomic. All other changes are independent.
+3. A change lasts if somebody else has built on it, since their machine has not crashed.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+import stat
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from ...support.plurals import counted
+
+
+@dataclass(eq=False)
+class Inode:
+    """A file with its synced `data`, a symbolic link with its target there, or a folder.
+
+    A folder that is older than the run has a `path`. Of its `entries`, only the run's are known.
+    """
+
+    mode: int
+    name: str
+    data: bytearray = field(default_factory=bytearray)
+    entries: dict[str, Inode] = field(default_factory=dict)
+    parent: Inode | None = None
+    path: str = ""
+
+    def lineage(self) -> Iterator[Inode]:
+        """Yield it and the folders above it."""
+        yield self
+        if self.parent is not None:
+            yield from self.parent.lineage()
+
+    def __str__(self) -> str:
+        return "/".join([one.name for one in self.lineage()][-3::-1]) or self.name
+
+
+Entry = tuple[Inode, str]
+"""A folder and a name in it."""
+
+
+@dataclass(eq=False)
+class Change:
+    """A change that is not yet synced. `text` describes it, with the line that made it."""
+
+    inode: Inode
+    text: str = ""
+    host: object = None
+    key: str = ""
+
+
+@dataclass(eq=False)
+class Write(Change):
+    """A write at an offset; or, without data, a truncation to it."""
+
+    offset: int = 0
+    data: bytes = b""
+
+    def apply(self, content: bytearray, kept: int | None = None) -> None:
+        """Change some content, by the first `kept` bytes only if that is given."""
+        content.extend(bytes(max(0, self.offset - len(content))))
+        data = self.data[:kept]
+        content[self.offset : self.offset + len(data) if data else None] = data
+
+    def builds_on(self, lost: Write, size: int) -> bool:
+        """True unless it overwrites, within a file of that size, other bytes than a lost write."""
+        end, lost_end = self.offset + len(self.data), lost.offset + len(lost.data)
+        overlaps = self.offset < lost_end and lost.offset < end
+        return overlaps or end > size or not (self.data and lost.data)
+
+
+@dataclass(eq=False)
+class Naming(Change):
+    """A rename. A new name has no `source`, and a removal no `target`."""
+
+    source: Entry | None = None
+    target: Entry | None = None
+    replaced: Inode | None = None
+
+    def __post_init__(self) -> None:
+        entries = [one for one in (self.source, self.target) if one]
+        self.folders = {folder for folder, _ in entries}
+        self.touched: set[Hashable] = {*entries, self.inode}
+        """Two changes keep their order if they share one of these."""
+        if len(self.folders) > 1:  # a file that moves must not vanish with either folder
+            self.touched |= {one for folder in self.folders for one in folder.lineage()}
+
+
+class Disk:
+    """The files and folders of a run. `unfollowed` has those that changed behind its back."""
+
+    def __init__(self) -> None:
+        self.inodes: dict[tuple[int, int], Inode] = {}
+        self.unsynced: list[Change] = []
+        self.unfollowed: dict[str, None] = {}
+        self._roots: list[Inode] = []
+
+    def find(self, status: os.stat_result) -> Inode | None:
+        """The inode with a status, if it is known."""
+        return self.inodes.get((status.st_dev, status.st_ino))
+
+    def add(self, status: os.stat_result, name: str) -> Inode:
+        """Begin to follow an empty file or folder."""
+        made = self.inodes[status.st_dev, status.st_ino] = Inode(status.st_mode, name)
+        return made
+
+    def root(self, path: str) -> Inode:
+        """A folder that may be older than the run."""
+        if (found := self.find(status := os.stat(path))) is None:
+            self._roots.append(found := self.add(status, ""))
+            found.path = os.path.realpath(path)
+        return found
+
+    def load(self, path: str, folder: Inode) -> Inode:
+        """Follow what is at a path in a folder, and all below it. It counts as synced."""
+        made = self.add(os.lstat(path), os.path.basename(path))
+        made.data[:] = _read(path, made)
+        _bind((folder, made.name), made)
+        for name in sorted(os.listdir(path)) if stat.S_ISDIR(made.mode) else ():
+            self.load(os.path.join(path, name), made)
+        return made
+
+    def paths(self) -> dict[Inode, str]:
+        """A path for each inode that has a name."""
+        found = [(one, one.path) for one in self._roots]
+        for folder, path in found:
+            found += [(one, os.path.join(path, name)) for name, one in folder.entries.items()]
+        return dict(found)
+
+    def content(self, inode: Inode) -> bytearray:
+        """The bytes that a reader of a file gets."""
+        content = inode.data.copy()
+        for one in self.unsynced:
+            if one.inode is inode and isinstance(one, Write):
+                one.apply(content)
+        return content
+
+    # -- changes -----------------------------------------------------------------------------------
+
+    def record(self, change: Change) -> None:
+        """Note a change that was made. It lasts at once if no host has made it."""
+        used = {*change.inode.lineage()}
+        if isinstance(change, Naming):
+            if change.source:
+                change.source[0].entries.pop(change.source[1], None)
+            if change.target:
+                _bind(change.target, change.inode)
+            used = {change.replaced or change.inode, *used, *change.inode.lineage()}
+        self.unsynced.append(change)
+        in_old_folder = isinstance(change, Naming) and all(one.path for one in change.folders)
+        self.settle(lambda one: one is change and (one.host is None or in_old_folder))
+        self.settle(lambda one: one.host is not change.host and _is_under(one, change, used))
+
+    def sync(self, inode: Inode) -> None:
+        """Make a file's content last, or the names in a folder."""
+        self.settle(lambda x: inode in x.folders if isinstance(x, Naming) else x.inode is inode)
+
+    def settle(self, lasts: Callable[[Change], bool]) -> None:
+        """Make some changes last, and the earlier ones that they build on."""
+        left, writes, touched, files = [], [], set[Hashable](), set[Inode]()
+        for one in reversed(self.unsynced):
+            if isinstance(one, Naming) and (lasts(one) or touched & one.touched):
+                touched |= one.touched
+            elif isinstance(one, Write) and (lasts(one) or one.inode in files):
+                files.add(one.inode)
+                writes.append(one)
+            else:
+                left.append(one)
+        for one in reversed(writes):
+            one.apply(one.inode.data)
+        self.unsynced = left[::-1]
+
+    def verify(self, inode: Inode, path: str) -> None:
+        """Compare with the real thing. A difference lasts, since its syncs are unknown as well."""
+        if stat.S_ISDIR(inode.mode):
+            names = set(os.listdir(path))
+            for name in sorted(names.symmetric_difference(inode.entries)):
+                if name not in names:
+                    self.sync(inode)
+                    del inode.entries[name]
+                elif not inode.path:
+                    self.unfollowed[str(self.load(os.path.join(path, name), inode))] = None
+        elif (real := _read(path, inode)) != self.content(inode):
+            self.sync(inode)
+            inode.data[:], self.unfollowed[str(inode)] = real, None
+
+    def verify_all(self) -> None:
+        """Compare all files and folders with the real ones."""
+        for inode, path in self.paths().items():
+            if not inode.path and os.path.lexists(path):
+                self.verify(inode, path)
+
+    # -- a crash -----------------------------------------------------------------------------------
+
+    def lose(self, changes: Sequence[Change], kept: Mapping[str, int]) -> dict[str, str]:
+        """End the time of doubt for some changes. Those with a key in `kept` keep so many bytes.
+
+        Return the words for each loss, by key. One that an earlier loss implies is left out.
+        """
+        causes: dict[Change, Change] = {}
+        contents = {one.inode: one.inode.data.copy() for one in changes if isinstance(one, Write)}
+        for one in changes:
+            size = len(contents.get(one.inode, b""))
+            cause = next((causes[x] for x in causes if _builds_on(one, x, size)), None)
+            if cause is not None or one.key in kept:
+                causes[one] = cause or one
+            if isinstance(one, Write) and cause is None and kept.get(one.key) != 0:
+                one.apply(contents[one.inode], kept.get(one.key))
+        self.unsynced = [one for one in self.unsynced if one not in changes]
+        paths = self.paths()
+        for inode, content in contents.items():
+            inode.data = content
+            if inode in paths and any(one.inode is inode for one in causes):
+                _overwrite(paths[inode], inode)
+        for one in reversed(causes):
+            if isinstance(one, Naming):
+                self._undo(one)
+        firsts = list(causes.values())
+        return {x.key: _told(x, kept[x.key], firsts.count(x) - 1) for x in dict.fromkeys(firsts)}
+
+    def _undo(self, change: Naming) -> None:
+        source, target = self._path(change.source), self._path(change.target)
+        if source and target:
+            os.rename(target, source)
+        elif target:
+            (shutil.rmtree if stat.S_ISDIR(change.inode.mode) else os.unlink)(target)
+        elif source:
+            self._restore(source, change.inode)
+        if change.target:
+            change.target[0].entries.pop(change.target[1], None)
+            if change.replaced:
+                _bind(change.target, change.replaced)
+        if target and change.replaced:
+            self._restore(target, change.replaced)
+        if change.source:
+            _bind(change.source, change.inode)
+
+    def _path(self, entry: Entry | None) -> str:
+        folder = entry and self.paths().get(entry[0])
+        return os.path.join(folder, entry[1]) if entry and folder else ""
+
+    def _restore(self, path: str, inode: Inode) -> None:
+        others = [x for one, x in self.paths().items() if one is inode and os.path.lexists(x)]
+        if others:
+            os.link(others[0], path, follow_symlinks=False)
+        elif stat.S_ISLNK(inode.mode):
+            os.symlink(bytes(inode.data), path)
+        elif stat.S_ISDIR(inode.mode):
+            os.mkdir(path, stat.S_IMODE(inode.mode))
+        else:
+            Path(path).write_bytes(self.content(inode))
+            os.chmod(path, stat.S_IMODE(inode.mode))
+        status = os.lstat(path)
+        self.inodes[status.st_dev, status.st_ino] = inode
+
+
+def _bind(entry: Entry, inode: Inode) -> None:
+    inode.parent, inode.name = entry
+    entry[0].entries[entry[1]] = inode
+
+
+def _read(path: str, inode: Inode) -> bytes:
+    if stat.S_ISLNK(inode.mode):
+        return os.fsencode(os.readlink(path))
+    is_readable = stat.S_ISREG(inode.mode) and os.access(path, os.R_OK)
+    return Path(path).read_bytes() if is_readable else b""
+
+
+def _overwrite(path: str, inode: Inode) -> None:
+    mode = stat.S_IMODE(os.stat(path).st_mode)
+    os.chmod(path, mode | stat.S_IWUSR)
+    Path(path).write_bytes(inode.data)
+    os.chmod(path, mode)
+
+
+def _is_under(earlier: Change, change: Change, used: set[Inode]) -> bool:
+    """True if a change uses the file of an earlier one, a folder that it has made, or its name."""
+    is_same_name = isinstance(change, Naming) and _builds_on(change, earlier, 0)
+    return earlier.inode in used or is_same_name
+
+
+def _builds_on(change: Change, earlier: Change, size: int) -> bool:
+    if isinstance(change, Write) and isinstance(earlier, Write):
+        return change.inode is earlier.inode and change.builds_on(earlier, size)
+    if isinstance(change, Naming) and isinstance(earlier, Naming):
+        return not change.touched.isdisjoint(earlier.touched)
+    return False
+
+
+def _told(change: Change, kept: int, later: int) -> str:
+    fate = f"is torn after {counted(kept, 'byte')}" if kept else "is lost"
+    more = f", and {counted(later, 'later change')} with it" * bool(later)
+    unsynced = "file" if isinstance(change, Write) else "folder"
+    return f"{change.text} {fate}{more}: the {unsynced} was not synced"

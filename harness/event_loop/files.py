@@ -1,0 +1,407 @@
+"""Follows the file operations of a run in which hosts can crash, and records them on its disk."""
+
+from __future__ import annotations
+
+import fcntl
+import io
+import os
+import sys
+import tempfile
+import weakref
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+from typing import Any, NamedTuple
+
+from ...support.plurals import counted
+from .disk import Change, Disk, Entry, Inode, Naming, Write
+from .frames import await_stack, caller, innermost_line, program_lines, thread_stack
+from .schedule import CRASH
+from .scheduler import HostDied, Scheduler, TaskGroup, here, unscheduled
+from .threads import actor, current_group
+
+_WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT
+_TMPFILE = getattr(os, "O_TMPFILE", -1)
+_LARGE_BUFFERS = io.DEFAULT_BUFFER_SIZE > 8192  # from Python 3.14
+_TOP = "the run's folder"
+
+
+class _Descriptor(NamedTuple):
+    """A file that a host has open. `stream` is Python's object for it."""
+
+    host: TaskGroup
+    status: os.stat_result
+    text: str
+    stream: Callable[[], Any] | None = None
+
+
+class FileWatcher:
+    """The file operations of one run. Each method takes the real function and its arguments.
+
+    The real function runs with the scheduler switched off, and so does all of `disk`.
+    """
+
+    def __init__(self, loop: Any) -> None:
+        self.disk, self._loop, self._scheduler = Disk(), loop, loop.scheduler
+        faults = self._scheduler.chooser.schedule.faults
+        self.is_on = any(one.startswith(f"{CRASH}=") for one in faults)
+        self.host: Callable[[], TaskGroup | None] = current_group
+        self.reach: Callable[[str], None] = loop.faults.reach
+        """Is told of each moment at which a host may crash, and raises HostDied if it does."""
+        self.outside: dict[str, None] = {}
+        """The lines at which hosts have written outside the run's folders."""
+        self._open: dict[int, _Descriptor] = {}
+        self._dead: dict[int, _Descriptor] = {}
+        self._abandoned: list[Any] = []  # if they were freed, Python would warn
+
+    def adopt(self, folder: str | os.PathLike[str]) -> None:
+        """Count a folder among the run's, although the run has not made it."""
+        with unscheduled():
+            path = os.path.realpath(folder)
+            if self.is_on and self.disk.find(os.stat(path)) is None:
+                self.disk.load(path, self.disk.root(os.path.dirname(path)))
+
+    def omissions(self) -> list[str]:
+        """Describe the writes that a crash could not lose."""
+        behind = "was written past `open` and `os`, as by mmap or a C library such as SQLite"
+        outside = "a host writes outside the folders that the run has made"
+        found = [f"{name} {behind}" for name in self.disk.unfollowed]
+        return found + [f"{outside} ({line})" for line in self.outside]
+
+    # -- bookkeeping -------------------------------------------------------------------------------
+
+    def _line(self) -> str:
+        """The program's line. For a library's job in a thread, that of the task which awaits it."""
+        if not program_lines(thread_stack(sys._getframe())):
+            for task in self._loop.tasks:
+                if task.label == actor():
+                    return innermost_line(await_stack(task.get_coro()))
+        return caller()
+
+    def _before(self, what: str) -> str:
+        """Offer a crash before an operation, and return the words for that."""
+        if (host := self.host()) is None:
+            return ""
+        if host.dead:
+            raise HostDied
+        self.reach(f"before {(text := f'{what} ({self._line()})')}")
+        return text
+
+    def _record(self, change: Change) -> None:
+        if (host := self.host()) is not None:
+            change.host, change.key = host, self._scheduler.numbered(f"{host.name} change ")
+        self.disk.record(change)
+
+    def _inode(self, file: Any, folder: int | None = None) -> Inode | None:
+        try:
+            return self.disk.find(os.stat(file, dir_fd=folder))
+        except (OSError, ValueError, TypeError):  # the operation itself will say so
+            return None
+
+    def _entry(self, path: Any, folder: int | None, *, is_folder: bool = False) -> Entry | None:
+        """The place of a name, if it is the run's. So is any new folder, and any temporary file."""
+        above, name = os.path.split(os.fsdecode(path).rstrip("/"))
+        if "__pycache__" in (name, os.path.basename(above)):
+            return None
+        if (parent := self._inode(above or ".", folder)) is not None and not parent.path:
+            return parent, name
+        if folder is None and os.path.isdir(above := os.path.realpath(above)):
+            if is_folder or above == os.path.realpath(tempfile.tempdir or "/tmp"):
+                return self.disk.root(above), name
+            if self.host() is not None and above != "/dev":
+                self.outside[self._line()] = None
+        return (parent, name) if parent is not None and name in parent.entries else None
+
+    def _named(self, entry: Entry | None) -> Inode | None:
+        """The inode of a name that is about to change, as it really is."""
+        if entry is None or (path := self.disk.paths().get(entry[0])) is None:
+            return None
+        if not entry[0].path:
+            self.disk.verify(entry[0], path)
+        found, path = entry[0].entries.get(entry[1]), os.path.join(path, entry[1])
+        if found is not None and os.path.lexists(path):
+            self.disk.verify(found, path)
+        return found
+
+    # -- contents ----------------------------------------------------------------------------------
+
+    def open(self, real: Any, path: Any, flags: int, mode: int = 0o777, **options: Any) -> int:
+        """`os.open`."""
+        if (host := self.host()) is not None and host.dead:
+            raise HostDied
+        folder = options.get("dir_fd")
+        inode, text = self._inode(path, folder), ""
+        entry = self._entry(path, folder) if flags & _WRITING and inode is None else None
+        is_new = flags & os.O_CREAT and not os.access(path, os.F_OK, dir_fd=folder)
+        if entry is not None and is_new:
+            text = self._before(f"the creation of {_shown(entry)}")
+        elif inode is not None and flags & os.O_TRUNC:
+            text = self._before(f"the truncation of {inode}")
+        fd: int = real(path, flags, mode, **options)
+        status = os.fstat(fd)
+        if entry is not None and is_new:
+            self._record(Naming(inode := self.disk.add(status, entry[1]), text, target=entry))
+        elif is_new or flags & _TMPFILE == _TMPFILE:  # it may have the number of a deleted file
+            self.disk.inodes.pop((status.st_dev, status.st_ino), None)
+        elif inode is not None and flags & os.O_TRUNC:
+            self._record(Write(inode, text))
+        if inode is not None and host is not None:
+            self._dead.pop(fd, None)
+            self._open[fd] = _Descriptor(host, status, f"{inode} (opened at {self._line()})")
+        return fd
+
+    def stream(self, real: Any, file: Any, mode: str = "r", *args: Any, **options: Any) -> Any:
+        """`open`, with Python's own buffers on top of a `_FollowedFile`."""
+        names = "buffering", "encoding", "errors", "newline", "closefd", "opener"
+        given = dict(zip(names, args, strict=False)) | options
+        closefd, opener = given.pop("closefd", True), given.pop("opener", None)
+        opener = partial(self._opened_by, opener)
+        if not isinstance(mode, str) or set(mode).isdisjoint("wax+"):
+            return real(file, mode, closefd=closefd, opener=opener, **given)
+        real(os.devnull, mode.replace("x", "w"), **given).close()  # it refuses wrong arguments
+        file = file if isinstance(file, int) else os.fspath(file)
+        made: Any = _FollowedFile(file, mode.replace("t", ""), closefd, opener)
+        if size := given.pop("buffering", -1):
+            kind = io.BufferedRandom if "+" in mode else io.BufferedWriter
+            usual = max(made._blksize, io.DEFAULT_BUFFER_SIZE if _LARGE_BUFFERS else 1)
+            made = kind(made, size if size > 1 else usual)
+        if "b" not in mode:
+            given["encoding"] = given.get("encoding") or io.text_encoding(None)
+            made = io.TextIOWrapper(made, **given, line_buffering=size == 1 or made.isatty())
+            made.mode = mode
+        if (known := self._open.get(made.fileno())) is not None:
+            self._open[made.fileno()] = known._replace(stream=weakref.ref(made))
+        return made
+
+    def _opened_by(self, opener: Any, path: Any, flags: int) -> Any:
+        here.scheduler = self._scheduler
+        try:
+            return os.open(path, flags, 0o666) if opener is None else opener(path, flags)
+        finally:
+            here.scheduler = None
+
+    def close(self, real: Any, fd: int) -> None:
+        """`os.close`."""
+        self._open.pop(fd, None)
+        self._dead.pop(fd, None)
+        real(fd)
+
+    def write(self, real: Any, fd: int, data: Any, *offset: int) -> Any:
+        """`os.write` and `os.pwrite`."""
+        if (inode := self._inode(fd)) is None:
+            if fd in self._dead and (host := self.host()) is not None and host.dead:
+                raise HostDied
+            return real(fd, data, *offset)
+        data = bytes(memoryview(data))
+        text = self._before(f"the write of {counted(len(data), 'byte')} to {inode}")
+        if size := real(fd, data, *offset):
+            start = offset[0] if offset else os.lseek(fd, 0, os.SEEK_CUR) - size
+            self._written(fd, Write(inode, text, offset=start, data=data[:size]))
+        return size
+
+    def _written(self, fd: int, write: Write) -> None:
+        self._record(write)
+        if fcntl.fcntl(fd, fcntl.F_GETFL) & (os.O_SYNC | os.O_DSYNC):
+            if write.host is not None:
+                self.reach(f"within {write.text}")
+            self.disk.sync(write.inode)
+
+    def copy(self, real: Any, *args: Any, at: int = 0, **options: Any) -> Any:
+        """Any other way to write to the descriptor among the arguments, such as `os.sendfile`."""
+        if (inode := self._inode(args[at]) if args[at:] else None) is None:
+            return real(*args, **options)
+        text, old = self._before(f"the write to {inode}"), self.disk.content(inode)
+        result = real(*args, **options)
+        if (path := self.disk.paths().get(inode)) is not None:
+            with open(path, "rb") as file:
+                new = file.read()
+            start = next((n for n, byte in enumerate(new[: len(old)]) if byte != old[n]), len(old))
+            if data := new[start:]:
+                self._written(args[at], Write(inode, text, offset=start, data=data))
+        return result
+
+    def truncate(self, real: Any, path: Any, length: int) -> None:
+        """`os.truncate` and `os.ftruncate`."""
+        inode = self._inode(path)
+        text = self._before(f"the truncation of {inode}") if inode else ""
+        real(path, length)
+        if inode is not None:
+            self._record(Write(inode, text, offset=length))
+
+    def sync(self, real: Any, fd: Any) -> None:
+        """`os.fsync` and `os.fdatasync`. The real disk need not hurry."""
+        number = fd.fileno() if hasattr(fd, "fileno") else fd
+        if (inode := self._inode(number) if isinstance(number, int) else None) is not None:
+            self._before(f"the sync of {inode if inode.parent and inode.parent.parent else _TOP}")
+            self.disk.sync(inode)
+        elif (host := self.host()) is not None and host.dead:
+            raise HostDied
+        else:
+            real(fd)
+
+    def sync_all(self, _: Any) -> None:
+        """`os.sync`."""
+        self._before("the sync of all files")
+        self.disk.settle(lambda _: True)
+
+    def control(self, real: Any, fd: Any, command: int, *args: Any) -> Any:
+        """`fcntl.fcntl`, by which macOS syncs."""
+        if command == getattr(fcntl, "F_FULLFSYNC", None):
+            self.sync(lambda fd: real(fd, command), fd)
+            return 0
+        return real(fd, command, *args)
+
+    # -- names -------------------------------------------------------------------------------------
+
+    def mkdir(self, real: Any, path: Any, *args: Any, **options: Any) -> None:
+        """`os.mkdir`."""
+        folder = options.get("dir_fd")
+        is_new = not os.access(path, os.F_OK, dir_fd=folder)
+        entry = self._entry(path, folder, is_folder=True) if is_new else None
+        self._create(entry, None, partial(real, path, *args, **options))
+
+    def link(self, real: Any, src: Any, dst: Any, *args: Any, **options: Any) -> None:
+        """`os.link` and `os.symlink`."""
+        inode = self._inode(src, options.get("src_dir_fd")) if real.__name__ == "link" else None
+        entry = self._entry(dst, options.get("dst_dir_fd", options.get("dir_fd")))
+        self._create(entry, inode, partial(real, src, dst, *args, **options))
+
+    def _create(self, entry: Entry | None, inode: Inode | None, work: Callable[[], None]) -> None:
+        is_moment = entry is not None and not entry[0].path
+        text = self._before(f"the creation of {_shown(entry)}") if entry and is_moment else ""
+        work()
+        if entry is not None and (folder := self.disk.paths().get(entry[0])):
+            inode = inode or self.disk.load(os.path.join(folder, entry[1]), entry[0])
+            self._record(Naming(inode, text, target=entry))
+
+    def remove(self, real: Any, path: Any, **options: Any) -> None:
+        """`os.unlink`, `os.remove` and `os.rmdir`."""
+        inode = self._named(entry := self._entry(path, options.get("dir_fd")))
+        text = self._before(f"the removal of {_shown(entry)}") if entry and inode else ""
+        real(path, **options)
+        if inode is not None:
+            self._record(Naming(inode, text, source=entry))
+
+    def rename(self, real: Any, src: Any, dst: Any, **options: Any) -> None:
+        """`os.rename` and `os.replace`. One across the border of the run's folders lasts."""
+        source = self._entry(src, options.get("src_dir_fd"))
+        target = self._entry(dst, options.get("dst_dir_fd"))
+        inode, replaced = self._named(source), self._named(target)
+        names = (_shown(x) if x else os.fsdecode(y) for x, y in ((source, src), (target, dst)))
+        text = self._before(f"the rename of {' to '.join(names)}") if source or target else ""
+        real(src, dst, **options)
+        if inode is not None and target is not None:
+            if inode is not replaced:
+                self._record(Naming(inode, text, source=source, target=target, replaced=replaced))
+        elif inode is not None:
+            self.disk.record(Naming(inode, source=source))
+        elif target is not None and (folder := self.disk.paths().get(target[0])):
+            inode = self.disk.load(os.path.join(folder, target[1]), target[0])
+            self.disk.record(Naming(inode, target=target))
+
+    # -- a crash -----------------------------------------------------------------------------------
+
+    def release(self, host: TaskGroup) -> str:
+        """Take its files and their locks from a dead host. Describe what it had buffered."""
+        lost = []
+        with unscheduled():
+            mine = {fd: one for fd, one in self._open.items() if one.host is host}
+            mine = {fd: one for fd, one in mine.items() if _is_open(fd, one.status)}
+            for fd, one in mine.items():
+                null = os.open(os.devnull, os.O_RDWR)
+                os.dup2(null, fd, inheritable=False)  # its number stays taken until it is closed
+                os.close(null)
+                self._dead[fd] = self._open.pop(fd)._replace(status=os.fstat(fd))
+                self._abandoned.append(stream := one.stream and one.stream())
+                if size := _flushed(stream):
+                    lost.append(f"{counted(size, 'byte')} for {one.text}")
+        return f", with {' and '.join(lost)} still in Python's buffer" * bool(lost)
+
+    def forget(self, is_exposed: Callable[[Change], bool]) -> None:
+        """Lose those of the exposed changes that the schedule chooses. The others last."""
+        with unscheduled():
+            self.disk.verify_all()
+        scheduler, changes = self._scheduler, [*filter(is_exposed, self.disk.unsynced)]
+        sizes = {one.key: len(one.data) if isinstance(one, Write) else 0 for one in changes}
+        chosen = {one.at: one for one in scheduler.chooser.losses(sizes)} if sizes else {}
+        kept = {key: one.kept for key, one in chosen.items() if one.kept < max(sizes[key], 1)}
+        with unscheduled():
+            told = self.disk.lose(changes, kept)
+        for key, text in told.items():
+            scheduler.digest = hash((scheduler.digest, key, kept[key]))
+            scheduler.take(chosen[key], text)
+
+    def end(self) -> None:
+        """Close the descriptors that dead hosts have left."""
+        self.is_on = False
+        for stream in filter(None, self._abandoned):
+            with suppress(OSError, RuntimeError, ValueError):
+                stream.close()
+        for fd, one in self._dead.items():
+            if one.stream is None and _is_open(fd, one.status):
+                os.close(fd)
+
+
+class _FollowedFile(io.FileIO):
+    """A raw file that works through `os`. `written` counts the bytes that it was given."""
+
+    written = 0
+
+    def write(self, data: Any, /) -> int:
+        self.written += len(data)
+        return os.write(self.fileno(), data)
+
+    def truncate(self, size: int | None = None, /) -> int:
+        os.ftruncate(self.fileno(), size := self.tell() if size is None else size)
+        return size
+
+
+def file_functions() -> dict[Any, Callable[..., Any]]:
+    """The functions to intercept, each with one that takes the scheduler and then the arguments."""
+    tempfile.gettempdir()  # its first call writes a file, and holds a lock meanwhile
+    methods: dict[str, Callable[..., Any]] = {
+        "open": FileWatcher.open,
+        "close": FileWatcher.close,
+        "write pwrite": FileWatcher.write,
+        "writev pwritev sendfile posix_fallocate": FileWatcher.copy,
+        "copy_file_range splice": partial(FileWatcher.copy, at=1),
+        "truncate ftruncate": FileWatcher.truncate,
+        "fsync fdatasync": FileWatcher.sync,
+        "sync": FileWatcher.sync_all,
+        "mkdir": FileWatcher.mkdir,
+        "link symlink": FileWatcher.link,
+        "unlink remove rmdir": FileWatcher.remove,
+        "rename replace": FileWatcher.rename,
+    }
+    found = {getattr(os, x, None): one for names, one in methods.items() for x in names.split()}
+    found |= {open: FileWatcher.stream, fcntl.fcntl: FileWatcher.control}
+    return {real: partial(_routed, real, one) for real, one in found.items() if real}
+
+
+def _routed(real: Any, method: Any, scheduler: Scheduler, /, *args: Any, **options: Any) -> Any:
+    if not scheduler.files.is_on:
+        return real(*args, **options)
+    with unscheduled():
+        return method(scheduler.files, real, *args, **options)
+
+
+def _shown(entry: Entry) -> str:
+    return str(Inode(0, entry[1], parent=entry[0]))
+
+
+def _is_open(fd: int, status: os.stat_result) -> bool:
+    """True if a descriptor still is that of a file: C may have closed it, and used it anew."""
+    try:
+        return os.path.samestat(os.fstat(fd), status)
+    except OSError:
+        return False
+
+
+def _flushed(stream: Any) -> int:
+    """Empty Python's buffers of a file, and return the number of bytes."""
+    with suppress(AttributeError, RuntimeError, ValueError):  # it is closed, or in mid-flush
+        raw = getattr(stream, "buffer", stream).raw
+        before = raw.written
+        stream.flush()
+        return int(raw.written - before)
+    return 0
