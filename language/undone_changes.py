@@ -2,7 +2,7 @@
 
 A loop compares the elements, so it cannot see such a change, but Python's iterator does. A trial of
 the step finds it with stand-ins for these classes, which look after each change. A collection that
-the step itself has made is no stand-in, and an iterator of its own tells.
+the step itself has made is no stand-in, and iterators of its own tell.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from __future__ import annotations
 import contextlib
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
+from itertools import islice
 from typing import Any
 
 from .base.failures import UNFOLLOWED, WHY_UNFOLLOWED, ActionDisabled
@@ -28,21 +29,24 @@ class _WatchedLoops(dict[tuple[str, Any], Callable[[], Any]]):
 
     def __init__(self) -> None:
         self.undone: list[str] = []
-        self._iterators: dict[tuple[str, Any], tuple[Any, list[Any], Iterator[Any]]] = {}
+        self._iterators: dict[tuple[str, Any], tuple[Any, list[Any], list[Iterator[Any]]]] = {}
 
     def __setitem__(self, key: tuple[str, Any], collection: Callable[[], Any]) -> None:
         self.ask(key)
         super().__setitem__(key, collection)
         with contextlib.suppress(Exception):  # Its place may be empty for a moment.
             if isinstance(one := collection(), dict | deque) and type(one).__module__ != __name__:
-                self._iterators[key] = one, [*reversed(one)], reversed(one)
+                iterators = [iter(one) for _ in range(len(one) + 1)]
+                for position, iterator in enumerate(iterators):
+                    deque(islice(iterator, position), maxlen=0)
+                self._iterators[key] = one, [*one], iterators
 
     def ask(self, key: tuple[str, Any]) -> None:
-        """Look at the collection of a loop that ends, or whose step does."""
-        one, noted, iterator = self._iterators.pop(key, ([], [], iter(())))
-        if [*reversed(one)] == noted:
+        """Look at the collection of a loop when a round or a step ends, from each position."""
+        one, noted, iterators = self._iterators.pop(key, ([], [], []))
+        if [*one] == noted:
             with contextlib.suppress(RuntimeError):
-                if [*iterator] == noted:
+                if all([*rest] == noted[at:] for at, rest in enumerate(iterators)):
                     return
             self.undone.append(key[0])
 
