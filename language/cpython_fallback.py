@@ -28,7 +28,9 @@ if TYPE_CHECKING:  # A check that holds may never need the plain engine.
     from .cpython.machine import SpecMachine
 
 _UNWINDS = "not compiled: an uncaught exception leads into a `finally`"
-_KEEPS_ITERATORS = "not compiled: a collection changes while a loop over it waits"
+_KEEPS_ITERATORS = (
+    "not compiled: a waiting process meets a changed collection or an undeclared class"
+)
 
 
 class NotCompiled(SpecErrors):

@@ -13,7 +13,7 @@ from types import TracebackType
 from ...support.errors import abridged
 from ...support.escaping import plain
 from ..base.diagnostics import read_source
-from ..base.failures import UNFOLLOWED, WHY_UNFOLLOWED, UnfollowedChange
+from ..base.failures import UNFOLLOWED_TRAPS
 from ..base.kinds import TrapKind
 from ..base.source_maps import original_line
 from ..values.labels import Trap, Trapped
@@ -46,8 +46,9 @@ def trap_of(error: BaseException, files: Collection[str]) -> Trap:
     if isinstance(error, NonTerminatingStep):
         message = f"the code{where} is still running after {PATIENCE:g} seconds"
         return Trap(TrapKind.LIMIT, "a loop", f"{message}: a step or property has to end", line)
-    if isinstance(error, UnfollowedChange):
-        return Trap(TrapKind.LIMIT, UNFOLLOWED, f"in line {line}, {WHY_UNFOLLOWED}", line)
+    if type(error) in UNFOLLOWED_TRAPS:
+        subject, why = UNFOLLOWED_TRAPS[type(error)]
+        return Trap(TrapKind.LIMIT, subject, f"in line {line}, {why}", line)
     try:
         said = plain(abridged(str(error), 1000))
     except Exception as second:  # noqa: BLE001 - the author's `__str__`

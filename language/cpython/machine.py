@@ -9,7 +9,7 @@ from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Se
 from functools import lru_cache, partial
 from typing import Any, NamedTuple
 
-from ..base.failures import UNFOLLOWED, ActionDisabled, BeyondBound
+from ..base.failures import UNDECLARED, UNFOLLOWED, ActionDisabled, BeyondBound
 from ..base.kinds import TrapKind
 from ..declare.members import DeclarationError
 from ..declare.processes import expansion_of
@@ -387,7 +387,7 @@ class SpecMachine(PropertyEvaluator):
 
 
 def _is_unfollowed(step: MachineStep) -> bool:
-    return isinstance(step.target, Trap) and step.target.subject == UNFOLLOWED
+    return isinstance(step.target, Trap) and step.target.subject in (UNFOLLOWED, UNDECLARED)
 
 
 def _ends(steps: list[MachineStep], objects: StateRestorer | None) -> set[object]:

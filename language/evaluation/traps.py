@@ -6,7 +6,7 @@ and the trace shows them anyway.
 
 from __future__ import annotations
 
-from ..base.failures import UNFOLLOWED, WHY_UNFOLLOWED
+from ..base.failures import UNFOLLOWED_TRAPS
 from ..base.kinds import ASSERTIONS as ASSERTIONS
 from ..ir.nodes import (
     UNTESTED,
@@ -97,7 +97,7 @@ _EXPLAINED = {
     TOO_MANY_ORDERS: f"the order of a set or dict may matter, and over {MOST_ORDERS:,} orders "
     "are too many to try; loop over `sorted(...)`",
     NO_NUMBER: "a divisor is 0, or a function has no result for its arguments within 64 bits",
-    UNFOLLOWED: WHY_UNFOLLOWED,
+    **dict(UNFOLLOWED_TRAPS.values()),
     ENDLESS: "an endless iterator is read too far; if that does end, raise `while_limit`",
     OTHER_TYPE: "a value has another type than its use needs; test its tag or its type first",
     ARGUMENTS: "`*` gives a helper too many or too few arguments (TypeError)",

@@ -6,6 +6,7 @@ import ast
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from ..base.failures import UndeclaredClass
 from .source import (
     COMPREHENSIONS,
     ProcessScope,
@@ -33,6 +34,20 @@ def waits(*nodes: ast.AST | None) -> bool:
 def assignment(name: str, value: ast.expr) -> ast.stmt:
     """`name = value`."""
     return code(f"{name} = VALUE", VALUE=value)[0]
+
+
+def has_effects(node: ast.expr) -> bool:
+    """True for an expression that must not be evaluated twice."""
+    return any(isinstance(one, ast.Call | ast.NamedExpr) for one in ast.walk(node))
+
+
+def limit(test: str, names: ProcessScope, at: ast.AST, **parts: ast.expr) -> ast.stmt:
+    """A statement that ends a step if a test finds an object of an undeclared class."""
+    raised = names.constant("UndeclaredClass", UndeclaredClass)
+    made: Any = code(f"if {test}: raise {raised}", **parts)[0]
+    standing_for(made.test, at)
+    standing_for(made.body[0], at)
+    return standing_for(made, at)  # type: ignore[no-any-return]
 
 
 class AwaitHoister:

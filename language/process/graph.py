@@ -12,22 +12,25 @@ from typing import Any
 
 from ..base.kinds import SourceSpan
 from ..base.origin import ENVIRONMENT
+from ..declare.class_tests import has_other_method
 from ..declare.members import MISSING
 from ..declare.parts import members_of
 from ..declare.processes import CURSOR, FAILURE, UNWINDING
 from . import loops, managers
-from .awaits import AwaitHoister, assignment, waits
+from .awaits import AwaitHoister, assignment, has_effects, limit, waits
 from .call_graph import descendants, overriding
 from .declaration import ProcessMethod, kind_of, point
 from .nodes import (
     AwaitNode,
     BasicBlock,
     BranchNode,
+    ClassTest,
     ExceptHandler,
     FlowNode,
     FunctionEntry,
     LoopEntry,
     LoopHeader,
+    LoopRound,
 )
 from .places import Mentions, Places
 from .source import (
@@ -63,7 +66,7 @@ class JumpTargets:
     heads: tuple[FlowNode, ...] = ()
     handling: ast.ExceptHandler | None = None
     body: tuple[ast.stmt, ...] = ()  # of all these functions, with the values of their parameters
-    suspended: tuple[object, ...] = ()  # the context managers that wait at their `yield`
+    suspended: tuple[Any, ...] = ()  # the context managers that wait at their `yield`
     # In a context manager: the node for a `yield`, from that statement and what follows it.
     yielding: Callable[[ast.Yield, FlowNode, JumpTargets], FlowNode] | None = None
 
@@ -258,20 +261,22 @@ class ControlFlowGraph:
                 node, self.names, self._places, context.body, context.calls
             )
             lowered = lowering.lowered(self._is_stable, getattr(self.spec, CURSOR, None))
-            first, test, taking, rounds, checks, limits = lowered
             self.loops |= lowering.held
-            self.has_limits |= bool(limits or lowering.noted)
             noted = lowering.noted
         else:
-            first, test, taking, rounds, checks, limits = loops.LoweredLoop([], node.test, [])
-            noted = []
+            lowered, noted = loops.LoweredLoop([], node.test, []), []
+        first, test, taking, rounds, checks, limits, entry = lowered
+        self.has_limits |= bool(limits or entry or noted)
         head = LoopHeader(statement=node, outer=context.heads, rounds=rounds)
         inner = replace(context, breaks=then, continues=head, heads=(*context.heads, head))
         body = self.block(node.body, head, inner)
         arms = [self.block(taking, body, inner), self.block(node.orelse, then, context)]
         checked = self.block([*checks], self._branch(test, arms, inner), inner)
         head.successors = [self.block([*limits], checked, replace(inner, handlers=()))]
-        return self.block(first, LoopEntry([head], noted=noted) if noted else head, context)
+        head.successors = [LoopRound(head.successors, noted=noted)] if noted else head.successors
+        begun = LoopEntry([head], noted=noted) if noted else head
+        checked = self.block([*entry], begun, replace(context, handlers=()))
+        return self.block(first, checked, context)
 
     def _try(self, node: ast.Try, then: FlowNode, context: JumpTargets) -> FlowNode:
         inner = context
@@ -341,7 +346,12 @@ class ControlFlowGraph:
             managers.require_manager(one, manager, is_async=is_async)
         first, place = self._places.pinned(manager, context.body, assigned, "manager")
         around = managers.entering(place, item.optional_vars, body, is_async=is_async)
-        return self.block([*first, *around], then, context)
+        inside = self.block(around, then, context)
+        if not is_async:  # `__exit__` is not awaited, so no other test sees whose it is.
+            leaving = standing_for(ast.Attribute(place, "__exit__", ast.Load()), manager)
+            call = standing_for(ast.Call(leaving, [], []), manager)
+            return self.block(first, self._dispatched(call, context, lambda *_: inside), context)
+        return self.block(first, inside, context)
 
     def _managed(
         self, node: Any, then: FlowNode, context: JumpTargets, call: ast.Call, cls: type | None
@@ -352,7 +362,6 @@ class ControlFlowGraph:
         if generator is None:
             raise Untranslatable(call, "a subclass has no such manager", "decorate its method too")
         function = ParsedFunction.read(generator, owner, call)
-        function = replace(function, depth=context.suspended.count(generator))
         use = ast.withitem(call, node.items[0].optional_vars)
         arguments = _arguments(generator, call, given)
         return self._generated(function, arguments, use, node.body, then, context)
@@ -461,24 +470,39 @@ class ControlFlowGraph:
         own = getattr(getattr(call, "func", None), "value", None)
         is_method = isinstance(own, ast.expr) and isinstance(call.func, ast.Attribute)
         cls = self._places.class_of(own, context.body) if own and is_method else MISSING
-        if cls not in (MISSING, self.spec):
-            self._places.require_defined(cls, call.func)
-        if cls in (MISSING, self.spec) or not (
-            others := overriding(cls, call.func.attr, self.spec)
-        ):
+        if not own or cls in (MISSING, self.spec):
             return arm(call, None)
+        self._places.require_defined(cls, call.func)
         first, call = list[ast.stmt](), rebuilt(call)
-        if any(isinstance(one, ast.Call | ast.NamedExpr) for one in ast.walk(call.func.value)):
+        if has_effects(call.func.value):
             first, call.func.value = self._places.pinned(call.func.value, context.body, (), "own")
+
+        def confirmed(one: type) -> FlowNode:
+            return self._confirmed(call.func, one, arm(rebuilt(call), one), context)
+
+        others = overriding(cls, call.func.attr, self.spec)
         classes = [one for one in (*others, cls) if hasattr(one, call.func.attr)]
-        found = arm(call, classes.pop())
+        if not classes:
+            return arm(call, None)
+        found = confirmed(classes.pop())
         for one in reversed(classes):
             names = (self.names.constant(o.__name__, o) for o in (isinstance, one))
             test = expression("{}(OWN, {})".format(*names), OWN=rebuilt(call.func.value))
-            found = self._branch(
-                standing_for(test, call), [arm(rebuilt(call), one), found], context
-            )
+            found = self._branch(standing_for(test, call), [confirmed(one), found], context)
         return self.block(first, found, context)
+
+    def _confirmed(
+        self, method: ast.Attribute, cls: type, then: FlowNode, context: JumpTargets
+    ) -> FlowNode:
+        """Look up an object, which may raise, and test that its method is that of a class."""
+        self.has_limits, name = True, self.names.constant
+        given = f"OWN, {name(cls.__name__, cls)}, {method.attr!r}"
+        test = f"{name('has_other_method', has_other_method)}({given})"
+        found = ClassTest([then], [limit(test, self.names, method, OWN=rebuilt(method.value))])
+        if not any(isinstance(one, ast.Subscript) for one in ast.walk(method)):
+            return found
+        unused = self.names.local((origin(method), "unused"), "unused")
+        return ClassTest([found], [assignment(unused, rebuilt(method.value))], context.handlers)
 
     def _await(
         self, target: str, then: FlowNode, context: JumpTargets, call: ast.expr, cls: type | None
@@ -515,6 +539,9 @@ class ControlFlowGraph:
         """A function in the place of a call. The caller's locals `assigned` change meanwhile."""
         if any(one.python is function.python for one in context.functions):
             raise Untranslatable(call, f"{function.node.name} awaits itself", "write a loop")
+        running = (*(one.python for one in context.functions), *context.suspended)
+        depth = sum(one.__code__ is function.python.__code__ for one in running)
+        function = replace(function, depth=depth)
         same, first = dict[str, ast.expr](), list[ast.stmt]()
         receiver = getattr(getattr(call, "func", None), "value", None)
         receiver = vars(call)["args"][0] if hasattr(call, "receiver") else receiver  # of `super()`

@@ -6,14 +6,14 @@ import ast
 import re
 from collections import Counter, deque
 from collections.abc import Callable, Collection, Iterator, Sequence
-from functools import partial
 from itertools import islice
 from typing import NamedTuple
 
 from ..base.failures import UnfollowedChange
+from ..declare.class_tests import Source, is_other_source
 from ..declare.members import MISSING
 from ..declare.processes import has_fixed_keys
-from .awaits import assignment, waits
+from .awaits import assignment, has_effects, limit, waits
 from .nodes import NotedElements
 from .places import VIEWS, WRAPPERS, Mentions, Places
 from .source import (
@@ -118,6 +118,7 @@ class LoweredLoop(NamedTuple):
     rounds: ast.expr | None = None  # a constant that bounds their number
     checks: Sequence[ast.stmt] = ()  # before each test
     limits: Sequence[ast.stmt] = ()  # before the checks; no handler catches their failure
+    entry: Sequence[ast.stmt] = ()  # limits that come once, after `first`
 
 
 class LoopLowering:
@@ -132,7 +133,7 @@ class LoopLowering:
         calls: Collection[object],
     ) -> None:
         self._node, self._names, self._places = node, names, places
-        self._body, self._calls = body, calls
+        self._body, self._around = body, (node, body, calls)
         self._word = next(filter(None, map(name_of, ast.walk(node.target))), "").strip("_")
         self._word = self._word or "round"
         self.held: set[str] = set()  # the locals that only the loop has, with what it runs over
@@ -165,18 +166,48 @@ class LoopLowering:
             if _called(one) in _LAZY or isinstance(one, ast.GeneratorExp):
                 advice = f"loop over `list({ast.unparse(node.iter)})`, or write a `while`"
                 raise Untranslatable(one, "an iterator cannot be kept across a point", advice)
-        settled = partial(self._places.is_settled, loop=node, body=self._body, calls=self._calls)
-        if not all(map(settled, sources)):
+        kinds = [*map(self._assumed, sources)]
+        is_settled = all(self._places.is_settled(one, *self._around) for one in sources)
+        if cursor and any(kinds):
             classes = (self._places.class_of(one, self._body) for one in sources)
             has_keys = any(one is not MISSING and issubclass(one, dict | set) for one in classes)
             inner = {part for one in sources for part in ast.walk(one)}
             outer = {_called(one) for one in ast.walk(node.iter) if one not in inner}
-            if cursor and not has_keys and outer.isdisjoint({"reversed", *VIEWS}):
+            if not has_keys and outer.isdisjoint({"reversed", *VIEWS}):
                 return self._with_cursors(cursor, at, item, target)
+            is_settled &= not any(self._places.class_of(o, self._body) is tuple for o in sources)
+        if not is_settled:
             return self._by_position(at, item, target)
         taking = [*code(f"{item} = {rest}[0]; {rest} = {rest}[1:]"), target]
-        first = [assignment(rest, _listed(node.iter))]
-        return LoweredLoop(first, expression(rest), taking)
+        first, entry = self._copied(rest, kinds)
+        return LoweredLoop(first, expression(rest), taking, entry=entry)
+
+    def _assumed(self, source: ast.expr) -> Source | None:
+        """The kind of source of which a copy means the same; None if that is certain."""
+        certain = self._places.certain()
+        if not certain.is_settled(source, *self._around):
+            return Source.VALUE
+        return None if certain.is_out_of_reach(source, self._body) else Source.PASSIVE
+
+    def _confirming(self, source: ast.expr, kind: Source) -> ast.stmt:
+        """The limit for a source that is of another kind."""
+        test = f"{self._names.constant('is_other', is_other_source)}(lambda: ONE, {kind.name!r})"
+        return limit(test, self._names, self._node.iter, ONE=rebuilt(source))
+
+    def _copied(
+        self, rest: str, kinds: list[Source | None]
+    ) -> tuple[list[ast.stmt], list[ast.stmt]]:
+        """Statements that make the copy, and the limits for sources that are not of their kinds."""
+        whole, left = rebuilt(self._node.iter), iter(kinds)
+        first, entry = list[ast.stmt](), list[ast.stmt]()
+        for number, (one, is_source) in enumerate([*self._places.operands(whole, self._body)]):
+            if any(kinds) and has_effects(one):
+                first.append(assignment(kept := self._local(f"source{number}"), rebuilt(one)))
+                vars(one)["place"] = standing_for(expression(kept), one)
+            if is_source and (kind := next(left)):
+                entry.append(self._confirming(vars(one).get("place", one), kind))
+        whole = rebuilt(whole, lambda one: vars(one).get("place", one))
+        return [*first, assignment(rest, _listed(whole))], entry
 
     def _with_cursors(self, cursor: type, at: str, item: str, target: ast.stmt) -> LoweredLoop:
         """Keep the iterator of each source, and take the next element as Python does."""
@@ -197,7 +228,7 @@ class LoopLowering:
         backwards = _called(self._node.iter) == "reversed"
         whole = rebuilt(self._node.iter.args[0] if backwards else self._node.iter)  # type: ignore[attr-defined]
         assigned = set().union(*map(bound_in, (self._node.target, *self._node.body)))
-        found = dict(self._places.operands(whole, self._body))
+        found, entry = dict(self._places.operands(whole, self._body)), list[ast.stmt]()
         first, checks, limits = list[ast.stmt](), list[ast.stmt](), list[ast.stmt]()
         inner = {part for one in found for part in ast.walk(one)}
         wrappers = {_called(one) for one in ast.walk(whole) if one not in inner} & WRAPPERS
@@ -219,12 +250,14 @@ class LoopLowering:
             first += before
             self.held |= {name_of(place)} if before else set()
             cls = self._places.class_of(one, self._body)
+            kind = Source.LIST if cls is list else Source.COLLECTION
+            entry += [] if has_own else [self._confirming(place, kind)]
             if not has_own and (always or cls is not list):
                 keys = self._local(f"keys{number or ''}")
                 certain = "elements" if cls is deque and self._places.keeps_items(one) else "size"
                 certain = certain if wrappers <= _BY_POSITION and one in asked else ""
-                noting, check, limit = self._unchanged(place, keys, always=always, certain=certain)
-                first, checks, limits = first + noting, checks + check, limits + limit
+                noting, check, own = self._unchanged(place, keys, always=always, certain=certain)
+                first, checks, limits = first + noting, checks + check, limits + own
                 if cls is not list:
                     self._note(keys, place)
             vars(one)["place"] = place
@@ -237,7 +270,7 @@ class LoopLowering:
         first += code(f"{at} = SIZE - 1" if backwards else f"{at} = 0", SIZE=size)
         test = expression(f"{'0 <= ' * backwards}{at} < SIZE", SIZE=rebuilt(size))
         taking = code(f"{item} = ALL[{at}]; {at} = {at} {'+-'[backwards]} 1", ALL=rebuilt(items))
-        return LoweredLoop(first, test, [*taking, target], checks=checks, limits=limits)
+        return LoweredLoop(first, test, [*taking, target], None, checks, limits, entry)
 
     def _unchanged(
         self, place: ast.expr, keys: str, *, always: bool, certain: str
@@ -260,10 +293,10 @@ class LoopLowering:
         changed, size = f"ALL != {keys}", name("len", len)
         checks = failing(changed, f"{name('RuntimeError', RuntimeError)}({message!r})")
         unknown = f"{size}(ALL) == {size}({keys}) and {changed}" if certain else changed
-        limit = name("UnfollowedChange", UnfollowedChange)
-        limits = [] if certain == "elements" else failing(unknown, limit)
+        raised = name("UnfollowedChange", UnfollowedChange)
+        limits = [] if certain == "elements" else failing(unknown, raised)
         if certain and (end := self._unchecked_end(keys, is_deque=certain == "elements")):
-            limits += failing(f"{self._local('next')} == {end} and {changed}", limit)
+            limits += failing(f"{self._local('next')} == {end} and {changed}", raised)
         return noting, checks if certain else [], limits
 
     def _unchecked_end(self, keys: str, *, is_deque: bool) -> str:

@@ -46,6 +46,11 @@ class BasicBlock(FlowNode):
         return [*self.successors, *(one.body for one in self.handlers)]
 
 
+@dataclass(eq=False)
+class ClassTest(BasicBlock):
+    """Statements that only look at an object. A process needs no step for these alone."""
+
+
 @dataclass(eq=False, kw_only=True)
 class FunctionEntry(BasicBlock):
     """The beginning of a call. Its statements only make some of the function's `locals` None."""
@@ -90,6 +95,13 @@ class NotedElements(NamedTuple):
 @dataclass(eq=False, kw_only=True)
 class LoopEntry(FlowNode):
     """The way into a loop, after it has noted the elements of its collections."""
+
+    noted: list[NotedElements]
+
+
+@dataclass(eq=False, kw_only=True)
+class LoopRound(FlowNode):
+    """The beginning of each round of a loop that has noted elements, before its test."""
 
     noted: list[NotedElements]
 

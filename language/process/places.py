@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ast
 import contextlib
+import copy
 import inspect
 import sys
 import typing
@@ -18,11 +19,12 @@ from types import GenericAlias
 from typing import Any
 
 from ..base.kinds import Durability
+from ..declare.class_tests import VALUES, Source, fits
 from ..declare.computed import ComputedDefault, parts_of
 from ..declare.declarations import InitialValue
 from ..declare.members import MISSING, evaluated, spec_classes, value_of
 from ..runtime.collections import Map, Seq
-from ..runtime.frozen import EmptyCollection, MutableCollection, UniformMap
+from ..runtime.frozen import MutableCollection, UniformMap
 from ..syntax.wrappers import is_helper
 from .awaits import assignment
 from .call_graph import descendants, plain_classes
@@ -41,8 +43,6 @@ from .source import (
     within,
 )
 
-_VALUES = MutableCollection, EmptyCollection, tuple, frozenset, str, range, int
-"""Classes whose objects never change, or give a loop a snapshot."""
 _ABSTRACT = "builtins", "collections.abc", "types", "typing"
 _DISPLAYS = ast.List, ast.Tuple, ast.Set, ast.Dict, ast.Constant, ast.BinOp, *COMPREHENSIONS[:3]
 _COPYING = {"list", "tuple", "set", "frozenset", "dict", "sorted", "range", "deque", "Counter"}
@@ -151,6 +151,13 @@ class Places:
     def __init__(self, spec: type, names: ProcessScope, own: str, spec_code: Mentions) -> None:
         self._spec, self._names, self.own, self._code = spec, names, own, spec_code
         self._held: dict[str, Any] = {}
+        self._trusts_classes = True
+
+    def certain(self) -> Places:
+        """The same without trust in declared classes, which Python does not enforce."""
+        made = copy.copy(self)
+        made._trusts_classes = False
+        return made
 
     @cached_property
     def _classes(self) -> list[type]:
@@ -200,10 +207,12 @@ class Places:
                 raise Untranslatable(method, message, "define it above the class")
 
     def is_of_own_class(self, node: ast.expr, body: Sequence[ast.stmt]) -> bool:
-        """True for an object whose declared class is none of the known collections."""
+        """True for an object whose declared class has an iterator of its own."""
+        return self._is_declared_other(node, body, Source.COLLECTION)
+
+    def _is_declared_other(self, node: ast.expr, body: Sequence[ast.stmt], kind: Source) -> bool:
         cls = self.class_of(node, body)
-        known = list, dict, set, deque, Map, *_VALUES
-        return cls is not MISSING and cls.__module__ not in _ABSTRACT and not issubclass(cls, known)
+        return cls is not MISSING and cls.__module__ not in _ABSTRACT and not fits(cls, kind)
 
     @cached_property
     def has_ordered_dict(self) -> bool:
@@ -450,8 +459,7 @@ class Places:
         exempt: Collection[ast.AST],
         depth: int,
     ) -> bool:
-        constant = self._names.value(node) is not MISSING  # No step may change it.
-        if constant or self._is_new(node, depth) or self._holds_value(node, body):
+        if self.is_out_of_reach(node, body, depth):
             return True
         match node:
             case ast.IfExp(_, first, second) | ast.BoolOp(_, [first, second]):
@@ -459,6 +467,8 @@ class Places:
                 return all(self._is_settled(one, body, meanwhile, exempt, depth) for one in parts)
             case ast.Name(name):
                 return self._is_private(name, _mentions(body), meanwhile, exempt, depth)
+        if self._is_declared_other(node, body, Source.PASSIVE) or self._adds_keys(node, body):
+            return False  # A mention that only reads may change it.
         levels = 0
         while isinstance(node, ast.Subscript):
             node, levels = node.value, levels + 1
@@ -471,24 +481,17 @@ class Places:
                 return not levels and self._is_frozen_field(name)
         return False
 
-    def _holds_value(self, node: ast.expr, body: Sequence[ast.stmt]) -> bool:
-        """True for an expression whose class is a value. Only the library's convert a store."""
-        cls, code = self.class_of(node, body), self._code
-        if not _is_value(cls) or issubclass(cls, MutableCollection | EmptyCollection):
-            return _is_value(cls)
-        levels = 0
-        while isinstance(node, ast.Subscript):
-            node, levels = node.value, levels + 1
-        targets = code.of_attribute(getattr(node, "attr", " "))
-        for _ in range(levels):
-            targets = [code.parents[o] for o in targets if type(code.parents[o]) is ast.Subscript]
-        return not any(map(self._is_mutable, filter(None, map(code.assigned, targets))))
+    def is_out_of_reach(self, node: ast.expr, body: Sequence[ast.stmt], depth: int = 0) -> bool:
+        """True for a constant, a new object or a value, whatever the other code does."""
+        constant = self._names.value(node) is not MISSING  # No step may change it.
+        return constant or self._is_new(node, depth) or self._holds_value(node, body)
 
-    def _is_mutable(self, node: ast.expr) -> bool:
-        """True for an expression that evidently gives a list, a set, a dict or a deque."""
-        shown = isinstance(node, (ast.List, ast.Set, ast.Dict, *COMPREHENSIONS[:3]))
-        is_sorted = name_of(getattr(node, "func", None)) == "sorted"
-        return shown or is_sorted or self.class_of(node, ()) in (list, set, dict, deque)
+    def _holds_value(self, node: ast.expr, body: Sequence[ast.stmt]) -> bool:
+        """True for an expression whose class is a value. A variable of the library's keeps it."""
+        cls = self.class_of(node, body)
+        is_variable = name_of(getattr(node, "value", None)) == self.own
+        converts = is_variable and _is_value(cls) and issubclass(cls, MutableCollection)
+        return converts or (self._trusts_classes and _is_value(cls))
 
     def _is_private(
         self,
@@ -522,7 +525,8 @@ class Places:
         classes = (*(o for o in members if isinstance(o, type)), *self._classes)
         owners = [one for one in classes if name in inspect.get_annotations(one)]
         frozen = (
-            hasattr(one, "__quorate_record__") or _is_value(self._member(one, name))
+            hasattr(one, "__quorate_record__")
+            or (self._trusts_classes and _is_value(self._member(one, name)))
             for one in owners
         )
         elsewhere = name in self._code.functions or any(map(_binds, self._code.of_attribute(name)))
@@ -545,7 +549,7 @@ def _binds(node: ast.AST) -> bool:
 
 def _is_value(hint: Any) -> bool:
     cls = typing.get_origin(hint) or hint
-    return isinstance(cls, type) and issubclass(cls, _VALUES)
+    return isinstance(cls, type) and issubclass(cls, VALUES)
 
 
 def _of(cls: type, *arguments: Any) -> Any:

@@ -114,7 +114,8 @@ def bound_in(node: ast.AST) -> set[str]:
 class ParsedFunction:
     """A function, its syntax, and the class that defines it.
 
-    `depth` counts the other calls of a context manager that wait at its `yield` meanwhile.
+    `depth` counts the other calls of its code that have begun and not ended: of a context manager
+    that waits at its `yield`, or of the wrapper that a decorator gives several helpers.
     """
 
     python: Any

@@ -22,10 +22,12 @@ from .liveness import live_locals
 from .nodes import (
     AwaitNode,
     BasicBlock,
+    ClassTest,
     FlowNode,
     FunctionEntry,
     LoopEntry,
     LoopHeader,
+    LoopRound,
     NotedElements,
     reachable,
 )
@@ -34,16 +36,19 @@ from .steps import StepCodeWriter, mentioned
 
 _RUNNING = "is running"
 """The counter during a first step, so that a reset to its beginning shows. No state has it."""
+_SILENT = FlowNode, FunctionEntry, LoopHeader, ClassTest
 
 
 def _place(name: str, at: SourceSpan, action: str, kept: Collection[str]) -> ProgramPoint:
     return ProgramPoint(name, written_in(at.file), at.line, action, tuple(sorted(kept)))
 
 
-def _first_point(entry: FlowNode) -> AwaitNode | None:
-    """The point at which a process begins, if it does nothing before."""
-    ahead = reachable(entry, lambda one: type(one) in (FlowNode, FunctionEntry, LoopHeader))
-    return next((one for one in ahead if isinstance(one, AwaitNode)), None)
+def _beginning(entry: FlowNode) -> list[FlowNode]:
+    """The first nodes of a process that do nothing, and then the next one."""
+    found = [entry]
+    while type(last := found[-1]) in _SILENT and last.successors and last not in found[:-1]:
+        found.append(last.successors[0])
+    return found
 
 
 class ProcessTranslator:
@@ -65,8 +70,11 @@ class ProcessTranslator:
         self.watched = {one for one in watched if one in graph.names.locals - given}
         live = self._held = live_locals(graph.entry, graph.names, given)
         start = AwaitNode([graph.entry], name=START, calls=(self._span,))
-        first = self.first = _first_point(graph.entry) or start
+        *silent, last = _beginning(graph.entry)
+        first = self.first = last if isinstance(last, AwaitNode) else start
         self.is_primed = first is not start
+        # A process that begins at a point makes these tests in its first step.
+        self._put_off = [one for one in silent if type(one) is ClassTest and self.is_primed]
         stops = [one for one in live if isinstance(one, AwaitNode)]
         stops.sort(key=lambda one: [(at.line, at.column) for at in one.calls])
         self.live = {one: live.get(one, set()) | self.watched for one in (first, *stops)}
@@ -141,6 +149,8 @@ class ProcessTranslator:
                 self.graph.names, partial(self._arrive, stop), partial(self._enter, stop)
             )
             body = [self.guard(rebuilt(stop.until))] if stop.until else []
+            for test in self._put_off if stop is self.first else ():
+                body += rebuilt(test.statements)
             if self._during(stop) != counter:
                 body += code(f"{self.slot()} = {_RUNNING!r}")
             body += step.code(stop.successors[0])
@@ -170,6 +180,9 @@ class ProcessTranslator:
             if one in self.noted:
                 line = f"if {stays}WATCH: {self.slot(one.keys)} = [*{one.keys}]"
                 made += code(line, WATCH=self._watching(one.keys, one.collection))
+        for one in node.noted if isinstance(node, LoopRound) else ():
+            if one in self.noted:  # A later round may undo what this one shows.
+                made += code("if WATCH: pass", WATCH=self._watching(one.keys, one.collection))
         return made
 
     def _watching(self, keys: str, collection: ast.expr) -> ast.expr:

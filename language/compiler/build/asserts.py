@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 
 from ...base.diagnostics import Code
-from ...base.failures import UNFOLLOWED, UnfollowedChange
+from ...base.failures import UNFOLLOWED_TRAPS
 from ...ir.nodes import Stmt, TrapKind
 from ...syntax.forms import text_of
 from ...syntax.nodes import LoopLimitCheck
@@ -26,11 +26,10 @@ def claim(body: Builder, node: ast.Assert | ast.Raise) -> list[Stmt]:
         return [assertions.check(body, body.condition(node.test), node, TrapKind.LIMIT, limit)]
     body.unit[ChecksKeptFromFolding].assertions += 1
     raised = getattr(node, "exc", None)
-    if (
-        isinstance(raised, ast.Name)
-        and getattr(body.meaning(raised), "value", 0) is UnfollowedChange
-    ):
-        return [assertions.check(body, construct.truth(False), node, TrapKind.LIMIT, UNFOLLOWED)]
+    cls = getattr(body.meaning(raised), "value", 0) if isinstance(raised, ast.Name) else None
+    if isinstance(cls, type) and cls in UNFOLLOWED_TRAPS:
+        subject, _ = UNFOLLOWED_TRAPS[cls]
+        return [assertions.check(body, construct.truth(False), node, TrapKind.LIMIT, subject)]
     said = [node.msg] if isinstance(node, ast.Assert) else [node.exc, node.cause]
     assertions.require_text(body, said)
     test = node.test if isinstance(node, ast.Assert) else ast.Constant(False)

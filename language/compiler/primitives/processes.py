@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import ast
 
+from ...declare.class_tests import has_other_method, is_other_source
 from ...declare.processes import has_fixed_keys, is_assigned, watch_loop
 from ...ir.nodes import Expr
-from ...ir.types import DictType, MapType, SetType, Type
+from ...ir.types import DictType, MapType, RecordType, SetType, Type
 from ...syntax.templates import written
 from ..core import construct
 from ..core.builder import Builder
@@ -19,6 +20,19 @@ def _has_fixed_keys(body: Builder, node: ast.Call, expected: Type | None) -> Exp
     kind = none_checks.operand(body, node.args[0]).type
     keyed = isinstance(kind, DictType | MapType | SetType)
     return construct.truth(keyed or getattr(kind, "spelled", "") == "deque")
+
+
+@FUNCTIONS.entry(is_other_source)
+def _is_other_source(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+    return construct.truth(False)  # The store of a collection of another class is unsafe.
+
+
+@FUNCTIONS.entry(has_other_method)
+def _has_other_method(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+    receiver, cls, _ = node.args
+    if isinstance(body.expression(receiver).type, RecordType):
+        return construct.truth(False)  # It has one class.
+    return body.condition(written("not isinstance(ONE, CLASS)", node, ONE=receiver, CLASS=cls))
 
 
 @FUNCTIONS.entry(watch_loop)

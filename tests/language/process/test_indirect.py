@@ -5,14 +5,15 @@ from textwrap import dedent, indent
 import pytest
 
 from quorate.language import SpecErrors, instantiate
-from quorate.language.base.failures import UNFOLLOWED
+from quorate.language.base.failures import UNDECLARED, UNFOLLOWED
 from quorate.language.cpython_fallback import under_cpython
+from quorate.language.process.unwinding import unwinding
 from quorate.tests.language.process.coroutines import both_graphs
 from quorate.tests.language.process.generated import loaded
 from quorate.tests.language.process.test_undone_changes import failures
 
 HEAD = """\
-from collections import OrderedDict, deque
+from collections import OrderedDict, defaultdict, deque
 from contextlib import asynccontextmanager, contextmanager
 from dataclasses import dataclass
 from operator import attrgetter
@@ -120,6 +121,45 @@ def at_once(edit):
     return f"own = [1, 2]\n{edit}\nfor n in own:\n    self.seen.append(n)\n    {wait}"
 
 
+BACKWARDS = """
+class Backwards(list):
+    def __iter__(self):
+        return iter(self[::-1])
+"""
+TWO_TIMES = """
+def twice(helper):
+    async def wrapper(self):
+        for _ in range(2):
+            await helper(self)
+    return wrapper
+"""
+WRAPPED = """
+@twice
+async def inner(self):
+    await point()
+    self.count += 1
+@twice
+async def outer(self):
+    await self.inner()
+"""
+IDLE = """
+@dataclass
+class Idle:
+    rounds: int = 0
+    async def idle(self):
+        await point()
+    def __enter__(self): ...
+    def __exit__(self, *_): ...
+@dataclass
+class Busy:
+    load: int = 0
+    async def idle(self): ...
+    def __enter__(self): ...
+    def __exit__(self, *_):
+        return True
+"""
+
+
 def later(change):
     return (
         f"await point()\n{loop('self.todo')}",
@@ -142,8 +182,14 @@ CASES = {
     "a getter": (loop("self.log"), "attrgetter('log')(self).append(7)"),
     "a bound method": (at_once("add = own.append"), ""),
     "an inner function": (at_once("def add(n):\n    own.append(n)"), ""),
-    "a list in place of a tuple": (*later("[1, 2]"), "todo = ()"),
-    "a variable in place of a tuple": (*later("self.log"), "todo = ()"),
+    "a key that a look-up adds": (
+        loop("self.it"), "self.it[2].append(7)", "it = defaultdict(list, {1: []})"
+    ),
+    "a list with its own iterator": (loop("self.it"), "pass", "it = Backwards([1, 2])", BACKWARDS),
+    "one wrapper of two helpers": ("await self.outer()", "", WRAPPED, TWO_TIMES),
+    "a receiver that is missing": (
+        "await point()\nawait self.all[1].idle()", "", "all = {0: Idle()}", IDLE
+    ),
     "an imported method": (loop("self.it.pending"), "self.it.discard()", "it = Mailbox([1, 2])"),
     "one that gets the spec": (loop("self.log"), "self.admin.grow(self)", ADMIN),
     "an operator": (loop("self.it.waiting"), "self.it[2] = 7", "it = Line([1, 2])"),
@@ -189,11 +235,43 @@ def test_the_steps_are_those_of_the_coroutines(name, tmp_path):
 
 @pytest.mark.parametrize(
     ("made", "change"),
-    [("deque([1, 2])", "it.append(it.pop())"), ("OrderedDict({1: 1, 2: 2})", "it[2] = it.pop(2)")],
+    [
+        ("deque([1, 2])", "it.append(it.pop())"),
+        ("OrderedDict({1: 1, 2: 2})", "it[2] = it.pop(2)"),
+        ("{1: 1, 2: 2}", "it[1] = it.pop(1); it[2] = it.pop(2)"),
+    ],
 )
 def test_an_undone_change_of_a_collection_that_lives_in_one_step_is_seen(made, change, tmp_path):
     body = f"it = {made}\nfor n in it:\n    {change}\n    if self.count:\n        await point()"
     assert UNFOLLOWED in failures(under_cpython(example(tmp_path, body), {}))
+
+
+MADE = "todo: tuple[int, ...] = ()\ndef made(self): return [1, 2]"
+OTHER_SOURCES = {
+    "a list in place of a tuple": (*later("[1, 2]"), "todo = ()"),
+    "a variable in place of a tuple": (*later("self.log"), "todo = ()"),
+    "a result in place of a tuple": (*later("self.made()"), MADE),
+    "a deque in place of a list": (*later("deque([1, 2])"), "todo = []"),
+}
+
+
+@pytest.mark.parametrize("name", OTHER_SOURCES)
+def test_a_loop_over_another_class_than_the_declared_one_needs_its_iterator(name, tmp_path):
+    spec = example(tmp_path, *OTHER_SOURCES[name])
+    assert UNDECLARED in failures(under_cpython(spec, {}))
+    assert failures(under_cpython(unwinding(spec, cursors=True), {})) <= {"RuntimeError"}
+
+
+@pytest.mark.parametrize("use", ["await self.it.idle()", "with self.it:\n    await point()"])
+def test_an_object_of_an_unrelated_class_does_not_run_the_declared_method(use, tmp_path):
+    spec = example(tmp_path, use, "", "it: Idle = Busy()", IDLE)
+    assert UNDECLARED in failures(under_cpython(spec, {}))
+
+
+def test_compiled_code_tests_the_class_of_an_object_that_may_have_several(tmp_path):
+    use = "await point()\nawait self.all[-1].idle()"
+    parts = use, "self.all.append(Busy())", "all = [Idle()]", IDLE
+    assert UNDECLARED in failures(instantiate(example(tmp_path, *parts)).watched())
 
 
 def test_a_subclass_below_the_spec_is_not_ignored(tmp_path):
