@@ -11,6 +11,7 @@ from ....language.instance import Instance
 from ....language.ir.nodes import Fairness, For, Property, PropertyKind, Refinement, SpecIR
 from ....language.ir.walk import state_read
 from ....language.values.core import State
+from ....language.values.domains import is_value
 from ....support.errors import UsageError
 from .bfs.search import SearchHit
 from .jit.functions import RefinementEntryPoints, SpecEntryPoints
@@ -155,6 +156,14 @@ class CompiledCheck:
     def unpack(self, words: Words) -> State:
         """The state of packed words."""
         return self.native.unpack(words)
+
+    def has_room_for(self, state: State) -> bool:
+        """True if a state fits the widths. That of a step which the search never took may not."""
+        values, universe = (
+            zip(state, self.native.spec.variables, strict=True),
+            self.instance.universe,
+        )
+        return not self.native.sites or all(is_value(one, v.type, universe) for one, v in values)
 
     def form(self, state: State) -> Words:
         """Pack a state as the search stores it: in canonical form under symmetry."""

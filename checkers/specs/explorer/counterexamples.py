@@ -125,11 +125,9 @@ class TraceBuilder:
         name: str,
         kind: str,
     ) -> Trace:
-        confirmed, form = self._confirmed, self._compiled.form
-        run = self._follow(path)
-        wanted = form(self._compiled.unpack(after))
+        confirmed, run, is_wanted = self._confirmed, self._follow(path), self._stands_for(after)
         for step in confirmed.reference.successors(run.last):
-            if isinstance(step.target, Trap) or form(step.target) != wanted:
+            if isinstance(step.target, Trap) or not is_wanted(step.target):
                 continue
             if shows(run.last, step.target):
                 return confirmed.trace(run.then(step.label, step.target), name, kind)
@@ -140,9 +138,9 @@ class TraceBuilder:
         return self._confirmed.follow([self._stands_for(words) for words in path])
 
     def _stands_for(self, words: Words) -> Matches:
-        form = self._compiled.form
-        wanted = self._compiled.canonical(words)  # initial states are given as they are
-        return lambda state: form(state) == wanted
+        compiled = self._compiled
+        wanted = compiled.canonical(words)  # initial states are given as they are
+        return lambda state: compiled.has_room_for(state) and compiled.form(state) == wanted
 
     def _abstract(self, name: str) -> IREvaluator:
         item = next(r for r in self._compiled.refinements if r.name == name)

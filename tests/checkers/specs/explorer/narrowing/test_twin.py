@@ -26,6 +26,7 @@ from quorate.language import (
     instantiate,
     invariant,
     require,
+    start,
     weak_fairness,
 )
 from quorate.language.ir.types import IntType
@@ -177,4 +178,36 @@ class Hopeless(Elected):
 def test_a_renamed_state_may_need_more_room_than_its_representative(spec, monkeypatch):
     widenings(
         partial(explore, instantiate(spec, {"nodes": 2}), symmetry=True, once=True), monkeypatch
+    )
+
+
+class Roles(Spec):
+    """The representative fails before the step that needs room, and the real state after it."""
+
+    nodes: Nodes
+    role: Map[Node, int] = each(0)
+    log: list[bool] = []
+    done: bool = False
+
+    @start
+    def begin(self, one: Node, other: Node) -> None:
+        require(one != other)
+        self.role[one], self.role[other] = 1, 2
+
+    @action
+    def play(self, node: Node) -> None:
+        assert self.role[node] != 1
+        if self.role[node] == 2:
+            self.log = [True, True, True, True]
+        else:
+            self.done = True
+
+    @invariant
+    def undone(self) -> bool:
+        return not self.done
+
+
+def test_a_counterexample_passes_over_steps_that_have_no_room(monkeypatch):
+    widenings(
+        partial(explore, instantiate(Roles, {"nodes": 3}), symmetry=True, once=True), monkeypatch
     )
