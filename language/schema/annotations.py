@@ -53,7 +53,7 @@ from ..values.core import Node
 from ..values.enums import flag_objection, members_of
 from ..values.tuples import field_hints, field_names
 from . import dict_annotations, recursive_records, union_annotations
-from .tables import MOST_BITS, SpecFeature, TypeTables
+from .tables import SpecFeature, TypeTables
 
 MAX_KEYS = 2**16
 MAX_INT = 2**62
@@ -148,8 +148,7 @@ class TypeResolver(TypeTables):
             return MapType(self._key(key), self.resolve(value))
         if origin is Set:
             element = self._element(annotation)
-            is_sparse = capacity.is_open(element) or cardinality(element) > MOST_BITS
-            return self.set_of(element) if is_sparse else SetType(element)
+            return self.set_of(element) if capacity.is_open(element) else SetType(element)
         if origin is tuple and ... not in typing.get_args(annotation):
             return tuple_of(self._item(item) for item in typing.get_args(annotation))
         if origin in _SETS:

@@ -85,9 +85,6 @@ class TypeTables(ABC):
 DENSE = 512
 """Possible elements, at most, of a `set` that has room for all of them from the start."""
 
-MOST_BITS = 4096
-"""The same for a `Set`."""
-
 
 def _outline(kind: Type) -> str:
     """A word for a type that is the same with any room."""

@@ -16,7 +16,7 @@ from .....language.ir.walk import state_written
 from .....language.values.core import State, Value
 from .....language.values.tuples import field_value
 from .....language.values.universe import Universe
-from ..states.layout import DENSE_ANYWAY, bits_for
+from ..states.layout import DENSE_ANYWAY, DENSE_LIMIT, bits_for
 
 Span = tuple[int, int]
 """The least and the greatest value of an int, or size of a collection."""
@@ -72,15 +72,17 @@ def _places(spec: SpecIR) -> dict[str, Type]:
 
 def has_slack(spec: SpecIR) -> bool:
     """True if some int or collection of a state may be far smaller than its type allows."""
-    return any(
-        (
-            types.cardinality(kind)
-            if isinstance(kind, IntType)
-            else getattr(kind, "capacity", 0) or 0
-        )
-        > _TIGHT
-        for kind in _places(spec).values()
-    )
+    return any(_declared_room(kind) > _TIGHT for kind in _places(spec).values())
+
+
+def _declared_room(kind: Type) -> int:
+    """The values of an int, or the elements of a collection; 0 for a set with a bit for each."""
+    if not isinstance(kind, types.Collection):
+        return types.cardinality(kind)
+    if kind.capacity is not None:
+        return kind.capacity
+    elements = types.cardinality(kind.element)
+    return elements if elements > DENSE_LIMIT else 0
 
 
 @dataclass(frozen=True)
@@ -188,7 +190,7 @@ class NarrowTypes:
                 narrow = IntType(min(max(low, kind.low), kind.high), min(high, kind.high))
             case types.SetType() | types.SeqType() | types.BagType():
                 narrow = replace(kind, element=inner[0])
-                if high >= (kind.capacity or 0) or _is_few_bits(narrow):
+                if path not in self._spans or high >= _declared_room(kind) or _is_few_bits(narrow):
                     return narrow
                 narrow = replace(narrow, capacity=high)
             case types.OptionType():

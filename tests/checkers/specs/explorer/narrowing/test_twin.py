@@ -66,7 +66,7 @@ def widenings(search, monkeypatch):
         attempt = check._Attempts._attempt
 
         def first(self):
-            return self._wider(initial_widths(self._instance))
+            return self._wider(initial_widths(self._instance, walks=0))
 
         def noted(self, compiled, **options):
             made.append(compiled)
