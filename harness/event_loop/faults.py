@@ -13,9 +13,11 @@ from types import CoroutineType, FunctionType
 from typing import Any
 
 from .frames import await_stack, innermost_line, is_own
+from .plain_hosts import as_host, named
 from .schedule import CANCEL, CRASH, PARTITION, RESET, ScheduleDecision
 from .scheduler import TASK_GROUP, HostDied, TaskGroup
 from .sockets import SimulatedNetwork, SocketEndpoint
+from .sqlite_locks import close_connections
 from .threads import current_group
 
 Call = Callable[[], Coroutine[Any, Any, Any]]
@@ -29,10 +31,12 @@ class FaultTargets:
     def __init__(self, network: SimulatedNetwork, loop: Any) -> None:
         self._network, self._loop, self._scheduler = network, loop, network.scheduler
         self._asked = [one.partition("=")[::2] for one in self._scheduler.chooser.schedule.faults]
-        self._hosts: dict[str, tuple[TaskGroup, asyncio.Future[float]]] = {}  # those that are up
-        self._up: dict[str, tuple[TaskGroup, asyncio.Future[float]]] = {}  # the last life of each
+        self._hosts: dict[str, tuple[TaskGroup, asyncio.Future[None]]] = {}  # those that are up
+        self._up: dict[str, tuple[TaskGroup, asyncio.Future[None]]] = {}  # the last life of each
         self._first_life: asyncio.Task[Any] | None = None  # of the host that is being started
         self._interrupted: set[TaskGroup] = set()  # the lives that ended within their code
+        self.downtimes: dict[TaskGroup, float] = {}
+        """The hosts that have died, each with the seconds until it starts again."""
         self._cancelled: set[str] = set()
         self._starting = False
         self.operations = 0
@@ -65,8 +69,17 @@ class FaultTargets:
         self._starting = True
         life = self._loop.create_task(call(), context=context)
         self._starting, life.label = False, name
-        self._up[name] = group, self._loop.create_future()
+        self.enter(group)
         return life
+
+    def hosted_call(self, function: Any) -> Any:
+        """The function for a new thread or job: that of a host is supervised."""
+        is_host = self._asked and named(function, self._scheduler.chooser.schedule.faults)
+        return as_host(function) if is_host else function
+
+    def enter(self, group: TaskGroup) -> None:
+        """Note that a life of a host begins."""
+        self._up[group.name] = group, self._loop.create_future()
 
     async def _supervise(self, call: Call, name: str, life: Any) -> Any:
         """Wait for a host, and start it again with the same arguments whenever it has died."""
@@ -76,7 +89,7 @@ class FaultTargets:
             try:
                 await asyncio.wait([life, died], return_when=asyncio.FIRST_COMPLETED)
                 if life.done() and not life.cancelled() and not life._exception:
-                    self._offer_last(group)
+                    self.offer_last(group)
             except asyncio.CancelledError:
                 if group.dead:
                     raise
@@ -85,17 +98,19 @@ class FaultTargets:
                 self._hosts.pop(name, None)
             if not group.dead or (life.done() and group not in self._interrupted):
                 return await life
-            await asyncio.sleep(died.result())
+            await asyncio.sleep(self.downtimes[group])
             life = self._live(call, name)
 
     def kill(self, group: TaskGroup) -> None:
         """Stop a group as `kill -9` does: no `finally` runs, and its sockets are closed."""
         loop, group.dead, group.held = self._loop, True, False
+        self.close([one for one in self._network.open.values() if one.group is group])
+        if group.before_wait is not None:
+            return
         loop.parks = True
         for timer in loop._scheduled:
             if timer._context.get(TASK_GROUP) is group:
                 timer.cancel()
-        self.close([one for one in self._network.open.values() if one.group is group])
         for thread in loop.threads.alive.values():
             if thread.group is group and thread.name == thread.actor:  # a job is a request sent
                 thread.group = TaskGroup(group.name, held=True)
@@ -156,17 +171,18 @@ class FaultTargets:
             text = f"{name} is cut off"
             scheduler.cuts[name] = scheduler.now + decision.seconds
         else:
-            self._crash(decision, "")
+            if not target[0].sleepers:
+                self._crash(decision, "")
             return
         scheduler.take(decision, text)
 
     def reach(self, moment: str) -> None:
         """Let the host whose code runs crash here, if the schedule says so. Raises HostDied."""
-        if (group := current_group()) is not None and self._offer(group, moment):
+        if (group := current_group()) is not None and (group.dead or self._offer(group, moment)):
             raise HostDied
 
     def _offer(self, group: TaskGroup, moment: str) -> bool:
-        if group.dead or group.name not in self._up or self._scheduler.fault_free:
+        if group.dead or group.sleepers or group.name not in self._up:
             return False
         self.operations += 1
         key = self._scheduler.numbered(f"{group.name} operation ")
@@ -176,7 +192,7 @@ class FaultTargets:
             self._crash(replace(decision, target=group.name), f" {moment}")
         return decision is not None
 
-    def _offer_last(self, group: TaskGroup) -> None:
+    def offer_last(self, group: TaskGroup) -> None:
         """Let a host crash as it returns, if it has anything to lose."""
         if any(one.host is group for one in self._scheduler.files.disk.unsynced):
             self._offer(group, "as it returns")
@@ -185,7 +201,9 @@ class FaultTargets:
         files, (group, died) = self._scheduler.files, self._up[decision.target]
         self._hosts.pop(group.name, None)
         self.kill(group)
-        died.set_result(decision.seconds)
+        close_connections(self._scheduler, group)
+        self.downtimes[group] = decision.seconds
+        died.set_result(None)
         text = f"{group.name} dies{moment}{files.release(group)}, and is down"
         self._scheduler.take(decision, text)
         files.forget(lambda change: change.host is group)

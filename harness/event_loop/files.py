@@ -50,16 +50,11 @@ class FileWatcher:
         """Is told of each moment at which a host may crash, and raises HostDied if it does."""
         self.outside: dict[str, None] = {}
         """The lines at which hosts have written outside the run's folders."""
+        self.connections: dict[int, TaskGroup | None] = {}
+        """The host of each connection to SQLite, by its `id`."""
         self._open: dict[int, _Descriptor] = {}
         self._dead: dict[int, _Descriptor] = {}
         self._abandoned: list[Any] = []  # if they were freed, Python would warn
-
-    def adopt(self, folder: str | os.PathLike[str]) -> None:
-        """Count a folder among the run's, although the run has not made it."""
-        with unscheduled():
-            path = os.path.realpath(folder)
-            if self.is_on and self.disk.find(os.stat(path)) is None:
-                self.disk.load(path, self.disk.root(os.path.dirname(path)))
 
     def omissions(self) -> list[str]:
         """Describe the writes that a crash could not lose."""

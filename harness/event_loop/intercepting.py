@@ -35,7 +35,7 @@ from .files import file_functions
 from .scheduler import Scheduler, here
 from .set_order import hash_by_number
 from .sockets import FIRST_FD, SimulatedSocket, SocketEndpoint, is_local
-from .sqlite_locks import sleeping_virtually
+from .sqlite_locks import sleeping_virtually, sqlite_functions
 
 _MISSING, _HEAP_TYPE = object(), 1 << 9
 _gmtime, _localtime, _gettime = time.gmtime, time.localtime, time.clock_gettime
@@ -105,6 +105,7 @@ def _install() -> None:
     functions: dict[Any, Callable[..., Any]] = {
         **_clocks(),
         **file_functions(),
+        **sqlite_functions(),
         os.urandom: lambda scheduler, size: scheduler.entropy.randbytes(size),
         **dict.fromkeys((os.system, os.fork, os.posix_spawn), program),
         **dict.fromkeys((os.kill, signal.raise_signal), _escapes("it sends a signal")),

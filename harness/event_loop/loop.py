@@ -111,7 +111,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.scheduler = Scheduler(chooser)
         self.network = self.scheduler.network = SimulatedNetwork(self.scheduler)
         self.threads = threads.ThreadScheduler(self.scheduler, self.raised)
-        self.faults = FaultTargets(self.network, self)
+        self.faults = self.scheduler.faults = FaultTargets(self.network, self)
         self.files = self.scheduler.files = FileWatcher(self)
         self.tasks: dict[DeterministicTask, None] = {}
         """The tasks that are not done."""

@@ -81,6 +81,10 @@ class TaskGroup:
     """The callbacks that it has missed."""
     passes: int = 0
     """The number of its callbacks that run though it is held."""
+    before_wait: Callable[[str], None] | None = None
+    """Is set for a plain host, whose threads are unwound when it dies. Raises HostDied."""
+    sleepers: int = 0
+    """The number of its threads that wait within SQLite, where they cannot be stopped."""
 
 
 TASK_GROUP: ContextVar[TaskGroup | None] = ContextVar("task group", default=None)
@@ -161,6 +165,8 @@ def unscheduled() -> Iterator[None]:
 class Scheduler:
     """One run's clock and pending events. Only one thread uses it at a time."""
 
+    faults: Any
+    """The `FaultTargets`."""
     files: Any
     """The `FileWatcher`."""
     has_waited_long = False

@@ -1,4 +1,4 @@
-"""Lets SQLite wait for a lock in virtual time.
+"""Lets SQLite wait for a lock in virtual time, and takes its locks from a host that has died.
 
 SQLite sleeps through a function of its file system layer, `xSleep`, which is replaced here. So it
 still decides by itself when to wait, for how long, and when waiting would be a deadlock.
@@ -7,15 +7,15 @@ still decides by itself when to wait, for how long, and when waiting would be a 
 from __future__ import annotations
 
 import ctypes
+import gc
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from functools import cache
-from importlib.util import find_spec
+from functools import cache, partial
 from typing import Any
 
 from . import threads
-from .scheduler import here
+from .scheduler import HostDied, Scheduler, TaskGroup, here
 
 _Sleep = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_int)
 _FIRST_SLEEP, _LONG_WAIT = 1000, 1_000_000  # microseconds
@@ -32,12 +32,17 @@ class _FileSystem(ctypes.Structure):
     )
 
 
+def _module() -> Any:
+    with suppress(ImportError):  # Python can be built without it
+        return __import__("_sqlite3")
+    return None
+
+
 @cache
 def _file_system() -> tuple[Any, Any] | None:
     """SQLite's default layer and a new `xSleep`. None if this Python hides the library."""
     try:
-        spec = find_spec("_sqlite3")
-        find = ctypes.CDLL(spec.origin if spec and spec.has_location else None).sqlite3_vfs_find
+        find = ctypes.CDLL(getattr(_module(), "__file__", None)).sqlite3_vfs_find
     except (OSError, AttributeError):
         return None
     find.restype = ctypes.POINTER(_FileSystem)
@@ -49,8 +54,11 @@ def _file_system() -> tuple[Any, Any] | None:
             return int(real(layer, microseconds))
         _waited.total = microseconds + getattr(_waited, "total", 0) * (microseconds > _FIRST_SLEEP)
         scheduler.has_waited_long |= _waited.total >= _LONG_WAIT
+        host = threads.current_group() or TaskGroup("")
+        host.sleepers += 1
         with suppress(BaseException):  # none can pass through C; the next wait raises it again
             threads.wait(scheduler, lambda: False, microseconds / 1e6)
+        host.sleepers -= 1
         return microseconds
 
     return system, _Sleep(sleep)
@@ -68,3 +76,32 @@ def sleeping_virtually() -> Iterator[None]:
         yield
     finally:
         system.sleep = real
+
+
+def sqlite_functions() -> dict[Any, Callable[..., Any]]:
+    """The functions to intercept, each with one that takes the scheduler and then the arguments."""
+    return {_module().connect: partial(_connect, _module().connect)} if _module() else {}
+
+
+def _connect(real: Any, scheduler: Scheduler, /, database: Any, *args: Any, **options: Any) -> Any:
+    if scheduler.files.is_on and (host := threads.current_group()) is not None and host.dead:
+        raise HostDied
+    connection = real(database, *args, **options)
+    if scheduler.files.is_on:
+        is_file = not any(word in str(database) for word in (":memory:", "mode=memory"))
+        scheduler.files.connections[id(connection)] = threads.current_group() if is_file else None
+    return connection
+
+
+def close_connections(scheduler: Scheduler, host: TaskGroup) -> None:
+    """Close the databases that a host has opened, and so roll back its transactions."""
+    mine = {key for key, one in scheduler.files.connections.items() if one is host}
+    sqlite = _module()
+    # They are looked for, since a reference would keep a dropped one open.
+    kinds = (sqlite.Connection, sqlite.Cursor) if mine else ()
+    found = [one for one in gc.get_objects() if issubclass(type(one), kinds)] if mine else []
+    for connection in (one for one in found if id(one) in mine and type(one) is not kinds[1]):
+        sqlite.Connection.__init__(connection, ":memory:")  # only its own thread may close it
+        for cursor in (one for one in found if getattr(one, "connection", None) is connection):
+            cursor.close()
+        sqlite.Connection.close(connection)

@@ -18,6 +18,7 @@ import time
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
+from functools import partial
 from typing import Any, TypeVar
 
 from ..user_errors import is_own
@@ -26,6 +27,7 @@ from .schedule import LATE, ScheduleDecision
 from .scheduler import (
     TASK_GROUP,
     Deadlocked,
+    HostDied,
     PendingEvent,
     RunAborted,
     Scheduler,
@@ -182,7 +184,9 @@ class ScheduledThread(Contender):
         except BaseException as error:  # noqa: BLE001 - Python would only print it
             hook: Any = threading.excepthook
             file = getattr(getattr(hook, "__code__", None), "co_filename", "<")
-            if hook is not self.threads.hook or is_own(file):
+            if self.group is not None and self.group.dead:
+                pass  # it was unwound
+            elif hook is not self.threads.hook or is_own(file):
                 hook(threading.ExceptHookArgs((type(error), error, error.__traceback__, self.real)))
             else:
                 self.threads.raised(self.name or "a thread", error)
@@ -257,6 +261,9 @@ def wait(scheduler: Scheduler, until: Callable[[], object], timeout: float | Non
     """Block this thread, while all else goes on but the loop if it is this thread's."""
     deadline = math.inf if timeout is None else scheduler.now + timeout
     thread, threads, passed = local.thread, local.threads, False
+    if (host := _mortal_host()) is not None and host.before_wait is not None and not until():
+        host.before_wait(f"as it waits ({caller()})")
+        until = partial(_has_come_or_died, until, host)
     while not until():
         scheduler.is_timed |= deadline < math.inf
         if scheduler.now >= deadline:
@@ -280,7 +287,22 @@ def wait(scheduler: Scheduler, until: Callable[[], object], timeout: float | Non
             raise
         scheduler.complete()
         passed = True
+    if host is not None and host.dead:
+        raise HostDied
     return True
+
+
+def _mortal_host() -> TaskGroup | None:
+    """The plain host that runs, unless a condition is taking back a lock that it must hold."""
+    group, thread = current_group(), local.thread
+    if group is None or group.before_wait is None or (thread is not None and not thread.name):
+        return None
+    callers = {frame.f_code.co_name for frame, _ in thread_stack(sys._getframe())[-8:]}
+    return group if callers.isdisjoint(("_acquire_restore", "_restore")) else None
+
+
+def _has_come_or_died(until: Callable[[], object], host: TaskGroup) -> object:
+    return host.dead or until()
 
 
 def _wait_for(scheduler: Scheduler, until: Callable[[], object], timeout: float | None) -> bool:
@@ -308,7 +330,7 @@ def join_remaining() -> None:
     threads = local.threads
 
     def have_ended() -> bool:
-        alive = threads.alive.values()
+        alive = [one for one in threads.alive.values() if not (one.group and one.group.held)]
         is_busy = any(one.name and not one.real.daemon for one in alive)
         return not is_busy and all(one.done() for one in threads.jobs)
 
@@ -353,6 +375,8 @@ def start(scheduler: Scheduler, real: threading.Thread) -> None:
         name = function_name(getattr(target, "__qualname__", "thread"))
         name = scheduler.numbered(f"thread {name}#")
         threads.started[caller()] = None
+        if hasattr(real, "_target"):
+            vars(real)["_target"] = scheduler.faults.hosted_call(real._target)
     is_plain = threads.is_plain and asyncio._get_running_loop() is None
     if local.thread is None and (is_plain or threads.stepwise or scheduler.chooser.schedule.lines):
         threads.trace_main()  # for coroutines, it would slow down every run
@@ -379,7 +403,7 @@ def submit(
 ) -> Future[Any]:
     """`ThreadPoolExecutor.submit`. The pool's own code keeps its order and its size."""
     threads, owner, side = local.threads, actor(), current_group()
-    name = scheduler.numbered(f"{owner} job ")
+    name, function = scheduler.numbered(f"{owner} job "), scheduler.faults.hosted_call(function)
 
     def job() -> Any:
         thread = local.thread

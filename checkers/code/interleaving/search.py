@@ -21,6 +21,7 @@ from itertools import count
 from typing import Any, TypeVar
 
 from ....harness.event_loop.intercepting import intercepting, wrap_all_locks
+from ....harness.event_loop.plain_hosts import host_plain_functions
 from ....harness.event_loop.schedule import CANCEL, CRASH, FAULTS, PARTITION, Schedule, duration
 from ....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser
 from ....harness.event_loop.set_order import hash_by_number
@@ -100,6 +101,7 @@ def interleave(
             hash_by_number()  # also for classes that are newer than an outer interception
             if preemptive:
                 wrap_all_locks()
+            host_plain_functions(saved.schedule.faults if saved else faults)
             gc.disable()  # `run` collects at fixed points
             gc.freeze()
             # Only now the time begins: in a large process, the above takes seconds.
@@ -128,7 +130,10 @@ def _require(faults: Sequence[str], **numbers: float | None) -> None:
         if equals and kind not in (CANCEL, PARTITION, CRASH):
             raise UsageError(f"the fault {kind} takes no function")
         if (equals or kind == CRASH) and not all(map(str.isidentifier, function.split("."))):
-            raise UsageError(f"write {kind}=FUNCTION, with an async function that runs as a task")
+            plain = ", or a plain one" * (kind == CRASH)
+            raise UsageError(
+                f"write {kind}=FUNCTION, with an async function that runs as a task{plain}"
+            )
 
 
 @dataclass

@@ -3,8 +3,11 @@
 import asyncio
 import json
 import os
+import queue
+import sqlite3
 import struct
 import tempfile
+import threading
 import zlib
 from pathlib import Path
 
@@ -89,3 +92,50 @@ async def node_with_job(work, *arguments):
 async def on_a_host(work, mistake="", host=node):
     with tempfile.TemporaryDirectory() as folder:
         await asyncio.create_task(host(work, folder, [], mistake))
+
+
+def plainly(mistake=""):
+    with tempfile.TemporaryDirectory() as folder:
+        count_up(folder, [], mistake)
+
+
+def served_by_threads(mistake=""):
+    """A server with a writer of its own, and a client that asks again if it has no answer."""
+    requests, answers = queue.Queue(), queue.Queue()
+
+    def serve(folder, acknowledged):
+        while requests.get():
+            writer = threading.Thread(target=append_all, args=(folder, acknowledged, mistake))
+            writer.start()
+            writer.join()
+            answers.put("done")
+
+    with tempfile.TemporaryDirectory() as folder:
+        server = threading.Thread(target=serve, args=(folder, []))
+        server.start()
+        while answers.empty():
+            requests.put(True)
+            server.join(0.5)
+        while server.is_alive():
+            requests.put(False)
+            server.join(0.5)
+
+
+async def with_database(path):
+    """It dies with a transaction and a cursor open, in another thread than the loop's."""
+
+    def begin():
+        database = sqlite3.connect(path, check_same_thread=False)
+        database.executescript("create table if not exists t(n); insert into t values (1), (2)")
+        database.execute("insert into t values (3)")
+        return database, database.execute("select n from t")
+
+    database, cursor = await asyncio.to_thread(begin)
+    await asyncio.sleep(1)
+    assert cursor.fetchall().count((3,)) == 1
+    database.close()
+
+
+async def restarts_with_database():
+    with tempfile.TemporaryDirectory() as folder:
+        await asyncio.create_task(with_database(f"{folder}/db"))

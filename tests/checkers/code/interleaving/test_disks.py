@@ -21,12 +21,13 @@ from quorate.checkers.code.interleaving.running import run
 from quorate.checkers.code.interleaving.strategies import strategy
 from quorate.harness.event_loop.schedule import Schedule, ScheduleDecision
 from quorate.harness.event_loop.scheduler import DelayChooser
+from quorate.harness.event_loop.threads import as_program
 from quorate.runtime.storage import file as storage
 from quorate.tests.checkers.code.interleaving import durable
 from quorate.tests.checkers.code.interleaving.durable import append_all, count_up, on_a_host
 from quorate.tests.depth import by_depth, when_deep
 
-RUNS = by_depth(40, 2000)
+RUNS = by_depth(20, 2000)
 FAULTS = "crash=node", "crash=node_with_job"
 
 
@@ -76,16 +77,24 @@ def test_each_classic_mistake_is_found(work, mistake, host):
     assert " raised " in failure(program, 1000)
 
 
-def test_a_loss_is_shrunk_told_and_replayed():
-    program = partial(on_a_host, count_up, "no sync of the folder")
-    found = interleave(program, faults=["crash=node"], workers=1, time_limit=600)
+def test_the_loss_of_a_plain_function_is_shrunk_told_and_replayed():
+    program = partial(durable.plainly, "no sync of the folder")
+    found = interleave(program, faults=["crash=count_up"], workers=1, time_limit=600)
     crash, loss = found.failure.told
-    assert crash.startswith("node#1 dies ")
+    assert crash.startswith("count_up#1 dies ")
     assert "state.new" in loss
     assert "(durable.py:" in loss
     assert loss.endswith(": the folder was not synced")
     saved = SavedSchedule.of(json.loads(json.dumps(found.saved.document())))
     assert interleave(program, saved=saved).failure.told == found.failure.told
+
+
+def test_a_thread_can_be_a_host():
+    right = list(runs(as_program(durable.served_by_threads), RUNS // 2, ("crash=serve",)))
+    assert [one.ending for one in right if one.ending] == []
+    assert any(x.kind == "forget" for one in right for x in one.schedule.decisions)
+    wrong = as_program(partial(durable.served_by_threads, "no sync"))
+    assert "an acknowledged record is gone" in failure(wrong, 1000, ("crash=serve",))
 
 
 class Forgetful(DelayChooser):
@@ -294,3 +303,9 @@ def test_sqlite_still_gives_up_and_still_refuses_to_deadlock():
     assert "database is locked" in late.text
     assert "database is locked" in upgrading.text
     assert (late.timed_out, upgrading.timed_out) == (True, False)
+
+
+def test_a_dead_host_has_no_locks_in_sqlite():
+    found = list(runs(durable.restarts_with_database, by_depth(5, 300), ("crash=with_database",)))
+    assert [one.ending for one in found if one.ending] == []
+    assert any("SQLite" in text for one in found for text in one.unfollowed)

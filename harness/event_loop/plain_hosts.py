@@ -1,0 +1,103 @@
+"""Hosts that are calls of a plain function, with the threads that it starts.
+
+A thread cannot be killed, and the locks that it shares with others must come free. So such a host
+is unwound, from its next operation on a file or its next wait.
+"""
+
+from __future__ import annotations
+
+import inspect
+import sys
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from functools import partial, wraps
+from types import FunctionType, ModuleType
+from typing import Any
+
+from . import threads
+from .frames import function_name, is_own
+from .schedule import CRASH
+from .scheduler import TASK_GROUP, Scheduler, TaskGroup, here
+
+
+def named(function: object, faults: Sequence[str]) -> set[str]:
+    """The names by which crashes were asked for a function."""
+    name = f".{getattr(function, '__qualname__', '')}"
+    asked = (one.removeprefix(f"{CRASH}=") for one in faults if one.startswith(f"{CRASH}="))
+    return {one for one in asked if name.endswith(f".{one}")}
+
+
+def host_plain_functions(faults: Sequence[str]) -> None:
+    """Make hosts of the named functions in the program's modules and classes, for good.
+
+    A name that an async function has is left to that one.
+    """
+    if not any(one.startswith(f"{CRASH}=") for one in faults):
+        return
+    modules = [one for one in [*sys.modules.values()] if type(one) is ModuleType]
+    owners: list[Any] = [one for one in modules if is_own(vars(one).get("__file__") or "<")]
+    names = {one.__name__ for one in owners}
+    classes = (
+        one for owner in owners for one in vars(owner).values() if issubclass(type(one), type)
+    )
+    owners += [one for one in classes if one.__module__ in names]
+    members = ((owner, *one) for owner in owners for one in vars(owner).items())
+    found = [one for one in members if type(one[2]) is FunctionType and named(one[2], faults)]
+    taken = {x for *_, one in found if inspect.iscoroutinefunction(one) for x in named(one, faults)}
+    for owner, name, function in found:
+        if named(function, faults) - taken:
+            setattr(owner, name, as_host(function))
+
+
+def as_host(function: Callable[..., Any]) -> Callable[..., Any]:
+    """A function whose calls are hosts in the runs that ask for that, unless a host makes them."""
+    if inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function):
+        return function
+
+    @wraps(function)
+    def hosted(*args: Any, **options: Any) -> Any:
+        scheduler = here.scheduler
+        names = scheduler and named(function, scheduler.chooser.schedule.faults)
+        if not (scheduler and names) or threads.current_group() is not None:
+            return function(*args, **options)
+        scheduler.faults.met |= names
+        name = scheduler.numbered(f"{function_name(function.__qualname__)}#")
+        return _supervise(scheduler, name, partial(function, *args, **options))
+
+    return hosted
+
+
+def _supervise(scheduler: Scheduler, name: str, call: Callable[[], Any]) -> Any:
+    """Call a host, and again whenever it has died and its threads have ended."""
+    while True:
+        group = TaskGroup(name, before_wait=scheduler.faults.reach)
+        scheduler.faults.enter(group)
+        try:
+            with _within(group):
+                result = call()
+            scheduler.faults.offer_last(group)
+            if not group.dead:
+                return result
+        except BaseException:
+            if not group.dead or scheduler.ending is not None:
+                raise
+        threads.wait(scheduler, partial(_has_no_threads, group), None)
+        threads.wait(scheduler, lambda: False, scheduler.faults.downtimes[group])
+
+
+def _has_no_threads(group: TaskGroup) -> bool:
+    alive = threads.local.threads.alive.values()
+    return not any(one.name and one.group is group for one in alive)
+
+
+@contextmanager
+def _within(group: TaskGroup) -> Iterator[None]:
+    thread, token = threads.local.thread, TASK_GROUP.set(group)
+    if thread is not None:
+        thread.group = group
+    try:
+        yield
+    finally:
+        TASK_GROUP.reset(token)
+        if thread is not None:
+            thread.group = None
