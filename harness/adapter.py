@@ -231,6 +231,15 @@ class CancellableAdapter(Protocol):
 
 
 @runtime_checkable
+class PowerLossAdapter(Protocol):
+    """A scheduled adapter that says what the spec's crashes do to files."""
+
+    @property
+    def power_loss(self) -> bool:
+        """False if only the process dies. By default, files lose what was not synced."""
+
+
+@runtime_checkable
 class DeclaresVariables(Protocol):
     """An adapter that declares its model, so that use with another one can be refused."""
 

@@ -81,6 +81,13 @@ def raised_by_code(error: BaseException, adapter: AnyAdapter) -> bool:
     return is_alone and in_library
 
 
+def is_adapters_frame(frame: FrameType) -> bool:
+    """True for a frame of an adapter's module; or of its session, if the code is there as well."""
+    if not _is_adapters(frame.f_globals):
+        return False
+    return _imports_code(frame.f_globals) or _is_driving(type(frame.f_locals.get("self")))
+
+
 def _frames(error: BaseException) -> list[FrameType]:
     """The frames of an exception, but for decorators that have only passed on wrong arguments."""
     frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]

@@ -19,6 +19,9 @@ from pathlib import Path
 
 from ...support.plurals import counted
 
+Place = tuple[int, str]
+"""The number of a folder and a name in it, which are the same in each run."""
+
 
 @dataclass(eq=False)
 class Inode:
@@ -33,6 +36,9 @@ class Inode:
     entries: dict[str, Inode] = field(default_factory=dict)
     parent: Inode | None = None
     path: str = ""
+    number: int = 0
+    places: set[Place] = field(default_factory=set)
+    """All names that it has had."""
 
     def lineage(self) -> Iterator[Inode]:
         """Yield it and the folders above it."""
@@ -103,6 +109,7 @@ class Disk:
         self.unsynced: list[Change] = []
         self.unfollowed: dict[str, None] = {}
         self._roots: list[Inode] = []
+        self._folders = 0
 
     def find(self, status: os.stat_result) -> Inode | None:
         """The inode with a status, if it is known."""
@@ -111,6 +118,7 @@ class Disk:
     def add(self, status: os.stat_result, name: str) -> Inode:
         """Begin to follow an empty file or folder."""
         made = self.inodes[status.st_dev, status.st_ino] = Inode(status.st_mode, name)
+        made.number = self._folders = self._folders + stat.S_ISDIR(made.mode)
         return made
 
     def root(self, path: str) -> Inode:
@@ -201,8 +209,16 @@ class Disk:
 
     # -- a crash -----------------------------------------------------------------------------------
 
+    def with_dependents(self, is_wanted: Callable[[Change], bool]) -> list[Change]:
+        """Some of the unsynced changes, and those that cannot stay without them."""
+        found: list[Change] = []
+        for one in self.unsynced:
+            if is_wanted(one) or any(_builds_on(one, earlier, 0) for earlier in found):
+                found.append(one)
+        return found
+
     def lose(self, changes: Sequence[Change], kept: Mapping[str, int]) -> dict[str, str]:
-        """End the time of doubt for some changes. Those with a key in `kept` keep so many bytes.
+        """Keep only so many bytes of the changes with a key in `kept`, and all of the others.
 
         Return the words for each loss, by key. One that an earlier loss implies is left out.
         """
@@ -265,6 +281,7 @@ class Disk:
 
 def _bind(entry: Entry, inode: Inode) -> None:
     inode.parent, inode.name = entry
+    inode.places.add((entry[0].number, entry[1]))
     entry[0].entries[entry[1]] = inode
 
 

@@ -206,7 +206,7 @@ class FaultTargets:
         died.set_result(None)
         text = f"{group.name} dies{moment}{files.release(group)}, and is down"
         self._scheduler.take(decision, text)
-        files.forget(lambda change: change.host is group)
+        files.forget(files.exposed(lambda one: one.host is group), self._scheduler.chooser)
 
 
 def _call_of(coroutine: CoroutineType[Any, Any, Any]) -> Call:

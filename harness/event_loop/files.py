@@ -5,6 +5,7 @@ from __future__ import annotations
 import fcntl
 import io
 import os
+import stat
 import sys
 import tempfile
 import weakref
@@ -14,10 +15,10 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from ...support.plurals import counted
-from .disk import Change, Disk, Entry, Inode, Naming, Write
+from .disk import Change, Disk, Entry, Inode, Naming, Place, Write
 from .frames import await_stack, caller, innermost_line, program_lines, thread_stack
 from .schedule import CRASH
-from .scheduler import HostDied, Scheduler, TaskGroup, here, unscheduled
+from .scheduler import DelayChooser, HostDied, Scheduler, TaskGroup, here, unscheduled
 from .threads import actor, current_group
 
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT
@@ -31,7 +32,8 @@ class _Descriptor(NamedTuple):
 
     host: TaskGroup
     status: os.stat_result
-    text: str
+    inode: Inode
+    line: str
     stream: Callable[[], Any] | None = None
 
 
@@ -50,6 +52,9 @@ class FileWatcher:
         """Is told of each moment at which a host may crash, and raises HostDied if it does."""
         self.outside: dict[str, None] = {}
         """The lines at which hosts have written outside the run's folders."""
+        self.opened: set[Place] = set()
+        self.changed: set[Inode] = set()
+        """The files that hosts have opened and changed."""
         self.connections: dict[int, TaskGroup | None] = {}
         """The host of each connection to SQLite, by its `id`."""
         self._open: dict[int, _Descriptor] = {}
@@ -85,6 +90,7 @@ class FileWatcher:
     def _record(self, change: Change) -> None:
         if (host := self.host()) is not None:
             change.host, change.key = host, self._scheduler.numbered(f"{host.name} change ")
+            self.changed.add(change.inode)
         self.disk.record(change)
 
     def _inode(self, file: Any, folder: int | None = None) -> Inode | None:
@@ -142,7 +148,9 @@ class FileWatcher:
             self._record(Write(inode, text))
         if inode is not None and host is not None:
             self._dead.pop(fd, None)
-            self._open[fd] = _Descriptor(host, status, f"{inode} (opened at {self._line()})")
+            self._open[fd] = _Descriptor(host, status, inode, self._line())
+            if inode.parent is not None and not stat.S_ISDIR(inode.mode):
+                self.opened.add((inode.parent.number, inode.name))
         return fd
 
     def stream(self, real: Any, file: Any, mode: str = "r", *args: Any, **options: Any) -> Any:
@@ -298,27 +306,37 @@ class FileWatcher:
 
     def release(self, host: TaskGroup) -> str:
         """Take its files and their locks from a dead host. Describe what it had buffered."""
-        lost = []
-        with unscheduled():
-            mine = {fd: one for fd, one in self._open.items() if one.host is host}
-            mine = {fd: one for fd, one in mine.items() if _is_open(fd, one.status)}
-            for fd, one in mine.items():
-                null = os.open(os.devnull, os.O_RDWR)
-                os.dup2(null, fd, inheritable=False)  # its number stays taken until it is closed
-                os.close(null)
-                self._dead[fd] = self._open.pop(fd)._replace(status=os.fstat(fd))
-                self._abandoned.append(stream := one.stream and one.stream())
-                if size := _flushed(stream):
-                    lost.append(f"{counted(size, 'byte')} for {one.text}")
-        return f", with {' and '.join(lost)} still in Python's buffer" * bool(lost)
+        mine = self._descriptors(lambda one: one.host is host)
+        self._abandoned += [one.stream() for one in mine.values() if one.stream]
+        buffered = _diverted(mine)  # a number stays taken until its file is closed
+        for fd in mine:
+            self._dead[fd] = self._open.pop(fd)._replace(status=os.fstat(fd))
+        return buffered
 
-    def forget(self, is_exposed: Callable[[Change], bool]) -> None:
-        """Lose those of the exposed changes that the schedule chooses. The others last."""
+    def empty_buffers(self, is_wanted: Callable[[Inode], bool]) -> str:
+        """Drop what Python has buffered for some files, which stay open. Describe it."""
+        some = self._descriptors(lambda one: bool(one.stream) and is_wanted(one.inode))
+        copies = {fd: os.dup(fd) for fd in some}
+        buffered = _diverted(some)
+        for fd, copy in copies.items():
+            os.dup2(copy, fd, inheritable=False)
+            os.close(copy)
+        return buffered
+
+    def _descriptors(self, is_wanted: Callable[[_Descriptor], bool]) -> dict[int, _Descriptor]:
+        return {fd: x for fd, x in self._open.items() if is_wanted(x) and _is_open(fd, x.status)}
+
+    def exposed(self, is_wanted: Callable[[Change], bool]) -> list[Change]:
+        """The changes that a crash can lose: some of the unsynced ones, and what builds on them."""
         with unscheduled():
             self.disk.verify_all()
-        scheduler, changes = self._scheduler, [*filter(is_exposed, self.disk.unsynced)]
+        return self.disk.with_dependents(is_wanted)
+
+    def forget(self, changes: list[Change], chooser: DelayChooser) -> None:
+        """Lose those of the changes that are chosen. The others last."""
+        scheduler = self._scheduler
         sizes = {one.key: len(one.data) if isinstance(one, Write) else 0 for one in changes}
-        chosen = {one.at: one for one in scheduler.chooser.losses(sizes)} if sizes else {}
+        chosen = {one.at: one for one in chooser.losses(sizes)} if sizes else {}
         kept = {key: one.kept for key, one in chosen.items() if one.kept < max(sizes[key], 1)}
         with unscheduled():
             told = self.disk.lose(changes, kept)
@@ -400,3 +418,14 @@ def _flushed(stream: Any) -> int:
         stream.flush()
         return int(raw.written - before)
     return 0
+
+
+def _diverted(descriptors: dict[int, _Descriptor]) -> str:
+    """Let descriptors lead nowhere, and Python's buffers with them. Describe what those held."""
+    lost = []
+    for fd, one in descriptors.items():
+        with unscheduled(), open(os.devnull, "r+b", buffering=0) as null:
+            os.dup2(null.fileno(), fd, inheritable=False)
+            if size := one.stream and _flushed(one.stream()):
+                lost.append(f"{counted(size, 'byte')} for {one.inode} (opened at {one.line})")
+    return f", with {' and '.join(lost)} still in Python's buffer" * bool(lost)

@@ -42,6 +42,8 @@ class SessionDriver:
 
     session: Any = None
     seen: Named | None = None
+    files: Any = None
+    """Follows the files of the nodes, in a run in which a crash can lose some."""
 
     def __init__(self, loop: SimulatedLoop) -> None:
         self.loop = loop

@@ -96,12 +96,15 @@ def _connect(real: Any, scheduler: Scheduler, /, database: Any, *args: Any, **op
 def close_connections(scheduler: Scheduler, host: TaskGroup) -> None:
     """Close the databases that a host has opened, and so roll back its transactions."""
     mine = {key for key, one in scheduler.files.connections.items() if one is host}
-    sqlite = _module()
+    if not mine:
+        return
     # They are looked for, since a reference would keep a dropped one open.
-    kinds = (sqlite.Connection, sqlite.Cursor) if mine else ()
-    found = [one for one in gc.get_objects() if issubclass(type(one), kinds)] if mine else []
-    for connection in (one for one in found if id(one) in mine and type(one) is not kinds[1]):
-        sqlite.Connection.__init__(connection, ":memory:")  # only its own thread may close it
-        for cursor in (one for one in found if getattr(one, "connection", None) is connection):
-            cursor.close()
-        sqlite.Connection.close(connection)
+    sqlite, objects = _module(), gc.get_objects()
+    cursors = [one for one in objects if issubclass(type(one), sqlite.Cursor)]
+    for one in objects:
+        if id(one) in mine and issubclass(type(one), sqlite.Connection):
+            sqlite.Connection.__init__(one, ":memory:")  # else only its own thread may close it
+            for cursor in cursors:
+                if cursor.connection is one:
+                    cursor.close()
+            sqlite.Connection.close(one)

@@ -60,6 +60,8 @@ class OverlapCase:
     messages: tuple[str, ...] = ()
     kinds: tuple[int, ...] = ()
     is_shown: bool = True
+    loss: int = 0
+    """The way in which the crash loses unsynced changes; see `NodeFiles.lose`."""
 
     @classmethod
     def of(cls, trace: Trace) -> OverlapCase:

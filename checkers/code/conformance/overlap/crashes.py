@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
+from itertools import count
 from typing import NamedTuple
 
 from .....harness.adapter import CancellableAdapter
@@ -22,6 +23,7 @@ from ..graph import SpecGraph
 from ..result import CrashCoverage, DivergenceGroup
 from .atomicity import HarmSearch
 from .cases import OverlapCase
+from .power_loss import NodeFiles
 from .probing import StepProbe, StepProber
 from .runner import CaseRunner
 from .sampling import OverlapSampler
@@ -37,6 +39,8 @@ class _FaultRun(NamedTuple):
     ending: AbortKind | None
     text: str
     half: State | None
+    loss: int = 0
+    unfollowed: tuple[str, ...] = ()
 
 
 @dataclass
@@ -44,6 +48,7 @@ class CrashTester(CaseRunner):
     """Strikes steps with crashes and, if the adapter is `cancellable`, with cancellations."""
 
     _probe: StepProbe = field(default_factory=StepProbe)
+    _files: NodeFiles | None = None
 
     def __post_init__(self) -> None:
         super().__post_init__()
@@ -134,30 +139,42 @@ class CrashTester(CaseRunner):
         """The classes of the node's objects, and a run for each moment of a case."""
         if (probe := self._probed(case)) is None:
             return frozenset(), []
-        self._probe, runs = probe, []
+        self._probe, runs = probe, list[_FaultRun]()
         moments = [(one.number, one.callees) for one in probe.moments if not one.is_repeat]
         moments += [(0, frozenset())] if FaultTrial.kind_of(case) is CrashInStep else []
         for number, callees in moments:
-            is_judged, ending = self._ran(case, partial(self._test, replace(case, moment=number)))
-            kind, text = (ending.kind, ending.text) if ending else (None, "")
-            half = ending.data.half if ending and ending.data else None
-            runs += [_FaultRun(number, callees, kind, text, half)] * bool(is_judged or ending)
+            runs += self._with_each_loss(replace(case, moment=number), callees)
         return probe.classes, runs
+
+    def _with_each_loss(self, case: OverlapCase, callees: frozenset[str]) -> Iterator[_FaultRun]:
+        """Strike at one moment: first so that the files lose nothing, then in all other ways."""
+        for loss in count():
+            self._files = None
+            is_judged, ending = self._ran(case, partial(self._test, replace(case, loss=loss)))
+            kind, text = (ending.kind, ending.text) if ending else (None, "")
+            half, files = ending.data.half if ending and ending.data else None, self._files
+            unfollowed = files.omissions(is_recognised=bool(self._probe.places)) if files else ()
+            if is_judged or ending:
+                yield _FaultRun(case.moment, callees, kind, text, half, loss, tuple(unfollowed))
+            if files is None or loss >= files.ways or (ending and half is None):
+                return
 
     def _fails_alike(self, failed: _FaultRun, case: OverlapCase) -> bool:
         """True if a case fails at the same moment, and no more mildly."""
         runs = (one for one in self._struck(case)[1] if one[:3] == failed[:3])
+        runs = (one for one in runs if one.loss == failed.loss)
         return any(one.half is None or one.half == failed.half for one in runs)
 
     async def _test(self, case: OverlapCase, driver: SessionDriver) -> bool:
         trial = FaultTrial.kind_of(case)(self._subjects, case, self._probe, driver)
+        self._files = driver.files
         await trial.run()
         return trial.is_judged
 
 
 def _plainness(case: OverlapCase) -> tuple[int, ...]:
     """A key by which the failure comes first that is easiest to understand."""
-    return len(case.lanes), len(case.labels), not case.moment
+    return len(case.lanes), len(case.labels), bool(case.loss), not case.moment
 
 
 _UNJUDGED = AbortKind.ESCAPED, AbortKind.OUT_OF_TIME, AbortKind.STUCK, AbortKind.ENDLESS
@@ -175,7 +192,8 @@ def _of_the_node(
     every = set().union(*classes.values())
     for case, _, runs in crashes:
         others = every - classes[case.then[0].action] if case.fault == CRASH else set()
-        yield from ((replace(case, moment=x.moment), x) for x in runs if not x.callees & others)
+        mine = (one for one in runs if not one.callees & others)
+        yield from ((replace(case, moment=one.moment, loss=one.loss), one) for one in mine)
 
 
 def _omissions(
@@ -183,6 +201,8 @@ def _omissions(
 ) -> Iterator[Omission]:
     unjudged = {case.steps[0].action: run.text for case, run in runs if run.ending in _UNJUDGED}
     yield from (OmissionKind.UNJUDGED_FAULT.of(*one) for one in unjudged.items())
+    unfollowed = dict.fromkeys(text for _, run in runs for text in run.unfollowed)
+    yield from OmissionKind.UNFOLLOWED_WRITE.each(unfollowed)
     hit = {case.steps[0].action for case, _ in runs if case.fault == CRASH}
     own = (
         one.steps[0].action for one in cases if one.is_of_crashing_node and not one.is_of_restart

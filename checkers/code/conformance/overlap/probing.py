@@ -20,6 +20,7 @@ from types import CodeType, FrameType
 from typing import Any, NamedTuple, cast
 
 from .....harness.adapter import StepRefused
+from .....harness.event_loop.disk import Place
 from .....harness.event_loop.frames import innermost_line
 from .....harness.event_loop.schedule import CRASH
 from .....harness.event_loop.sessions import SessionDriver
@@ -32,6 +33,7 @@ from .....traces.display.events import SYSTEM
 from .....traces.formatting import show
 from .....traces.partial_states import Named
 from .cases import OverlapCase, OverlappingStep, client
+from .power_loss import FileUse
 from .runner import LoneStep
 
 _VISITS, _MOST = 4, 60  # moments at one await, as of a loop, and in all
@@ -67,6 +69,8 @@ class StepProbe:
     given: frozenset[str] = frozenset()
     answers: frozenset[str] = frozenset()
     ends: float = 0.0
+    places: frozenset[Place] = frozenset()
+    """The names of the node's files."""
 
 
 @dataclass
@@ -124,14 +128,16 @@ class StepProber:
     async def for_fault(self, case: OverlapCase, then: list[OverlappingStep]) -> StepProbe | None:
         """The moments at which the fault can strike. None if the step is not the node's."""
         driver, own, recovery = self.driver, _CallWatcher(self.driver), _CallWatcher(self.driver)
-        with own.watching(lambda: self._lone.task):
+        with own.watching(lambda: self._lone.task), FileUse(driver) as step_use:
             await self._lone.run()
         mine, alive, ends = set(own.ran), set[int](), driver.loop.scheduler.now
         if case.is_of_restart:
-            return StepProbe(tuple(self._moments))
+            within, places = step_use.of_node(step_use)
+            return StepProbe((*self._moments, *map(_at_operation, within)), places=places)
+        recovery_use = FileUse(driver)
         if case.fault == CRASH:
             before = _held_by(driver.session)
-            with recovery.watching(lambda: None):
+            with recovery.watching(lambda: None), recovery_use:
                 for step in then:
                     await driver.step(*step)
             gone, is_named = _let_go(before, _held_by(driver.session)), _is_named(case)
@@ -153,7 +159,14 @@ class StepProber:
                 id(x) in alive or type(x) in classes for x in others
             ):
                 moments.append(moment._replace(callees=_names(callees)))
-        return StepProbe(tuple(moments), _names(classes), *await own.outside(mine), ends)
+        has_peers = any(type(one) in classes and key not in mine for key, one in own.ran.items())
+        within, places = step_use.of_node(recovery_use, is_alone=not has_peers)
+        moments += map(_at_operation, () if case.lanes[1:] else within)
+        return StepProbe(tuple(moments), _names(classes), *await own.outside(mine), ends, places)
+
+
+def _at_operation(number: int) -> StepMoment:
+    return StepMoment(number, (), is_answered=False, is_repeat=False)
 
 
 async def awaits_of(driver: SessionDriver, step: OverlappingStep) -> frozenset[Hashable]:

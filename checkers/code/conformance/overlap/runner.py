@@ -16,6 +16,7 @@ from .....harness.adapter import (
     AnyAdapter,
     ConcurrentAdapter,
     NondeterministicStep,
+    PowerLossAdapter,
     StepRefused,
     is_threaded,
 )
@@ -23,7 +24,7 @@ from .....harness.event_loop.frames import IN_PYTHON
 from .....harness.event_loop.intercepting import intercepting, wrap_all_locks
 from .....harness.event_loop.loop import SimulatedLoop
 from .....harness.event_loop.moments import StepMoments
-from .....harness.event_loop.schedule import Schedule
+from .....harness.event_loop.schedule import CRASH, Schedule
 from .....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser, PendingEvent
 from .....harness.event_loop.sessions import LATE, SessionDriver, StepBlocked
 from .....harness.event_loop.set_order import hash_by_number
@@ -44,6 +45,7 @@ from ...interleaving.running import run
 from ...interleaving.search import SEEDS, run_silenced
 from ..result import Divergence, DivergenceGroup
 from .cases import LabelFollower, OverlapCase, OverlappingStep, client
+from .power_loss import NodeFiles
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -106,11 +108,15 @@ class CaseRunner(ABC):
         """Start a session, take it to the state of a case, and work there."""
         driver = SessionDriver(loop := _loop())
         loop.scheduler.fault_free, loop.hidden = True, asyncio.current_task()
+        is_spared = isinstance(self.adapter, PowerLossAdapter) and not self.adapter.power_loss
+        files = driver.files = NodeFiles(driver) if case.fault == CRASH and not is_spared else None
         try:
             await driver.start(self.adapter, stored(self.instance.parameters), self.flaws)
             await driver.begin(self._paths.named(case.states[0]))
             for step in self._paths.steps(case.states, case.labels):
                 await driver.step(*step)
+                if files is not None and step.label.kind is Kind.CRASH:
+                    files.settle()
             await work(driver)
         except NondeterministicStep as error:
             not_controlled(loop, error)

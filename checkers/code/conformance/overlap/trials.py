@@ -66,7 +66,7 @@ class FaultTrial(ABC):
         self._step, *self._then = self._lane(self.case.steps[0], *self.case.then)
         self._judge = AtomicityJudge(self.subjects.instance, self._step.label, self.case.messages)
         self._struck = self.driver.loop.create_future()
-        self._is_after = self._is_answered = False
+        self._is_after = self._is_answered = self._has_lost = False
         self._order, self._text = (*self.case.steps, *self.case.recovery), ""
 
     @cached_property
@@ -130,6 +130,8 @@ class FaultTrial(ABC):
         return self._paths.ends(self._start, labels)
 
     async def _until_struck(self) -> None:
+        if self.driver.files is not None:
+            self.driver.files.die_at(self.case.moment, partial(self._at, self.case.moment))
         running = self.driver.spawn(self._lone.run(), "the step")
         await asyncio.wait([running, self._struck], return_when=asyncio.FIRST_COMPLETED)
         if not self._struck.done():
@@ -150,6 +152,8 @@ class FaultTrial(ABC):
         stack = max(self._lone.moments.stacks(), key=len, default=[])
         places = list(dict.fromkeys(innermost_line(stack[: at + 1]) for at in range(len(stack))))
         place = f" ({' > '.join(places[1:] or places)})" if places else ""
+        if self.driver.files is not None and self.driver.files.struck_at:
+            place = f", {self.driver.files.struck_at}"
         when = "after the answer to" if self._is_answered else "within"
         return f"{'after' if self._is_after else when} {step_text(self._step.label)}{place}"
 
@@ -163,6 +167,11 @@ class FaultTrial(ABC):
         No code runs in a real crash, so none is to blame if the adapter's way to stop it raises.
         """
         await self.driver.loop.idle()
+        if self.driver.files is not None and not self._has_lost:  # now that its jobs have ended
+            taken, self._has_lost = self.driver.loop.scheduler.taken, True
+            known = len(taken)
+            self._text += self.driver.files.lose(self.probe.places, self.case.loss)
+            self._text += "".join(f" ({text})" for _, text in taken[known:])
         for step in steps:
             try:
                 await self.driver.step(*step, expected=step.before)

@@ -1,4 +1,6 @@
 import gc
+import os
+import tempfile
 
 import pytest
 
@@ -11,3 +13,10 @@ def intercepted_once():
     with intercepting():
         gc.freeze()
         yield
+
+
+@pytest.fixture
+def folders_in_memory(monkeypatch):
+    """A real disk takes milliseconds for each rename."""
+    if os.access("/dev/shm", os.W_OK):
+        monkeypatch.setattr(tempfile, "tempdir", "/dev/shm")

@@ -27,15 +27,9 @@ from quorate.tests.checkers.code.interleaving import durable
 from quorate.tests.checkers.code.interleaving.durable import append_all, count_up, on_a_host
 from quorate.tests.depth import by_depth, when_deep
 
+pytestmark = pytest.mark.usefixtures("folders_in_memory")
 RUNS = by_depth(20, 2000)
 FAULTS = "crash=node", "crash=node_with_job"
-
-
-@pytest.fixture(autouse=True)
-def folders_in_memory(monkeypatch):
-    """A real disk takes milliseconds for each rename."""
-    if os.access("/dev/shm", os.W_OK):
-        monkeypatch.setattr(tempfile, "tempdir", "/dev/shm")
 
 
 def ran(program, chooser):

@@ -1,0 +1,120 @@
+"""The files of a node that crashes: which they are, and the ways to lose what they have not synced.
+
+Only the adapter knows whose a file is. Those that a node opens as it recovers are taken to be its.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+from collections.abc import Callable, Collection, Iterator, Sequence
+from typing import Self
+
+from .....harness.event_loop.disk import Change, Place, Write
+from .....harness.event_loop.frames import program_lines, thread_stack
+from .....harness.event_loop.schedule import FORGET, Schedule, ScheduleDecision
+from .....harness.event_loop.scheduler import DelayChooser, HostDied, TaskGroup
+from .....harness.event_loop.sessions import SessionDriver
+from .....harness.user_errors import is_adapters_frame
+
+_FIRST = 10_001
+"""The number of the moment before a step's first operation on a file. Awaits have lower ones."""
+_MOST = 40  # such moments in a step
+_LATEST = 8  # changes that are also lost one by one
+
+
+class NodeFiles:
+    """Follows the files that a session's code writes. Those of the adapter itself always last."""
+
+    def __init__(self, driver: SessionDriver) -> None:
+        self._loop, self._files, self._code = driver.loop, driver.loop.files, TaskGroup("file")
+        self._files.is_on, self._files.host, self._files.reach = True, self._host, self._reach
+        self.operations = self._fatal = self.ways = 0
+        """The operations on files of the step, and the ways to lose something in the crash."""
+        self.struck_at = ""
+        self._strike: Callable[[], None] = lambda: None
+
+    def _host(self) -> TaskGroup | None:
+        lines = program_lines(thread_stack(sys._getframe()))
+        if any(frame.f_code.co_name == "project" for frame, _ in lines):  # it reads all nodes
+            return None
+        return None if lines and is_adapters_frame(lines[-1][0]) else self._code
+
+    def _reach(self, moment: str) -> None:
+        self.operations += 1
+        if self.operations == self._fatal:
+            self._code.dead, self.struck_at = True, moment
+            self._loop._ready.appendleft(asyncio.Handle(self._unwound, (), self._loop))
+            raise HostDied
+
+    def _unwound(self) -> None:
+        self._code.dead = False
+        self._strike()
+
+    def die_at(self, moment: int, strike: Callable[[], None]) -> None:
+        """Unwind the next step at a moment, if that is one before an operation. Then `strike`."""
+        self.operations, self._fatal, self._strike = 0, moment - _FIRST + 1, strike
+
+    def settle(self) -> None:
+        """Let all changes last, as after a crash that has lost nothing."""
+        self._files.disk.settle(lambda _: True)
+
+    def lose(self, places: Collection[Place], way: int) -> str:
+        """Empty Python's buffers of some files, and lose changes in one of `ways`, or with 0 as
+        the schedule says. Describe what was buffered.
+        """
+        files, scheduler, self._fatal = self._files, self._loop.scheduler, 0
+        buffered = files.empty_buffers(lambda inode: not inode.places.isdisjoint(places))
+        exposed = files.exposed(lambda one: not one.inode.places.isdisjoint(places))
+        self.ways = len(ways := [*_ways(exposed)])
+        chosen = DelayChooser(Schedule((*ways[way - 1],))) if 0 < way <= len(ways) else None
+        files.forget(exposed, chosen or scheduler.chooser)
+        return buffered
+
+    def omissions(self, *, is_recognised: bool) -> list[str]:
+        """Describe the writes that a crash could not lose."""
+        found = self._files.omissions()
+        if not is_recognised and self._files.disk.unsynced:
+            found.append(f"no recovery opens a file, so {self._files.disk.unsynced[0].text} lasts")
+        return found
+
+
+class FileUse:
+    """A context that notes the names of the files which the code opens and changes in it."""
+
+    def __init__(self, driver: SessionDriver) -> None:
+        self._driver, self._operations = driver, 0
+        self._opened = self._changed = frozenset[Place]()
+
+    def __enter__(self) -> Self:
+        if (nodes := self._driver.files) is not None:
+            files = self._driver.loop.files
+            nodes.operations, files.opened, files.changed = 0, set(), set()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        if (nodes := self._driver.files) is not None:
+            files = self._driver.loop.files
+            self._operations, self._opened = nodes.operations, frozenset(files.opened)
+            self._changed = frozenset(place for one in files.changed for place in one.places)
+
+    def of_node(self, recovery: Self, *, is_alone: bool = True) -> tuple[range, frozenset[Place]]:
+        """The moments before this step's operations, and the names of the node's files.
+
+        Its changes are all the node's if no peer has run, and they are where the recovery reads.
+        """
+        folders = {folder for folder, _ in recovery._opened}
+        if is_alone and folders and all(folder in folders for folder, _ in self._changed):
+            moments = range(_FIRST, _FIRST + min(self._operations, _MOST))
+            return moments, recovery._opened | self._changed
+        return range(0), recovery._opened
+
+
+def _ways(changes: Sequence[Change]) -> Iterator[list[ScheduleDecision]]:
+    """Each late change lost or torn by itself, and then all lost."""
+    for one in changes[::-1][:_LATEST]:
+        yield [ScheduleDecision(one.key, FORGET)]
+        if isinstance(one, Write) and one.data[1:]:
+            yield [ScheduleDecision(one.key, FORGET, kept=len(one.data) // 2)]
+    if changes[1:]:
+        yield [ScheduleDecision(one.key, FORGET) for one in changes]

@@ -1,0 +1,108 @@
+"""The crashes of `conform` lose what a node has not synced."""
+
+from pathlib import Path
+
+import pytest
+
+from quorate.tests.checkers.code.interleaving.conftest import folders_in_memory, intercepted_once
+from quorate.tests.cli.conftest import own_imports, quorate
+from quorate.tests.depth import when_deep
+
+__all__ = ["folders_in_memory", "intercepted_once", "own_imports", "quorate"]
+
+pytestmark = pytest.mark.usefixtures("folders_in_memory")
+
+COUNTER = """
+import asyncio, os, tempfile
+from pathlib import Path
+from quorate.language import Spec, crash, request
+from quorate.harness import Control
+
+class Counter(Spec):
+    count: int = 0
+
+    @request
+    def add(self) -> None:
+        self.count = min(eval("2"), self.count + 1)
+
+    @crash
+    def reboot(self) -> None:
+        pass
+
+def sync(path):
+    os.fsync(fd := os.open(path, os.O_RDONLY))
+    os.close(fd)
+
+class Node:
+    def __init__(self, folder, mistake):
+        self.path, self.mistake = Path(folder, "count"), mistake
+
+    async def recover(self):
+        self.count = int(self.path.read_text()) if self.path.exists() else 0
+
+    async def add(self):
+        count = min(2, self.count + 1)
+        await asyncio.to_thread(self.save, count) if "job" in self.mistake else self.save(count)
+        self.count = count
+
+    def save(self, count):
+        fresh = self.path if "in place" in self.mistake else self.path.with_suffix(".new")
+        fresh.write_text(f"{count:02}")
+        if "no sync" not in self.mistake:
+            sync(fresh)
+        fresh.replace(self.path)
+        if "folder" not in self.mistake:
+            sync(self.path.parent)
+
+class Session:
+    def __init__(self, mistake):
+        self.folder, self.mistake = tempfile.TemporaryDirectory(), mistake
+
+    async def begin(self, initial):
+        self.node = Node(self.folder.name, self.mistake)
+        await self.node.recover()
+
+    async def apply(self, label, before, after):
+        await (self.node.add() if label.action == "add" else self.begin({}))
+
+    def project(self):
+        return {"count": self.node.count}
+
+    def close(self):
+        self.folder.cleanup()
+
+class Adapter:
+    control, mistake = Control.SCHEDULED, MISTAKE
+
+    def start(self, parameters, flaws):
+        return Session(self.mistake)
+
+class Right(Adapter):
+    mistake = "job" * ("job" in MISTAKE)
+
+class OnlyKilled(Adapter):
+    power_loss = False
+"""
+
+
+def conformed(quorate, name):
+    options = "--against", f"counter.py:{name}", "--stages", "crashes", "--schedules", 6
+    return quorate("conform", "counter.py", *options, "--workers", 1)
+
+
+@pytest.mark.parametrize(
+    ("mistake", "words"),
+    [
+        ("no sync", "to count.new (counter.py:36) is lost: the file was not synced"),
+        *when_deep(("folder, job", "the folder was not synced")),
+        *when_deep(("in place", "before the write"), ("in place, job", "before the write")),
+    ],
+)
+def test_a_loss_is_found_told_and_replayed(quorate, mistake, words):
+    Path("counter.py").write_text(COUNTER.replace("MISTAKE", repr(mistake)))
+    ran = conformed(quorate, "Adapter")
+    assert (ran.status, words in " ".join(ran.out.split())) == (1, True), ran.out
+    assert quorate("replay", "quorate-traces", "--against", "counter.py:Adapter").status == 1
+    assert conformed(quorate, "OnlyKilled").status == 0
+    ran = conformed(quorate, "Right")
+    assert (ran.status, "doubt" in ran.out) == (0, False), ran.out
