@@ -29,57 +29,31 @@ T = TypeVar("T")
 
 _MARKER = "quorate"
 _CASE = "check_instance"
-_INTERLEAVE = "interleave"
 _DOUBT = "quorate doubt"
-_FUNCTION = pytest.StashKey[Any]()
+
+pytest_plugins = ["quorate.cli.marker.hooks"]
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Register the markers."""
+    """Register the marker."""
     config.addinivalue_line(
         "markers",
         f"{_MARKER}(manifest, ..., slow=False): a test for each instance of the manifests, "
         f"which it checks with the fixture {_CASE}",
     )
-    config.addinivalue_line(
-        "markers",
-        f"{_INTERLEAVE}(time_limit=10, schedules=None, seed=0, faults=(), max_delay=None, "
-        "workers=None, schedule=None): run an async test under many schedules",
-    )
-
-
-@pytest.hookimpl(trylast=True)
-def pytest_itemcollected(item: pytest.Item) -> None:
-    """Keep the async function of a marked test, before another plugin wraps it."""
-    if isinstance(item, pytest.Function) and item.get_closest_marker(_INTERLEAVE):
-        item.stash[_FUNCTION] = item.obj
-
-
-@pytest.hookimpl(tryfirst=True)
-def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
-    """Run a marked test under many schedules."""
-    if (mark := pyfuncitem.get_closest_marker(_INTERLEAVE)) is None:
-        return None
-    from .testing import interleaved
-
-    function, options = pyfuncitem.stash.get(_FUNCTION, pyfuncitem.obj), dict(mark.kwargs)
-    names = pyfuncitem._fixtureinfo.argnames
-    if "schedule" in options:
-        options["schedule"] = _from_root(pyfuncitem.config, options["schedule"])
-    folder = _from_root(pyfuncitem.config, "quorate-traces")
-    fixtures = {name: pyfuncitem.funcargs[name] for name in names}
-    run = _failing_plainly(partial(interleaved, doubted=partial(_record, pyfuncitem)))
-    if skipped := run(function, fixtures, pyfuncitem.nodeid, folder, *mark.args, **options):
-        pytest.skip(skipped)
-    return True
 
 
 def _record(item: pytest.Item, omissions: Iterable[Omission]) -> None:
     """Keep doubts as properties of a test. A warning would fail it under `-W error`."""
+    item.user_properties += doubt_properties(omissions)
+
+
+def doubt_properties(omissions: Iterable[Omission]) -> list[tuple[str, object]]:
+    """The doubts among some omissions, as properties of a report."""
     from ..support.escaping import plain
     from ..support.omissions import doubt_lines
 
-    item.user_properties += [(_DOUBT, plain(line)) for line in doubt_lines(omissions)]
+    return [(_DOUBT, plain(line)) for line in doubt_lines(omissions)]
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
@@ -121,7 +95,7 @@ def _cases(config: pytest.Config, *places: str | Path, slow: bool = False) -> li
     from .catalog.manifest import load
     from .judging.specs import cases_of
 
-    return cases_of([load(_from_root(config, place)) for place in places], slow=slow)
+    return cases_of([load(from_root(config, place)) for place in places], slow=slow)
 
 
 @pytest.fixture
@@ -217,7 +191,7 @@ def replay_corpus(request: pytest.FixtureRequest) -> Callable[..., int]:
     from .testing import replayed
 
     def replay(*paths: str | Path, against: str | None = None, fixed: bool = False) -> int:
-        places = [_from_root(request.config, path) for path in paths]
+        places = [from_root(request.config, path) for path in paths]
         code = against and _found(request.config, against)
         return replayed(places, against=code, fixed=fixed, doubted=partial(_record, request.node))
 
@@ -241,11 +215,9 @@ def check_history(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..
     from .testing import linearized
 
     def check(history: Any, model: Any, **options: Any) -> HistoryResult:
-        history = (
-            _from_root(request.config, history) if isinstance(history, str | Path) else history
-        )
+        history = from_root(request.config, history) if isinstance(history, str | Path) else history
         if isinstance(model, str) and model.endswith(".py"):
-            model = str(_from_root(request.config, model))
+            model = str(from_root(request.config, model))
         model = _found(request.config, model) if isinstance(model, str) else model
         return linearized(history, model, tmp_path, options, partial(_record, request.node))
 
@@ -255,10 +227,10 @@ def check_history(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..
 def _found(config: pytest.Config, name: str) -> str:
     """Resolve `path/to/file.py:Name` against pytest's root folder; leave other names unchanged."""
     place, _, member = name.rpartition(":")
-    return f"{_from_root(config, place)}:{member}" if place.endswith(".py") else name
+    return f"{from_root(config, place)}:{member}" if place.endswith(".py") else name
 
 
-def _from_root(config: pytest.Config, place: str | Path) -> Path:
+def from_root(config: pytest.Config, place: str | Path) -> Path:
     """Make a root-relative path relative to the current folder, for printed commands."""
     return Path(os.path.relpath(config.rootpath / place))
 

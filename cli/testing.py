@@ -2,10 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
-import os
-import re
-import shutil
 import warnings
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -20,7 +16,7 @@ from ..language.spec import Spec
 from ..reports.findings import findings
 from ..reports.judged import JobResult
 from ..support.errors import UsageError
-from ..support.omissions import INTERRUPTION, Omission, OmissionKind, sentences, within
+from ..support.omissions import Omission, OmissionKind, sentences, within
 from ..support.results import Status
 from ..traces.claims.explanation import explain_violation
 from ..traces.display.changes import why_lines
@@ -205,58 +201,6 @@ def replayed(
     if wrong:
         raise UnexpectedResult("\n".join(wrong))
     return len(traces)
-
-
-def interleaved(
-    function: Callable[..., Any],
-    fixtures: Mapping[str, Any],
-    test: str,
-    folder: Path,
-    *unnamed: object,
-    doubted: Doubted = lambda _: None,
-    schedule: Path | None = None,
-    **options: Any,
-) -> str:
-    """Run an async test under many schedules. Return the reason if it skips itself.
-
-    Raises UnexpectedResult if it fails or cannot be scheduled, and saves a failure in the folder.
-    """
-    from ..checkers.code.interleaving import interleave
-    from ..checkers.code.interleaving.result import SavedSchedule
-
-    allowed: tuple[str, ...] = "time_limit", "schedules", "seed", "faults", "max_delay", "workers"
-    allowed += "lines", "preemptions"
-    if unnamed or options.keys() - allowed:
-        raise UsageError(f"the marker interleave takes only {'=, '.join(allowed)}= and schedule=")
-    if not inspect.iscoroutinefunction(inspect.unwrap(function)):
-        raise UsageError("the marker interleave needs an `async def`")
-
-    async def program() -> None:
-        if "tmp_path" not in fixtures:
-            return await function(**fixtures)  # type: ignore[no-any-return]
-        own = Path(f"{fixtures['tmp_path']}.{os.getpid()}")  # runs must not share files
-        shutil.rmtree(own, ignore_errors=True)
-        try:
-            await function(**{**fixtures, "tmp_path": shutil.copytree(fixtures["tmp_path"], own)})
-        finally:
-            shutil.rmtree(own, ignore_errors=True)
-
-    program.__qualname__ = function.__name__
-    found = interleave(program, saved=SavedSchedule.read(schedule) if schedule else None, **options)
-    if found.ending is not None and found.ending.exception == "Skipped":
-        return found.ending.message or found.reason
-    doubted(found.omissions)
-    if INTERRUPTION in found.omissions:
-        raise KeyboardInterrupt
-    if found and not found.is_doubtful:
-        for note in found.notes if schedule else found.hindrances:
-            warnings.warn(f"{test}: {note}", stacklevel=1)
-        return ""
-    lines = [str(found)]
-    if found.saved is not None and schedule is None:
-        path = folder / (re.sub(r"[^\w.-]+", ".", test).strip(".")[-150:] + ".schedule.json")
-        lines.append(found.save(path, test) or f'again: @pytest.mark.interleave(schedule="{path}")')
-    raise UnexpectedResult("\n".join(lines))
 
 
 def linearized(

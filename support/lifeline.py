@@ -13,6 +13,7 @@ import multiprocessing
 import os
 import signal
 import threading
+import warnings
 import weakref
 from collections.abc import Callable, Iterable, Iterator
 from multiprocessing.connection import Connection
@@ -39,7 +40,9 @@ def start(work: Callable[..., object], *given: object, daemon: bool = True) -> B
     """Fork a child that runs `work` and dies with this process."""
     context, watched = multiprocessing.get_context("fork"), _of_process()[0]
     process = context.Process(target=_work, args=(watched, work, *given), daemon=daemon)
-    process.start()
+    with warnings.catch_warnings():  # the thread of `_watch` holds no lock
+        warnings.filterwarnings("ignore", r".* is multi-threaded, use of fork", DeprecationWarning)
+        process.start()
     return process
 
 

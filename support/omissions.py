@@ -200,6 +200,9 @@ class OmissionKind(Enum):
         "crashes lost nothing of some files: {}",
         "write with `open` or `os`, in a folder that the run makes",
     )
+    REFUSED_CONNECTION = _DOUBT, "{}", "start that server within the program"
+    UNREAD_EXCEPTION = _DOUBT, "even without delays, {}", "await it, or read its exception"
+    UNDELAYED_TEST = _DOUBT, "there was no time for a run with delays", "raise the time limit"
     STALE_SCHEDULE = _DOUBT, "{}", "search again, without the saved schedule"
     UNSHRUNK_FAILURE = _LIMIT, "there was no time to shrink the failure fully", "raise --time-limit"
 

@@ -24,7 +24,7 @@ from ...support.results import CommandResult
 from ...traces.display.fitting import Line
 from ..catalog.loading import load_module, member, split
 from ..catalog.packages import installed
-from ..terminal.interrupts import is_quorate_command
+from ..terminal.hash_seed import with_hash_seed
 from ..terminal.options import (
     JsonOption,
     TraceDirOption,
@@ -76,7 +76,7 @@ def command(
     if schedule is not None and (fault or max_delay or schedules or seed or is_of_threads):
         raise UsageError("--schedule repeats a run: it takes no option of the search")
     saved = None if schedule is None else SavedSchedule.read(schedule)
-    _with_hash_seed(saved.hash_seed if saved else os.environ.get("PYTHONHASHSEED", ""), seed)
+    with_hash_seed(saved.hash_seed if saved else os.environ.get("PYTHONHASHSEED", ""), str(seed))
     sys.path[:0] = map(_release, with_ or ())
     function = _program(program)
     with ProgressDisplay(quiet=output.on_stdout) as progress:
@@ -109,13 +109,6 @@ def command(
 def _document(found: Interleaving, program: str, path: Path | None) -> dict[str, Any]:
     saved = str(path) if path and found.failure else None
     return {"program": program, **found.document(), "saved": saved}
-
-
-def _with_hash_seed(wanted: str, seed: int) -> None:
-    """Start again with a known PYTHONHASHSEED: the order of a set of strings is part of a run."""
-    wanted = wanted if re.fullmatch(r"[0-9]{1,10}", wanted) and int(wanted) < 1 << 32 else str(seed)
-    if is_quorate_command() and os.environ.get("PYTHONHASHSEED") != wanted:
-        os.execve(sys.executable, sys.orig_argv, {**os.environ, "PYTHONHASHSEED": wanted})
 
 
 def _release(wanted: str) -> str:

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
-from contextlib import nullcontext
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import nullcontext, suppress
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -16,6 +16,7 @@ from ...language.base.diagnostics import SpecErrors
 from ...reports.json_objects import Json, replay_json
 from ...support.errors import UsageError
 from ...support.results import CommandResult, Status
+from ...traces.itf.document import read_document
 from ...traces.trace import Outcome
 from ..running.instances import CORRECT
 from ..running.replay import files_of, load, read, run, status_of
@@ -27,6 +28,7 @@ from ..running.replayed import (
     replay_result,
 )
 from ..terminal.detail import Verbosity, detailed
+from ..terminal.hash_seed import with_hash_seed
 from ..terminal.options import AGAINST_HELP, JsonOption, TracedOption, path_argument, text_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.screen import present
@@ -63,7 +65,20 @@ def command(
     json: JsonOption = None,
 ) -> CommandResult[list[ReplayedFile]]:
     """Replay traces on their spec, then on an implementation, comparing each state."""
+    with_hash_seed(*_hash_seeds(traces))
     return replay_all(traces, against=against, json=json, model=model, fixed=fixed)
+
+
+def _hash_seeds(traces: Iterable[Path]) -> Iterator[object]:
+    """The PYTHONHASHSEED of the first trace that has a schedule."""
+    for path in filter(Path.is_file, files_of(traces)):  # a pipe can be read only once
+        with suppress(UsageError, OSError):  # its replay will tell
+            if b'"hash_seed"' not in path.read_bytes():  # quicker than reading the trace twice
+                continue
+            header = read_document(path).header
+            if header is not None and header.overlap is not None:
+                yield header.overlap.schedule.get("hash_seed")
+                return
 
 
 def replay_all(

@@ -29,7 +29,7 @@ class FaultTargets:
     """
 
     def __init__(self, network: SimulatedNetwork, loop: Any) -> None:
-        self._network, self._loop, self._scheduler = network, loop, network.scheduler
+        self._network, self.loop, self._scheduler = network, loop, network.scheduler
         self._asked = [one.partition("=")[::2] for one in self._scheduler.chooser.schedule.faults]
         self._hosts: dict[str, tuple[TaskGroup, asyncio.Future[None]]] = {}  # those that are up
         self._up: dict[str, tuple[TaskGroup, asyncio.Future[None]]] = {}  # the last life of each
@@ -67,7 +67,7 @@ class FaultTargets:
         group, context = TaskGroup(name), copy_context()
         context.run(TASK_GROUP.set, group)
         self._starting = True
-        life = self._loop.create_task(call(), context=context)
+        life = self.loop.create_task(call(), context=context)
         self._starting, life.label = False, name
         self.enter(group)
         return life
@@ -79,7 +79,7 @@ class FaultTargets:
 
     def enter(self, group: TaskGroup) -> None:
         """Note that a life of a host begins."""
-        self._up[group.name] = group, self._loop.create_future()
+        self._up[group.name] = group, self.loop.create_future()
 
     async def _supervise(self, call: Call, name: str, life: Any) -> Any:
         """Wait for a host, and start it again with the same arguments whenever it has died."""
@@ -103,7 +103,7 @@ class FaultTargets:
 
     def kill(self, group: TaskGroup) -> None:
         """Stop a group as `kill -9` does: no `finally` runs, and its sockets are closed."""
-        loop, group.dead, group.held = self._loop, True, False
+        loop, group.dead, group.held = self.loop, True, False
         self.close([one for one in self._network.open.values() if one.group is group])
         if group.before_wait is not None:
             return
@@ -118,8 +118,8 @@ class FaultTargets:
     def close(self, sockets: list[SocketEndpoint]) -> None:
         """Close the sockets of a process that has died."""
         for one in sockets:
-            self._loop._remove_reader(one.fileno())
-            self._loop._remove_writer(one.fileno())
+            self.loop._remove_reader(one.fileno())
+            self.loop._remove_writer(one.fileno())
             one.last_fd = one.fileno()
             Context().run(one.close)
 
@@ -138,7 +138,7 @@ class FaultTargets:
         """The tasks, connections or hosts that a fault can strike now, by name."""
         sockets = self._network.open.values()
         if kind == CANCEL:
-            return {task.label: task for task in self._loop.tasks if self._cancellable(task)}
+            return {task.label: task for task in self.loop.tasks if self._cancellable(task)}
         if kind == RESET:
             return {one.name.removesuffix(" peer"): one for one in sockets if one.peer is not None}
         if kind == PARTITION and not self._hosts:
@@ -147,7 +147,7 @@ class FaultTargets:
 
     def _cancellable(self, task: Any) -> bool:
         coroutine = task.get_coro()
-        if task.done() or task.number == 1 or task.label in self._cancelled or not self.lives(task):
+        if task.done() or task.is_main or task.label in self._cancelled or not self.lives(task):
             return False
         if not getattr(coroutine, "cr_suspended", False):
             return False

@@ -32,11 +32,13 @@ from typing import Any
 from ..user_errors import is_own
 from . import switching, threads
 from .files import file_functions
+from .program_loops import make_loop, run_loop
 from .scheduler import Scheduler, here
 from .set_order import hash_by_number
 from .sockets import FIRST_FD, SimulatedSocket, SocketEndpoint, is_local
 from .sqlite_locks import sleeping_virtually, sqlite_functions
 
+__tracebackhide__ = True  # for pytest
 _MISSING, _HEAP_TYPE = object(), 1 << 9
 _gmtime, _localtime, _gettime = time.gmtime, time.localtime, time.clock_gettime
 _getaddrinfo, _seed, _as_completed = socket.getaddrinfo, random.Random.seed, asyncio.as_completed
@@ -89,7 +91,13 @@ def _install() -> None:
         (ThreadPoolExecutor, "submit", threads.submit),
         (random.Random, "seed", _seeded),
         (subprocess.Popen, "__init__", program),
-        (asyncio.BaseEventLoop, "__init__", _escapes("it makes a second event loop")),
+        (asyncio.BaseEventLoop, "__init__", _escapes("it makes an event loop of another kind")),
+        (asyncio.SelectorEventLoop, "__init__", make_loop),
+        (
+            asyncio.BaseEventLoop,
+            "run_forever",
+            partial(run_loop, asyncio.BaseEventLoop.run_forever),
+        ),
         *((socket.socket, one, real_socket) for one in ("connect", "send", "sendall", "sendto")),
         *((socket.socket, one, real_socket) for one in ("accept", "recv", "recv_into", "recvfrom")),
     ]

@@ -15,6 +15,7 @@ from contextlib import contextmanager, suppress
 from contextvars import Context
 from dataclasses import dataclass
 from select import POLLIN, POLLOUT
+from types import CodeType
 from typing import Any
 
 from ..user_errors import is_own, place
@@ -37,10 +38,11 @@ from .scheduler import (
     here,
 )
 from .set_order import NumberedFuture
-from .sockets import FIRST_FD, SimulatedNetwork, SimulatedSocket
+from .sockets import FIRST_FD, SimulatedNetwork, SimulatedSocket, SocketEndpoint
 
 _TURN = 10e-6
 """The time of a turn. It is added in hundreds, and only to a loop that does not rest."""
+_EAGER = getattr(asyncio, "eager_task_factory", None)
 _SPINNING = 2000  # turns
 PATIENCE = 600.0
 """Virtual seconds after which a step counts as blocked, unless a longer timer is running."""
@@ -64,12 +66,24 @@ class DeterministicTask(asyncio.Task[Any]):
     group: TaskGroup | None = None
     has_parent: bool = True
     """False if a callback has started it, and not a task."""
+    is_main: bool = False
+    """True if a loop was started for it."""
+    readers: frozenset[CodeType] = frozenset()
+    """The functions that have asked for its exception."""
+
+    def exception(self) -> BaseException | None:
+        """The exception that ended it."""
+        if (error := super().exception()) is not None:
+            self.readers |= {sys._getframe(1).f_code}
+        return error
 
     def __hash__(self) -> int:
         return self.number
 
 
-class _SimulatedSelector(selectors.SelectSelector):
+class SimulatedSelector(selectors.SelectSelector):
+    """Tells a loop which of the sockets in memory are ready."""
+
     def __init__(self, loop: SimulatedLoop) -> None:
         super().__init__()
         self._loop, self._network = loop, loop.network
@@ -88,14 +102,22 @@ class _SimulatedSelector(selectors.SelectSelector):
         return self._loop.poll(self._ready)
 
     def _ready(self) -> list[tuple[selectors.SelectorKey, int]]:
-        found, stirred = [], self._network.stirred
-        for fd, one in tuple(stirred.items()):
+        return self.among(self._network.stirred)
+
+    def sockets(self) -> dict[int, SocketEndpoint]:
+        """The open sockets that are registered."""
+        return {fd: self._network.open[fd] for fd in self._keys if fd in self._network.open}
+
+    def among(self, sockets: dict[int, SocketEndpoint]) -> list[tuple[selectors.SelectorKey, int]]:
+        """The sockets that are ready. The others are removed."""
+        found = []
+        for fd, one in tuple(sockets.items()):
             key, flags = self._keys.get(fd), one.readiness()
             read, write = flags & POLLIN and selectors.EVENT_READ, flags & POLLOUT
             if key and (events := key.events & (read | (write and selectors.EVENT_WRITE))):
                 found.append((key, events))
             else:
-                del stirred[fd]
+                del sockets[fd]
         return found
 
 
@@ -105,7 +127,9 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
     _ready: Any
     _scheduled: list[asyncio.TimerHandle]
     _stopping: bool
+    _closed: bool
     _asyncgens: Any
+    _task_factory: Any
 
     def __init__(self, chooser: DelayChooser) -> None:
         self.scheduler = Scheduler(chooser)
@@ -128,7 +152,18 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.parks = False
         """True once there is a dead or a held group."""
         self._timer_keys: dict[int, str] = {}
-        super().__init__(_SimulatedSelector(self))
+        self._logged: dict[DeterministicTask, set[CodeType]] = {}
+        """The tasks whose exception was logged, each with the functions that did so."""
+        self.unread: list[AbortReason] | None = None
+        """If it is a list, exceptions that nobody retrieves go there and do not end the run."""
+        self.usual: set[str] | None = None
+        """If it is a set, that holds only for exceptions with these signatures."""
+        self.on_timer: Callable[[float], None] | None = None
+        self.loops = weakref.WeakSet[SimulatedLoop]()
+        """The loops that the program has made. They use this one's `shared` attributes."""
+        self.shared = frozenset(vars(self))
+        self.scheduler.loop = self
+        super().__init__(SimulatedSelector(self))
         self.set_debug(False)  # it would read the clock, and so change the run
 
     @contextmanager
@@ -239,9 +274,9 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
 
     def deadlines(self, group: TaskGroup | None = None) -> list[float]:
         """The times at which timers fire: all, or those that a group has set."""
-        if not self._scheduled:
-            return []
         last, timers = self.scheduler.now + NEVER, list[Any](self._scheduled)
+        for other in self.loops or ():
+            timers += other._scheduled if other is not self and other.is_running() else ()
         timers = [one for one in timers if group is None or one._context.get(TASK_GROUP) is group]
         return [one.when() for one in timers if not one.cancelled() and one.when() < last]
 
@@ -257,6 +292,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         timer = super().call_at(when, callback, *args, **options)
         self._timer_keys[id(timer)] = self.scheduler.numbered(f"{threads.actor()} timer ")
         self.durations[round(when - self.scheduler.now, 4)] = None
+        if self.on_timer is not None:
+            self.on_timer(when)
         return timer
 
     def call_soon_threadsafe(self, callback: Any, *args: Any, **options: Any) -> Any:  # type: ignore[override]
@@ -278,15 +315,24 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
 
     def create_task(self, coro: Any, **options: Any) -> Any:
         """Start a task. It is known by its name, or by its function and a number."""
-        if self.get_task_factory() is not None or not asyncio.iscoroutine(coro):
+        if not asyncio.iscoroutine(coro) or self._closed:
             return super().create_task(coro, **options)
-        task = DeterministicTask.__new__(DeterministicTask)
-        function = function_name(getattr(coro, "__qualname__", "task"))
-        task.number = self._made = self._made + 1
-        task.label = self.scheduler.numbered(f"{function}#")
-        task.has_parent = asyncio.current_task(self) is not None
-        options["name"] = options.get("name") or f"Task-{task.number}"
-        DeterministicTask.__init__(task, self.faults.hosted(coro, task.label), loop=self, **options)
+        function, factory = function_name(getattr(coro, "__qualname__", "task")), self._task_factory
+        number = self._made = self._made + 1
+        label, parent = self.scheduler.numbered(f"{function}#"), asyncio.current_task(self)
+        is_main = number == 1 or not self.is_running()
+        known = {"number": number, "label": label, "has_parent": bool(parent), "is_main": is_main}
+        coro = self.faults.hosted(coro, label)
+        if factory is None or factory is _EAGER:
+            task = DeterministicTask.__new__(DeterministicTask)
+            _assign(task, known)
+            options["name"] = options.get("name") or f"Task-{number}"
+            if factory is not None and options.get("eager_start") is None:
+                options["eager_start"] = True
+            DeterministicTask.__init__(task, coro, loop=self, **options)
+        else:
+            task = super().create_task(coro, **options)  # type: ignore[assignment]
+            _assign(task, known)
         self.adopt(task)
         self.faults.started(task, options.get("context"))
         return task
@@ -305,7 +351,13 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
     def default_exception_handler(self, context: dict[str, Any]) -> None:
         """End the run for an exception that asyncio would log."""
         error, task = context.get("exception"), context.get("future") or context.get("task")
-        if error is not None and not isinstance(error, asyncio.CancelledError):
+        if error is None or isinstance(error, asyncio.CancelledError):
+            return
+        failed = (one for one in (*self._failed, *self.tasks) if _has_raised(one))
+        holder: Any = next((one for one in failed if one._exception is error), None)
+        if holder is not None and "future" not in context:  # it may yet be retrieved
+            self._logged[holder] = {one.f_code for one, _ in traceback.walk_stack(sys._getframe())}
+        else:
             kind = "a future" if asyncio.isfuture(task) else "a callback"
             self.raised(task_name(task) if isinstance(task, asyncio.Task) else kind, error)
 
@@ -333,7 +385,12 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             text = f"it needs a socket's real descriptor ({line})"
             self.scheduler.end(AbortReason(AbortKind.ESCAPED, text))
         elif not isinstance(error, RunAborted) and not _follows_a_death(error):
-            self.scheduler.end(_described(who, error, handled=handled))
+            found = _described(who, error, handled=handled)
+            is_usual = self.usual is None or found.signature in self.usual
+            if self.unread is None or handled or isinstance(error, AssertionError) or not is_usual:
+                self.scheduler.end(found)
+            else:
+                self.unread.append(found)
 
     def stuck(self, blocked: list[Any] | None = None, who: str = "") -> None:
         """End a run in which everything waits. An exception is the likelier cause."""
@@ -343,14 +400,23 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.scheduler.end(AbortReason(AbortKind.STUCK, "it waits for ever", "waits", waiting))
 
     def find_unretrieved(self) -> None:
-        """End the run for a task whose exception nobody read, or whose assertion was dropped."""
-        for task in [*(self._failed or ()), *filter(_has_raised, self.tasks)]:
+        """End the run for a task whose exception nobody read, or whose assertion was dropped.
+
+        A function that has read an exception and then logged it does not count as a reader.
+        """
+        for task in list[Any]((*(self._failed or ()), *filter(_has_raised, self.tasks))):
             if task.group is not None and task.group.held:  # its parent has had no chance to ask
                 continue
-            unread, error = getattr(task, "_log_traceback", False), task.exception()
-            assert error is not None
-            if unread:
-                self.call_exception_handler({"message": "", "exception": error, "future": task})
+            unread, task._log_traceback, error = task._log_traceback, False, task._exception
+            is_only_logged = task in self._logged and not (
+                getattr(task, "readers", set()) - self._logged[task]
+                or _was_raised_again(task, error)
+            )
+            if unread and task not in self._logged:
+                context = {"message": "", "exception": error, "future": task}
+                task.get_loop().call_exception_handler(context)
+            elif is_only_logged:
+                self.raised(task_name(task), error)
             elif isinstance(error, AssertionError) and not _was_raised_again(task, error):
                 self.raised(task_name(task), error, handled=True)
 
@@ -369,7 +435,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
 
     async def cancel_all(self) -> None:
         """Wind up as `asyncio.run` does."""
-        others = (one for one in self.tasks if one is not asyncio.current_task())
+        mine = (one for one in self.tasks if one.get_loop() is self)
+        others = (one for one in mine if one is not asyncio.current_task())
         cancelled = [one for one in others if not one.done() and self.faults.lives(one)]
         for task in cancelled:
             task.cancel()
@@ -389,6 +456,9 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
                 with suppress(BaseException):
                     task.get_coro().close()
         self.network.remove_files()
+        for other in [*self.loops]:
+            with suppress(RuntimeError):  # its thread does not yield
+                other.close()
         self.files.end()
         super().close()
 
@@ -397,6 +467,11 @@ def task_name(task: asyncio.Task[Any]) -> str:
     """The name by which a task is shown."""
     name = task.get_name()
     return getattr(task, "label", "a task") if name.startswith("Task-") else name
+
+
+def _assign(task: object, attributes: dict[str, object]) -> None:
+    for name, value in attributes.items():
+        setattr(task, name, value)
 
 
 def _has_raised(task: Any) -> bool:

@@ -173,6 +173,12 @@ class Scheduler:
     """True once SQLite has waited a second for a lock. A failure may then be its time-out."""
     network: Any
     """The sockets, which are built on the scheduler."""
+    loop: Any
+    """The run's first loop."""
+    is_recorded = False
+    """True if the run is made to be shown."""
+    outcome: Any = None
+    """Anything that the program wants to tell whoever started the run."""
 
     def __init__(self, chooser: DelayChooser) -> None:
         self.chooser = chooser

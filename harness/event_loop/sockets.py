@@ -7,6 +7,7 @@ import ipaddress
 import os
 import socket
 import stat
+import warnings
 from collections import deque
 from collections.abc import Callable, Iterable
 from contextlib import suppress
@@ -99,7 +100,11 @@ class SimulatedSocket(socket.socket):
             self._end.last_fd = -1
             self._end.close()
 
-    __del__ = _real_close
+    def __del__(self) -> None:
+        scheduler, is_open = self._end.network.scheduler, self._end.fileno() >= 0
+        self._real_close()
+        if is_open and here.scheduler is scheduler and scheduler.loop.unread is not None:
+            warnings.warn(f"unclosed {self!r}", ResourceWarning, stacklevel=2)  # for a test
 
     def _escape(self, *_: Any) -> NoReturn:
         self._end.network.scheduler.escape("it needs a socket's real descriptor")

@@ -185,11 +185,12 @@ class ScheduledThread(Contender):
             hook: Any = threading.excepthook
             file = getattr(getattr(hook, "__code__", None), "co_filename", "<")
             if self.group is not None and self.group.dead:
-                pass  # it was unwound
-            elif hook is not self.threads.hook or is_own(file):
-                hook(threading.ExceptHookArgs((type(error), error, error.__traceback__, self.real)))
-            else:
+                return  # it was unwound
+            is_handled = hook is not self.threads.hook or is_own(file)
+            if not is_handled:
                 self.threads.raised(self.name or "a thread", error)
+            if is_handled or self.threads.scheduler.ending is None:  # pytest has a hook
+                hook(threading.ExceptHookArgs((type(error), error, error.__traceback__, self.real)))
         finally:
             here.scheduler, self._done = None, True
             self._back.release()
@@ -315,13 +316,16 @@ def _wait_for(scheduler: Scheduler, until: Callable[[], object], timeout: float 
 
 def call_plain(function: Callable[[], T]) -> T:
     """Call a plain function from a coroutine of a run, as if there were no loop."""
-    threads, loop = local.threads, asyncio._get_running_loop()
+    threads, loop = local.threads, asyncio.get_running_loop()
     before, threads.is_plain = threads.is_plain, True
+    task: Any = asyncio.current_task()
+    asyncio.tasks._leave_task(loop, task)  # from Python 3.14, a thread has one for all its loops
     asyncio._set_running_loop(None)
     try:
         return function()
     finally:
         asyncio._set_running_loop(loop)
+        asyncio.tasks._enter_task(loop, task)
         threads.is_plain = before
 
 
@@ -374,7 +378,8 @@ def start(scheduler: Scheduler, real: threading.Thread) -> None:
         target = getattr(real, "_target", None) or type(real)
         name = function_name(getattr(target, "__qualname__", "thread"))
         name = scheduler.numbered(f"thread {name}#")
-        threads.started[caller()] = None
+        if (line := caller()) != IN_PYTHON:
+            threads.started[line] = None
         if hasattr(real, "_target"):
             vars(real)["_target"] = scheduler.faults.hosted_call(real._target)
     is_plain = threads.is_plain and asyncio._get_running_loop() is None

@@ -48,10 +48,13 @@ class SavedSchedule:
     schedule: Schedule
     patience: int
     hash_seed: str = field(default_factory=lambda: os.environ.get("PYTHONHASHSEED", ""))
+    usual: tuple[str, ...] = ()
+    """The exceptions that a test leaves unretrieved even without delays."""
 
     def document(self) -> dict[str, Any]:
         """The JSON object."""
-        about = {"format": FORMAT, "version": VERSION, "hash_seed": self.hash_seed}
+        about: dict[str, Any] = {"format": FORMAT, "version": VERSION, "hash_seed": self.hash_seed}
+        about |= {"usual": list(self.usual)} if self.usual else {}
         return {**about, "patience": self.patience, "schedule": self.schedule.document()}
 
     @classmethod
@@ -64,7 +67,9 @@ class SavedSchedule:
         patience, seed = found.get("patience"), found.get("hash_seed")
         if type(patience) is not int or patience < 1 or type(seed) is not str:
             raise ValueError("`patience` must be a number of turns, and `hash_seed` a string")
-        return cls(Schedule.read(found.get("schedule")), patience, seed)
+        if type(usual := found.get("usual", [])) is not list:
+            raise ValueError("`usual` must be a list")
+        return cls(Schedule.read(found.get("schedule")), patience, seed, tuple(map(str, usual)))
 
     @classmethod
     def read(cls, path: Path) -> Self:
@@ -98,6 +103,8 @@ class Interleaving:
     faults: Mapping[str, int] = field(default_factory=dict)
     omissions: tuple[Omission, ...] = ()
     coverage: ThreadCoverage | None = None
+    first: ScheduledRun | None = None
+    """The run without delays, or that of a saved schedule."""
 
     def __bool__(self) -> bool:
         return self.verdict is InterleavingVerdict.NOTHING_FOUND

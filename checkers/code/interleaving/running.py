@@ -4,18 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import gc
+import math
 import random
-import signal
 import sys
 import time
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
-from types import FrameType
 from typing import Any
 
 from ....harness.event_loop import switching
-from ....harness.event_loop.frames import innermost_line, thread_stack
 from ....harness.event_loop.loop import SimulatedLoop
 from ....harness.event_loop.schedule import CANCEL, Schedule, duration
 from ....harness.event_loop.scheduler import (
@@ -25,6 +23,7 @@ from ....harness.event_loop.scheduler import (
     DelayChooser,
     RunAborted,
 )
+from .alarm import SPINS, Alarm
 from .strategies import BaselineRunSize, RandomDelayChooser
 from .timeline import TimelineRecorder, TimelineRow, told
 
@@ -60,13 +59,17 @@ class ScheduledRun:
     """True if a thread's time-out of a second or more ran out, and delays made up half of it."""
     unfollowed: tuple[str, ...] = ()
     """The writes that a crash could not lose."""
+    unread: tuple[AbortReason, ...] = ()
+    """The exceptions that nobody retrieved, if the program has asked to go on after them."""
+    outcome: Any = None
+    """The value that the program has left in `Scheduler.outcome`."""
 
     @property
     def course(self) -> tuple[object, ...]:
         """All that a repetition must share."""
         lines = [(one.who, one.file, one.line) for one in self.rows]
-        size = self.shape.turns, self.shape.points
-        return self.ending and self.ending.signature, self.digest, size, lines
+        signature, size = self.ending and self.ending.signature, (self.digest, self.shape.points)
+        return signature, signature == SPINS or size, self.shape.turns, lines
 
 
 class _HangDetector:
@@ -118,10 +121,13 @@ def run(
     limit: float,
     traced: bool = False,
     preemptive: bool = True,
+    spin: float = math.inf,
+    usual: set[str] | None = None,
 ) -> ScheduledRun:
     """Run a program as `asyncio.run` would. The process must be `intercepting`, and its own.
 
-    `patience` is in turns, and `limit` in real seconds.
+    `patience` is in turns, `limit` in real seconds, `spin` as for `Alarm`, and `usual` as in
+    `SimulatedLoop`.
     """
     began = time.perf_counter()
     loop = SimulatedLoop(chooser)
@@ -129,12 +135,13 @@ def run(
     waiting = loop.before_turn = _HangDetector(loop, patience, table)
     if isinstance(chooser, RandomDelayChooser):
         chooser.loop = loop
+    loop.usual = usual
     random.seed(chooser.schedule.seed)
     is_cut_short, chance = False, chooser.schedule.stepwise and random.getstate()
     with ExitStack() as contexts, suppress(RunAborted):
         contexts.callback(asyncio.set_event_loop, None)
         asyncio.set_event_loop(loop)
-        contexts.enter_context(_alarm(loop, limit))
+        contexts.enter_context(Alarm(loop, limit, spin, table).set())
         contexts.enter_context(loop.entered())
         if table is not None:
             contexts.enter_context(table.recording())
@@ -162,6 +169,8 @@ def run(
         frozenset(["times"] * scheduler.is_timed + ["random values"] * bool(is_random)),
         2 * sum(one.seconds for one, _ in scheduler.taken) >= loop.threads.expired,
         unfollowed=tuple(loop.files.omissions()),
+        unread=tuple(loop.unread or ()),
+        outcome=scheduler.outcome,
     )
     loop.close()
     return found
@@ -226,32 +235,3 @@ def _to_the_end(loop: SimulatedLoop, program: Program) -> bool:
 
 def _durations(loop: SimulatedLoop) -> Iterator[float]:
     return (one for one in loop.durations if 0 < one < _HOUR)
-
-
-@contextmanager
-def _alarm(loop: SimulatedLoop, seconds: float) -> Iterator[None]:
-    """End a run that takes too much real time, and name the line at which it stands."""
-    turns: list[int] = []
-
-    def ring(_: int, frame: FrameType | None) -> None:
-        turns.append(loop.turns)
-        if len(turns) < 2:  # the second ring shows if the loop still turns
-            return
-        if (thread := loop.threads.running) is not None:
-            frame = sys._current_frames().get(thread.real.ident or 0)
-        if turns[0] == turns[-1]:
-            line = innermost_line(thread_stack(frame))
-            text = f"it blocks or computes outside the scheduler ({line})"
-        else:
-            loop.find_unretrieved()
-            passed = duration(loop.scheduler.now - loop.scheduler.began)
-            text = f"it was still running after {passed} of virtual time"
-        loop.scheduler.end(AbortReason(AbortKind.OUT_OF_TIME, text, details=tuple(loop.waiting())))
-        raise RunAborted
-
-    signal.signal(signal.SIGALRM, ring)
-    signal.setitimer(signal.ITIMER_REAL, min(seconds, 1e7), 0.1)
-    try:
-        yield
-    finally:
-        signal.setitimer(signal.ITIMER_REAL, 0)

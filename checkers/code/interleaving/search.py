@@ -32,6 +32,7 @@ from ....support.memory import usable_cores
 from ....support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
 from ....support.plurals import counted
 from ....support.processes import ProcessDied, ProcessPool
+from .alarm import SPINS
 from .enumeration import (
     PREEMPTIONS,
     ChoiceRecorder,
@@ -53,6 +54,7 @@ _PATIENT = 1.0
 """Seconds of delay beyond which a program may give up at a time-out, unless told otherwise."""
 _EXAMPLES = 6  # omissions of one kind
 _BATCH = 0.25  # seconds
+_SPIN = 0.1  # seconds without a turn after which a run is suspected to spin
 _OTHERS = 200  # seeds with which a smaller failure is looked for
 _MOST_RUNS = 1000  # for that, with the runs that shrink what it finds
 _GRACE = 5.0  # seconds that a process gets beyond its runs' own limits
@@ -73,6 +75,7 @@ def interleave(
     lines: bool = False,
     preemptions: int | None = None,
     preemptive: bool = True,
+    share: float | None = None,
     progress: Callable[[str], None] = lambda _: None,
 ) -> Interleaving:
     """Run a function without arguments under many schedules, or under a `saved` one.
@@ -81,7 +84,8 @@ def interleave(
     `faults` are `KIND` or `KIND=FUNCTION`. `max_delay` bounds the seconds of a run's delays.
     With `lines`, threads change between any two lines of the program. All their orders with up to
     that many `preemptions` come first; if it is not given, they get half of the time and the runs.
-    Unless it is `preemptive`, a thread runs until it blocks.
+    Unless it is `preemptive`, a thread runs until it blocks. With a `share` of a larger budget, the
+    search and the shrinking get that many seconds each, and `time_limit` bounds only a single run.
     With `fixed_clocks`, the runs are those of `Schedule.fixed`. Raises UsageError.
     """
     faults = [faults] if isinstance(faults, str) else faults
@@ -109,6 +113,7 @@ def interleave(
             search = _ScheduleSearch(
                 as_program(program), plain, *limits, shared, preemptions, preemptive
             )
+            search.allow(share)
             return search.result() if saved is None else search.repeated(saved)
 
     def stop() -> None:
@@ -176,6 +181,14 @@ class _ScheduleSearch:
         self.limit, self.tally = min(self.time_limit, 120), _ScheduleBatchResult()
         self.deadline = Deadline(self.time_limit)
         self.first = ScheduledRun(self.plain)
+        self.spin, self.shrinking = math.inf, max(TIME_LIMIT, self.time_limit)
+        self.usual: set[str] | None = None
+        """The signatures of the exceptions that nobody retrieves even without delays."""
+
+    def allow(self, share: float | None) -> None:
+        """Limit the search, and the shrinking, to a share of a budget."""
+        if share is not None:
+            self.deadline, self.shrinking = Deadline(share), share
 
     # -- runs --------------------------------------------------------------------------------------
 
@@ -192,9 +205,20 @@ class _ScheduleSearch:
             limit=limit,
             traced=traced,
             preemptive=self.preemptive,
+            spin=self.spin,
+            usual=self.usual,
         )
         gc.collect(0)
         return found
+
+    def _plain_run(self) -> ScheduledRun:
+        """Make the run without delays, by which the others are judged."""
+        first = self.first = self._fresh(self.plain)
+        self.usual = {one.signature for one in first.unread}
+        self.spin = _SPIN + 4 * first.seconds
+        for one in first.unread:
+            self.tally.omissions[OmissionKind.UNREAD_EXCEPTION.of(one.text)] = 0
+        return first
 
     def _apart(self, work: Callable[[], T], seconds: float, *, loud: bool = False) -> T:
         """Do work in a new process. Raises ProcessDied, LimitReached, KeyboardInterrupt."""
@@ -238,6 +262,9 @@ class _ScheduleSearch:
             tally.omissions[kind.of(text)] = 0
         for one in OmissionKind.UNFOLLOWED_WRITE.each(found.unfollowed):
             tally.omissions[one] = 0
+        for address in found.refused:
+            text = f"a connection was refused: nothing in the program listens on {address}"
+            tally.omissions[OmissionKind.REFUSED_CONNECTION.of(text)] = 0
         if self._fails(found):
             tally.failed = found
         elif self._gave_up(found):
@@ -281,13 +308,14 @@ class _ScheduleSearch:
             return self._ended()
 
     def _searched(self) -> Interleaving:
-        first = self.first = self._fresh(self.plain)
+        first = self._plain_run()
         self._count(self.tally, first)
         self.patience = 5000 + 20 * first.shape.turns
         if first.ending is not None:
             return self._at_once(first, first.ending)
         self.limit = max(min(self.time_limit / 2, 10), 2, 50 * first.seconds)
-        self._try_reuse()
+        if self.most > 1 and not self.deadline.is_over:
+            self._try_reuse()
         start, failed = 1, self._enumerated()
         while (failed := failed or self._next_failure(start)) is not None:
             if self._fresh(self.plain).ending is not None:
@@ -303,7 +331,7 @@ class _ScheduleSearch:
         """Go through the orders of the threads, if they are all that varies. Return a failure."""
         shape = self.first.shape
         is_threaded = self.preemptive and (shape.points or self.first.threads)
-        if not is_threaded or shape.durations or self.plain.faults:
+        if not is_threaded or shape.durations or self.plain.faults or self.deadline.is_over:
             return None
         share = 0.5 if self.preemptions is None else 1
         deadline = Deadline(self.deadline.remaining * share)
@@ -388,11 +416,11 @@ class _ScheduleSearch:
 
     def _smallest(self, failed: ScheduledRun) -> ScheduledRun:
         """Shrink a failure. The result is the same on any machine, unless a note says otherwise."""
-        best, deadline = failed, Deadline(max(TIME_LIMIT, self.time_limit))
+        best, deadline = failed, Deadline(self.shrinking)
         work = partial(self._shrunk, failed, lambda: not deadline.is_over)
         with suppress(ProcessDied, LimitReached):
             best = work() if self.isolated else self._apart(work, deadline.remaining + self.limit)
-            can_be_smaller = best.schedule.size > 1 and best.course[0] != "endless"
+            can_be_smaller = best.schedule.size > 1 and best.course[0] not in ("endless", SPINS)
             if can_be_smaller and not self.isolated:
                 work = partial(self._smaller, best, deadline)
                 best = self._apart(work, deadline.remaining + self.limit)
@@ -435,8 +463,9 @@ class _ScheduleSearch:
         was_endless = failed.ending is not None and failed.ending.kind is AbortKind.ENDLESS
         if was_endless and not once.ending:
             self.patience = max(self.patience, once.shape.turns) * 2  # it was only long
+            self.spin = max(self.spin, 2 * once.seconds)
             return None
-        if self.isolated and (self.workers == 1 or self.deadline.is_over):
+        if (self.isolated and self.workers == 1) or self.deadline.is_over:
             text = "failed in a way that did not repeat"
             self.tally.omissions[OmissionKind.UNREPEATED_FAILURE.of(text, _text(failed))] += 1
         self.workers, self.isolated = 1 if self.isolated else self.workers, True
@@ -444,7 +473,7 @@ class _ScheduleSearch:
 
     def repeated(self, saved: SavedSchedule) -> Interleaving:
         """Run a saved schedule, once with the program's output."""
-        self.patience = saved.patience
+        self.patience, self.spin, self.usual = saved.patience, _SPIN, set(saved.usual)
         once = self._fresh(saved.schedule, traced=True, loud=True)
         if once.ending is not None and once.ending.kind not in _FAILURES:
             return Interleaving(obstacle=once.ending)
@@ -456,7 +485,9 @@ class _ScheduleSearch:
             if saved.hash_seed != os.environ.get("PYTHONHASHSEED", ""):
                 note = f"it was found with PYTHONHASHSEED={saved.hash_seed or 'random'}"
                 found.append(OmissionKind.STALE_SCHEDULE.of(note))
-            return Interleaving(schedules=1, different=1, seconds=once.seconds, omissions=(*found,))
+            return Interleaving(
+                schedules=1, different=1, seconds=once.seconds, omissions=(*found,), first=once
+            )
         if self._fresh(saved.schedule, traced=True).course != once.course:
             return Interleaving(obstacle=_escaped(f"this did not repeat: {_text(once)}"))
         return Interleaving(once, saved)
@@ -473,9 +504,10 @@ class _ScheduleSearch:
             omissions += [OmissionKind.SAMPLE.of(slower)] * self.isolated
             omissions += self._unreached()
         omissions += [INTERRUPTION] * bool(self.shared[1] and failure is None)
+        usual = tuple(sorted(self.usual or ()))
         return Interleaving(
             failure,
-            None if failure is None else SavedSchedule(failure.schedule, int(self.patience)),
+            SavedSchedule(failure.schedule, int(self.patience), usual=usual) if failure else None,
             obstacle,
             tally.runs,
             len(tally.digests),
@@ -484,6 +516,7 @@ class _ScheduleSearch:
             faults,
             as_limits(omissions) if failure else tuple(omissions),
             None if failure or obstacle else tally.coverage,
+            first=self.first,
         )
 
     def _unreached(self) -> Iterator[Omission]:

@@ -59,7 +59,7 @@ class TimelineRecorder:
         self._task: object = None
         self._began = 0.0
         """The time at which the loop's thread last went on."""
-        loop.scheduler.note = self._decided
+        loop.scheduler.note, loop.scheduler.is_recorded = self._decided, True
         loop.threads.around = self._thread
 
     @contextmanager

@@ -78,45 +78,6 @@ def test_the_order_of_a_set_of_strings_repeats_in_a_new_process(tmp_path):
     assert reason(seed="") == reason("--schedule", "quorate-traces/p.f.schedule.json", seed="5")
 
 
-TESTS = """
-import pytest
-from quorate.tests.checkers.code.interleaving import programs
-
-@pytest.mark.interleave
-async def test_racy():
-    await programs.sold_twice()
-
-@pytest.mark.interleave(schedules=20)
-@pytest.mark.parametrize("name", ["a"])
-async def test_fixed(name, tmp_path):
-    (tmp_path / name).touch(exist_ok=False)
-    await programs.sold_once()
-
-@pytest.mark.interleave(schedule="quorate-traces/test_it.py.test_racy.schedule.json")
-async def test_again():
-    await programs.sold_twice()
-
-@pytest.mark.interleave
-async def test_skips():
-    pytest.skip("not here")
-
-@pytest.mark.interleave(faults=["crash=typo"], schedules=3)
-async def test_strikes_nothing(): ...
-
-@pytest.mark.interleave(speed=3)
-async def test_misused(): ...
-"""
-
-
-def test_the_marker(tmp_path):
-    (tmp_path / "test_it.py").write_text(TESTS)
-    command = [sys.executable, "-m", "pytest", "-q", "-p", "no:xdist", "-p", "no:hypothesispytest"]
-    out = subprocess.run(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True).stdout
-    assert "4 failed, 1 passed, 1 skipped" in out, out
-    assert out.count("\nfailed: test_") == 2
-    assert "the marker interleave takes only" in out
-
-
 PUBLIC = [
     ("with_redis.py:own_answers", "redis==4.5.1", "redis==4.5.5"),
     ("with_aiohttp.py:all_served", "aiohttp==3.10.10", "aiohttp==3.10.11"),

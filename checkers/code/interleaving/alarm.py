@@ -1,0 +1,115 @@
+"""Ends a run that takes too much real time, or that spins without giving way to the loop."""
+
+from __future__ import annotations
+
+import ctypes
+import os
+import signal
+import sys
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from itertools import takewhile
+from types import CodeType, FrameType
+
+from ....harness.event_loop.frames import Line, innermost_line, thread_stack
+from ....harness.event_loop.loop import SimulatedLoop
+from ....harness.event_loop.schedule import duration
+from ....harness.event_loop.scheduler import AbortKind, AbortReason, RunAborted
+from ....harness.user_errors import is_foreign
+from .timeline import TimelineRecorder
+
+SPINS = "spins"
+"""The signature of a run that spins."""
+_RING = 0.05  # seconds
+_UNCHANGED, _CHANGING = 1.0, 10.0
+"""The processor seconds after which code spins for ever, by what its variables do meanwhile."""
+
+
+class Alarm:
+    """Looks at a long run at short intervals, and names the line at which it stands.
+
+    A run is suspected to spin after `spin` seconds of processor time without a turn or a decision.
+    With a table, it is to be reported, and gets more. The frames that stay are what spins.
+    """
+
+    def __init__(
+        self, loop: SimulatedLoop, seconds: float, spin: float, table: TimelineRecorder | None
+    ) -> None:
+        self._loop, self._spin, self._table = loop, spin, table
+        self._left = seconds
+        self._progress: object = None
+        self._places: list[tuple[tuple[int, CodeType], int]] = []
+        self._values: object = None
+        self._since = self._changed = 0.0
+        self._rings = 0
+
+    @contextmanager
+    def set(self) -> Iterator[None]:
+        """Watch the run."""
+        signal.signal(signal.SIGALRM, self._ring)
+        signal.setitimer(signal.ITIMER_REAL, _RING, _RING)
+        self._left += _real_time()
+        try:
+            yield
+        finally:
+            signal.setitimer(signal.ITIMER_REAL, 0)
+
+    def _ring(self, _: int, frame: FrameType | None) -> None:
+        loop, used = self._loop, time.process_time()
+        if (thread := loop.threads.running) is not None:
+            frame = sys._current_frames().get(thread.real.ident or 0)
+        stack = [(one, line or 0) for one, line in thread_stack(frame)]
+        places = [
+            ((id(one), one.f_code), line) for one, line in stack
+        ]  # a frame would keep objects
+        if (progress := (loop.turns, len(loop.scheduler.taken))) != self._progress:
+            self._progress, self._places, self._since, self._rings = progress, places, used, 0
+            self._values = None
+        self._rings += 1
+        pairs = zip(self._places, places, strict=False)
+        same = takewhile(lambda two: two[0][0] == two[1][0], list(pairs))
+        self._places = [min(old, new) for old, new in same]
+        staying = [(new[0], old[1]) for new, old in zip(stack, self._places, strict=False)]
+        if self._spins(staying, used):
+            self._end_spinning(staying)
+        elif _real_time() > self._left and (self._rings > 2 or _real_time() > self._left + 0.1):
+            self._end_late(stack)
+
+    def _spins(self, stack: list[Line], used: float) -> bool:
+        if min(used - self._since, self._rings * _RING) < self._spin:  # native code hears no ring
+            return False
+        if self._table is None:
+            return True
+        frames = [frame for frame, _ in stack if is_foreign(frame.f_code.co_filename)]
+        variables = [value for frame in frames[-2:] for value in frame.f_locals.values()]
+        values = self._loop.scheduler.now, [one for one in variables if type(one) in (int, float)]
+        if values != self._values:
+            self._values, self._changed = values, used
+        return used - self._changed > _UNCHANGED or used - self._since > self._spin + _CHANGING
+
+    def _end_spinning(self, stack: list[Line]) -> None:
+        text = f"it spins for ever, and never lets the loop go on ({innermost_line(stack)})"
+        self._loop.scheduler.end(AbortReason(AbortKind.ENDLESS, text, SPINS))
+        self._progress = None
+        if self._table is not None:
+            self._table.open = False  # the line at which it stands is a matter of chance
+        if (thread := self._loop.threads.running) is None:
+            raise RunAborted
+        ident, stop = ctypes.c_ulong(thread.real.ident or 0), ctypes.py_object(RunAborted)
+        ctypes.pythonapi.PyThreadState_SetAsyncExc(ident, stop)
+
+    def _end_late(self, stack: list[Line]) -> None:
+        loop = self._loop
+        if self._rings > 1:
+            text = f"it blocks or computes outside the scheduler ({innermost_line(stack)})"
+        else:
+            loop.find_unretrieved()
+            passed = duration(loop.scheduler.now - loop.scheduler.began)
+            text = f"it was still running after {passed} of virtual time"
+        loop.scheduler.end(AbortReason(AbortKind.OUT_OF_TIME, text, details=tuple(loop.waiting())))
+        raise RunAborted
+
+
+def _real_time() -> float:
+    return os.times().elapsed  # the clocks of `time` are virtual

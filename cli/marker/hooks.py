@@ -1,0 +1,109 @@
+"""The hooks and options. pytest loads them wherever Quorate is installed, so they import little."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Generator
+from typing import Any
+
+import pytest
+
+from . import restart
+from .kinds import FINDING, KINDS, NOTHING, RACE, is_async
+
+MARKER = "interleave"
+_LATER = pytest.StashKey[dict[pytest.Item, int]]()
+_END = pytest.StashKey[Any]()
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    """Add `--interleave` and its limits."""
+    add = parser.getgroup("quorate").addoption
+    add("--interleave", action="store_true", help="Run all async tests under many schedules.")
+    seconds: dict[str, Any] = {"type": float, "metavar": "SECONDS"}
+    add("--interleave-time-limit", default=60, help="For all tests. Default: 60.", **seconds)
+    add("--interleave-max-delay", help="The most that a run is delayed in all.", **seconds)
+    add("--interleave-seed", type=int, default=0, metavar="N", help="Seed of the searches.")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Register the marker, and check the options."""
+    config.addinivalue_line(
+        "markers",
+        f"{MARKER}(time_limit=10, schedules=None, seed=0, faults=(), max_delay=None, "
+        "workers=None, lines=False, preemptions=None, schedule=None): "
+        "run a test under many schedules",
+    )
+    for name in ("--interleave-time-limit", "--interleave-max-delay"):
+        if (seconds := config.getoption(name)) is not None and not 0 < seconds < math.inf:
+            raise pytest.UsageError(f"{name} is {seconds:g}; it has to be a number above 0")
+    if not 0 <= config.getoption("interleave_seed") < 1 << 31:
+        raise pytest.UsageError(f"--interleave-seed has to be from 0 to {(1 << 31) - 1}")
+
+
+@pytest.hookimpl(wrapper=True, tryfirst=True)
+def pytest_cmdline_main(config: pytest.Config) -> Generator[None, object, object]:
+    """Start pytest again with a known hash seed: at once, or when a session has asked for it."""
+    if config.getoption("interleave") and restart.is_needed(config):
+        restart.now(config, "0")
+    status = yield
+    if restart.SEED in config.stash:
+        restart.now(config, config.stash[restart.SEED])
+    return status
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtestloop(session: pytest.Session) -> bool | None:
+    """End a session that has marked tests and no hash seed, before it runs any."""
+    config = session.config
+    if session.testsfailed or config.getoption("collectonly") or not restart.is_needed(config):
+        return None
+    marks = [mark for one in session.items if (mark := one.get_closest_marker(MARKER))]
+    if marks:
+        restart.later(config, [one.kwargs["schedule"] for one in marks if "schedule" in one.kwargs])
+    return True if marks else None
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> bool | None:
+    """Run a marked test under many schedules, and with `--interleave` any async one."""
+    mark, config = item.get_closest_marker(MARKER), item.config
+    if mark is None and not (config.getoption("interleave") and is_async(item)):
+        return None
+    if config.getoption("setuponly", False):
+        return None
+    from .searching import InterleavedTest
+
+    share = _share(item) if config.getoption("interleave") else None
+    InterleavedTest(item, mark, share).run(nextitem)
+    return True
+
+
+def _share(item: pytest.Item) -> float:
+    """The seconds of the budget that are left, divided among the tests that are left."""
+    from ...support.limits import Deadline
+
+    config, stash = item.config, item.config.stash
+    if _END not in stash:
+        tests = [i for i in item.session.items if is_async(i) or i.get_closest_marker(MARKER)]
+        stash[_LATER] = {one: len(tests) - at for at, one in enumerate(tests)}
+        stash[_END] = Deadline(config.getoption("interleave_time_limit"))
+    sessions = getattr(config, "workerinput", {}).get("workercount", 1)
+    left = max(1.0, stash[_LATER].get(item, 1) / sessions)
+    return float(max(0.0, stash[_END].remaining) / left)
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    """With `--interleave`, list the tests by what was found, the gravest first."""
+    if not terminalreporter.config.getoption("interleave"):
+        return
+    reports = (one for some in terminalreporter.stats.values() for one in some)
+    found = {one.nodeid: told for one in reports if (told := getattr(one, FINDING, None))}
+    terminalreporter.section("schedules of Quorate")
+    for kind in KINDS:
+        lines = [f"  {test} - {text}" for test, (its, text, _) in found.items() if its == kind]
+        if lines or kind == RACE:
+            terminalreporter.line(f"{kind}: {len(lines):,}", bold=True)
+        for line in sorted(lines) if kind != NOTHING else ():
+            terminalreporter.line(line)
+    terminalreporter.line(f"runs in all: {sum(runs for _, _, runs in found.values()):,}")

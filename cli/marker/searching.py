@@ -1,0 +1,211 @@
+"""Stands in for a test in pytest's process: sets up what its runs share, searches, and reports."""
+
+from __future__ import annotations
+
+import os
+import re
+import warnings
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from ...checkers.code.interleaving import Interleaving, interleave
+from ...checkers.code.interleaving.result import SavedSchedule
+from ...harness.event_loop.scheduler import AbortKind
+from ...support.errors import UsageError
+from ...support.escaping import plain
+from ...support.omissions import INTERRUPTION, Omission, OmissionKind
+from ..plugin import doubt_properties, from_root
+from . import kinds
+from .fixtures import set_up_shared
+from .runs import RunOutcome, TestProgram
+
+OPTIONS = (
+    "time_limit",
+    "schedules",
+    "seed",
+    "faults",
+    "max_delay",
+    "workers",
+    "lines",
+    "preemptions",
+)
+"""The options of `interleave` that the marker takes."""
+
+
+class InterleavedTest:
+    """A test with its marker, if it has one, and its seconds of the budget of `--interleave`."""
+
+    def __init__(self, item: Any, mark: pytest.Mark | None, share: float | None) -> None:
+        self._item, self._config, self._mark, self._share = item, item.config, mark, share
+        self._reports: list[pytest.TestReport] = []
+        self._doubts: list[Omission] = []
+        self._finding: tuple[str, str, int] | None = None
+        self._runs_plainly = False
+        self._runner = item.config.pluginmanager.get_plugin("runner")
+
+    def run(self, nextitem: pytest.Item | None) -> None:
+        """Do what pytest's protocol does for a test, and log the reports of the deciding run."""
+        item = self._item
+        item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
+        reports = self._stand_in(nextitem)
+        if self._runs_plainly:
+            reports = self._plainly(nextitem)
+        main = [one for one in reports if one.when == "call"][-1:] or reports[:1]
+        main[0].user_properties = [*main[0].user_properties, *doubt_properties(self._doubts)]
+        setattr(main[0], kinds.FINDING, self._finding)
+        for report in reports:
+            item.ihook.pytest_runtest_logreport(report=report)
+        item.ihook.pytest_runtest_logfinish(nodeid=item.nodeid, location=item.location)
+
+    def _plainly(self, nextitem: pytest.Item | None) -> list[pytest.TestReport]:
+        """Run a test without the scheduler, so that `--interleave` takes nothing from a suite."""
+        reports: list[pytest.TestReport]
+        reports = self._runner.runtestprotocol(self._item, log=False, nextitem=nextitem)
+        assert self._finding is not None
+        kind, reason, runs = self._finding
+        if kind == kinds.UNDELAYED and all(one.passed for one in reports):
+            self._finding = kinds.UNSCHEDULED, f"only under the scheduler, {reason}", runs
+        elif kind == kinds.UNDELAYED and not any(one.failed for one in reports):
+            self._finding = None  # it was expected to fail
+        return reports
+
+    def _stand_in(self, nextitem: pytest.Item | None) -> list[pytest.TestReport]:
+        """Let pytest set up and tear down the wider scopes, with the search between."""
+        item = self._item
+        if not getattr(item, "_request", True):
+            item._initrequest()
+        item.setup, item.teardown = lambda: set_up_shared(item), lambda: None
+        try:
+            reports = [self._runner.call_and_report(item, "setup", log=False)]
+        finally:
+            del item.setup, item.teardown
+        if reports[0].passed:
+            stops = KeyboardInterrupt, pytest.exit.Exception
+            call = pytest.CallInfo.from_call(self._search, "call", reraise=stops)
+            reports = self._with_verdict(reports[0], call)
+        if self._runs_plainly:
+            nextitem = item.parent  # the wider scopes stay
+        elif item.session.shouldfail or item.session.shouldstop:
+            nextitem = None
+        teardown = self._runner.call_and_report(item, "teardown", log=False, nextitem=nextitem)
+        item._request, item.funcargs = False, None
+        if reports[-1].when == "teardown" and reports[-1].passed:
+            teardown.sections = [*reports.pop().sections, *teardown.sections]
+        return (
+            reports if reports[-1].when == "teardown" and teardown.passed else [*reports, teardown]
+        )
+
+    def _with_verdict(self, setup: pytest.TestReport, call: Any) -> list[pytest.TestReport]:
+        """The reports of the deciding run; or, if the search has failed, ours with its output."""
+        reports = self._reports
+        if call.excinfo is not None or not reports:
+            failure = self._item.ihook.pytest_runtest_makereport(item=self._item, call=call)
+            failure.sections += reports[-1].sections if reports else []
+            return [setup, failure]
+        for one in reports:
+            one.duration, one.start, one.stop = 0, call.stop, call.stop
+        reports[0].duration, reports[0].start = setup.duration, setup.start
+        reports[0].sections = [*setup.sections, *reports[0].sections]
+        for one in [one for one in reports if one.when == "call"][-1:]:
+            one.duration, one.start = call.duration, call.start
+        return reports
+
+    def _options(self) -> dict[str, Any]:
+        given, config = dict(self._mark.kwargs if self._mark else {}), self._config
+        if (self._mark and self._mark.args) or given.keys() - {*OPTIONS, "schedule"}:
+            raise UsageError(
+                f"the marker interleave takes only {'=, '.join(OPTIONS)}= and schedule="
+            )
+        if not isinstance(self._item, pytest.Function):
+            raise UsageError("the marker interleave needs a test function")
+        if (saved := given.pop("schedule", None)) is not None:
+            given["saved"] = SavedSchedule.read(from_root(config, saved))
+        if self._share is None:
+            return given
+        return {
+            "share": min(self._share, given.get("time_limit", self._share)),
+            "seed": config.getoption("interleave_seed"),
+            "max_delay": config.getoption("interleave_max_delay"),
+            "workers": 1 if hasattr(config, "workerinput") else None,
+            **given,
+        }
+
+    def _search(self) -> None:
+        """Search. Fails with a message unless the reports of a run tell the result."""
+        try:
+            options = self._options()
+            found = interleave(TestProgram(self._item, is_marked=bool(self._mark)), **options)
+            text = self._judged(found, is_saved="saved" in options)
+        except UsageError as error:
+            text = str(error)
+        if text:
+            pytest.fail(plain(text), pytrace=False)
+
+    def _judged(self, found: Interleaving, *, is_saved: bool) -> str:
+        deciding = found.failure or found.first
+        outcome: RunOutcome = (deciding and deciding.outcome) or RunOutcome()
+        if INTERRUPTION in found.omissions:
+            raise KeyboardInterrupt
+        if outcome.exit is not None:
+            pytest.exit(*outcome.exit)
+        revived = self._config.hook.pytest_report_from_serializable
+        self._reports = [revived(config=self._config, data=one) for one in outcome.reports]
+        if found.failure and found.ending and found.ending.signature == "skipped":
+            return ""
+        kind, reason = _kind(found, outcome), found.reason
+        self._doubts = list(found.omissions)
+        if (
+            kind == kinds.NOTHING
+            and found.schedules == 1
+            and self._share is not None
+            and not is_saved
+        ):
+            self._doubts.append(OmissionKind.UNDELAYED_TEST.of())
+        is_ours = kind == kinds.UNDELAYED and found.ending and found.ending.kind is AbortKind.RAISED
+        self._runs_plainly = self._mark is None and bool(kind == kinds.UNSCHEDULED or is_ours)
+        reason += f"; {outcome.assumption}" * (kind == kinds.SHORT_DELAYS)
+        reason = "; ".join(found.hindrances) if found and kind == kinds.UNSCHEDULED else reason
+        self._finding = kind, plain(reason), found.schedules
+        if self._runs_plainly:
+            return ""
+        for text, category, file, line in outcome.warned:
+            warnings.showwarning(text, category, file, line)
+        if kind == kinds.NOTHING:
+            self._warn(found.notes if is_saved else found.hindrances)
+            return ""
+        text = "\n".join((str(found), *self._saved(found, is_saved=is_saved)))
+        if not (found.failure and outcome.is_reported):
+            return text
+        for report in [one for one in self._reports if one.failed][:1]:
+            if add_section := getattr(report.longrepr, "addsection", None):
+                add_section("schedule", plain(text))
+            else:
+                report.longrepr = f"{report.longrepr}\n{plain(text)}"
+        return ""
+
+    def _warn(self, notes: Iterable[str]) -> None:
+        for note in notes if self._mark else ():
+            warnings.warn(f"{self._item.nodeid}: {note}", stacklevel=1)
+
+    def _saved(self, found: Interleaving, *, is_saved: bool) -> list[str]:
+        if found.saved is None or is_saved:
+            return []
+        test = self._item.nodeid
+        name = re.sub(r"[^\w.-]+", ".", test).strip(".")[-150:]
+        path = Path("quorate-traces", f"{name}.schedule.json")
+        problem = found.save(from_root(self._config, path), test)
+        lines = [problem or f'again: @pytest.mark.interleave(schedule="{path}")']
+        if not os.environ.get("PYTHONHASHSEED", "").isdigit():
+            lines.append("note: sets of strings had a random order; set PYTHONHASHSEED to fix it")
+        return lines
+
+
+def _kind(found: Interleaving, outcome: RunOutcome) -> str:
+    if found.failure is None:
+        return kinds.UNSCHEDULED if found.is_doubtful else kinds.NOTHING
+    if found.first is not None and found.first.ending and not found.failure.schedule.decisions:
+        return kinds.UNDELAYED
+    return kinds.SHORT_DELAYS if outcome.assumption else kinds.RACE

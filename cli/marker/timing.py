@@ -1,0 +1,56 @@
+"""Tells a test that only assumes short delays from one that has met a race."""
+
+from __future__ import annotations
+
+import inspect
+import sys
+import traceback
+from types import FrameType
+from typing import Any
+
+from ...harness.event_loop.loop import SimulatedLoop
+from ...harness.event_loop.schedule import LATE, STALL, ScheduleDecision
+from ...harness.event_loop.scheduler import SLACK
+from ...harness.user_errors import is_foreign, place
+
+_CLOCKS = {"time", "monotonic", "perf_counter", "current_time", "now", "utcnow"}
+
+
+class TimingAssumptions:
+    """Watches the timers that the test function itself sets: its sleeps and its time-outs."""
+
+    def __init__(self, loop: SimulatedLoop, test: Any) -> None:
+        self._scheduler, self._note = loop.scheduler, loop.scheduler.note
+        self._code = getattr(inspect.unwrap(test), "__code__", None)
+        self._timers: list[tuple[float, str]] = []
+        self._delays: list[tuple[float, float]] = []
+        loop.on_timer, loop.scheduler.note = self._set, self._decided
+
+    def _set(self, when: float) -> None:
+        callers = traceback.walk_stack(sys._getframe())
+        frame, line = next((one for one in callers if _is_caller(one[0])), (None, 0))
+        if frame is not None and frame.f_code is self._code:
+            self._timers.append((when, place(frame.f_code.co_filename, line)))
+
+    def _decided(self, decision: ScheduleDecision, text: str) -> None:
+        self._note(decision, text)
+        self._delays.append((self._scheduler.now, self._scheduler.now + decision.seconds))
+
+    def broken(self, error: BaseException | None) -> str:
+        """The assumption that the delays so far have broken; empty if there is none, or a fault."""
+        taken = [one for one, _ in self._scheduler.taken]
+        if any(one.kind not in (LATE, STALL) for one in taken) or not any(o.seconds for o in taken):
+            return ""
+        for when, line in self._timers:
+            if any(began - 2 * SLACK <= when <= ended + 2 * SLACK for began, ended in self._delays):
+                return f"a delay outlasts its own sleep or time-out ({line})"
+        if isinstance(error, TimeoutError):
+            return "a delay outlasts a time-out"
+        reads_clock = self._code is not None and not _CLOCKS.isdisjoint(self._code.co_names)
+        return "it reads the clock" if reads_clock else ""
+
+
+def _is_caller(frame: FrameType) -> bool:
+    """False for the functions through which a timer is set."""
+    is_anyio = frame.f_globals.get("__name__", "").startswith("anyio.")
+    return is_foreign(frame.f_code.co_filename) and not is_anyio
