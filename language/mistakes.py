@@ -142,7 +142,8 @@ def _of_processes(spec: type) -> Iterator[Diagnostic]:
         from .inference.variables import shared_locals
 
         for one in dict.fromkeys((spec, with_flaws(spec))):
-            yield from expansion_of(one).errors or shared_locals(one)
+            made = expansion_of(one)
+            yield from made.errors or made.replaced_helpers() or shared_locals(one)
 
 
 def _replaced_fairness(written: _ClassSource) -> Iterator[Diagnostic]:

@@ -6,6 +6,7 @@ looks at the real object first, and ends in a limit if that behaves in another w
 
 from __future__ import annotations
 
+import sys
 from collections import Counter, OrderedDict, deque
 from collections.abc import Callable
 from enum import Enum
@@ -24,6 +25,7 @@ class Source(Enum):
     """A kind of object for which a loop is translated."""
 
     VALUE = "never changes"
+    UNSHARED = "never changes, or is held by nothing but one local"
     PASSIVE = "does not change when it is read"
     LIST = "is iterated by position, whatever changes"
     COLLECTION = "has an iterator of Python's own collections"
@@ -31,7 +33,7 @@ class Source(Enum):
 
 def fits(cls: type, kind: Source) -> bool:
     """True if the objects of a class are of some kind."""
-    if issubclass(cls, VALUES) or kind is Source.VALUE:
+    if issubclass(cls, VALUES) or kind in (Source.VALUE, Source.UNSHARED):
         return issubclass(cls, VALUES)
     if kind is Source.LIST and not issubclass(cls, list):
         return False
@@ -42,9 +44,21 @@ def fits(cls: type, kind: Source) -> bool:
     return issubclass(cls, _PLAIN) and all(special.isdisjoint(vars(one)) for one in added)
 
 
+def _references(source: Callable[[], object]) -> int:
+    return sys.getrefcount(source())
+
+
+def _of_one_local() -> int:
+    """The count of references for an object that nothing but a local has."""
+    held: list[object] = []
+    return _references(lambda: held)
+
+
 def is_other_source(source: Callable[[], object], kind: str) -> bool:
     """True if a loop runs over an object that is not of the kind with this name."""
     try:
+        if Source[kind] is Source.UNSHARED and _references(source) == _of_one_local():
+            return False
         return not fits(type(source()), Source[kind])
     except (LookupError, AttributeError):  # The loop itself raises it, where a handler may take it.
         return False

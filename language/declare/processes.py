@@ -137,6 +137,15 @@ class WaitingLoop(NamedTuple):
     announce: Callable[..., object]
 
 
+class InlinedHelper(NamedTuple):
+    """A function whose code a process has got, and the error if its `name` has another later."""
+
+    home: Mapping[str, Any]
+    name: str
+    function: object
+    error: Diagnostic
+
+
 WATCHED_LOOPS: ContextVar[dict[tuple[str, Any], Callable[[], Any]]] = ContextVar("loops")
 """In a trial of a step: the collection that each loop has now, by its `keys` and its instance."""
 
@@ -160,6 +169,12 @@ class ProcessExpansion:
     has_limits: bool = False  # True if a loop may meet a change that it cannot follow
     unwinding: set[str] = field(default_factory=set)  # the actions of those whose `finally` waits
     errors: list[Diagnostic] = field(default_factory=list)
+    inlined: list[InlinedHelper] = field(default_factory=list)
+
+    def replaced_helpers(self) -> list[Diagnostic]:
+        """The errors for helpers that are no longer those of the translation."""
+        gone = (one for one in self.inlined if one.home.get(one.name) is not one.function)
+        return list(dict.fromkeys(one.error for one in gone))
 
 
 def expansion_of(spec: type) -> ProcessExpansion:

@@ -162,6 +162,7 @@ class _ProcessClassExpander:
         expansion.tables[one.name] = table
         expansion.members |= {(one.name, member) for member in (*MEMBERS, *one.watched)}
         expansion.loops |= set(map(table.variable, one.graph.loops))
+        expansion.inlined += one.graph.inlined
         expansion.primed |= {one.name} if one.is_primed else set()
         expansion.has_finally |= one.graph.has_finally
         expansion.has_limits |= one.graph.has_limits

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 import contextlib
 import inspect
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
@@ -15,7 +15,7 @@ from ..base.origin import ENVIRONMENT
 from ..declare.class_tests import has_other_method
 from ..declare.members import MISSING
 from ..declare.parts import members_of
-from ..declare.processes import CURSOR, FAILURE, UNWINDING
+from ..declare.processes import CURSOR, FAILURE, UNWINDING, InlinedHelper
 from . import loops, managers
 from .awaits import AwaitHoister, assignment, has_effects, limit, waits
 from .call_graph import descendants, overriding
@@ -90,7 +90,9 @@ class ControlFlowGraph:
                 raise Untranslatable(one, message, "assign to a local with another name")
         self._parts = members_of(spec)
         self._places = Places(spec, self.names, self.own, spec_code)
+        self._may_stop = bool(spec_code.of_local("next") or spec_code.of_local("StopIteration"))
         self.loops: set[str] = set()
+        self.inlined: list[InlinedHelper] = []
         self.has_finally = self.waits_in_finally = self.has_limits = False
         self._awaits, self._size = AwaitHoister(self.names, self._is_stable, self._is_method), 0
         self.end = FlowNode()
@@ -381,25 +383,29 @@ class ControlFlowGraph:
         """
         call, assigned = use.context_expr, set().union(*map(bound_in, body))
 
-        def copy(end: FlowNode, yielding: Any) -> FlowNode:
-            entered = replace(context, yielding=yielding)
+        own = self._leaving(call, context)
+
+        def copy(end: FlowNode, yielding: Any, outer: JumpTargets = own) -> FlowNode:
+            entered = replace(outer, yielding=yielding)
             return self._call(function, call, arguments, "", end, entered, assigned)
 
         def failure(what: str, at: JumpTargets) -> FlowNode:
             (made,) = code(f"raise {self.names.constant('RuntimeError', RuntimeError)}({what!r})")
             return BasicBlock([], [standing_for(made, call)], at.handlers)
 
-        def resumed(end: Any, pause: ast.Yield) -> Any:
+        def resumed(end: Any, pause: ast.Yield, outer: JumpTargets = own) -> Any:
             found = []
 
             def again(other: ast.Yield, after: FlowNode, at: JumpTargets) -> FlowNode:
                 found.extend([(after, at.handlers)] * (origin(other) == origin(pause)))
                 return failure("generator didn't stop", context)
 
-            return end and copy(end, again) and found[0]
+            return end and copy(end, again, outer) and found[0]
 
         def block(pause: ast.Yield, _: FlowNode, at: JumpTargets) -> FlowNode:
             (after, handlers), jumps = resumed(then, pause), {}
+            if own is not context:  # `contextlib` passes on an exception of the block as it is.
+                _, handlers = resumed(then, pause, context)
             for name in ("returns", "breaks", "continues"):
                 jumps[name] = (resumed(getattr(context, name), pause) or [None])[0]
             value = pause.value or ast.Constant(None)
@@ -459,9 +465,21 @@ class ControlFlowGraph:
                 classes = getattr(cls or self._places.class_of(inner, context.body), "__mro__", ())
                 if owner := next((one for one in classes if name in vars(one)), None):
                     called, given = vars(owner)[name], [inner]
+        if name_of(call.func) and inspect.isfunction(called):
+            home, name = context.functions[-1].python.__globals__, name_of(call.func)
+            self._note_inlined(home, name, called, call)
+        elif owner is not None:
+            name = call.func.attr  # type: ignore[attr-defined]
+            self._note_inlined(vars(owner), name, vars(owner)[name], call)
         if isinstance(called, staticmethod):
             called, given = called.__func__, []
         return called.function if isinstance(called, ProcessMethod) else called, owner, given
+
+    def _note_inlined(self, home: Mapping[str, Any], name: str, found: Any, at: ast.Call) -> None:
+        if home.get(name) is found:
+            message = f"{name} is replaced after the class whose process awaits it"
+            error = Untranslatable(at, message, "define it once, or override it in a subclass")
+            self.inlined.append(InlinedHelper(home, name, found, error.diagnostic))
 
     def _dispatched(
         self, call: Any, context: JumpTargets, arm: Callable[[Any, type | None], FlowNode]
@@ -524,7 +542,20 @@ class ControlFlowGraph:
             arguments = {called.__code__.co_varnames[0]: given[0]}
         else:
             arguments = _arguments(called, call, given)
-        return self._call(function, call, arguments, target, then, replace(context, yielding=None))
+        inner = replace(self._leaving(call, context), yielding=None)
+        return self._call(function, call, arguments, target, then, inner)
+
+    def _leaving(self, call: ast.expr, context: JumpTargets) -> JumpTargets:
+        """The context of a call. A `StopIteration` leaves a coroutine as a `RuntimeError`."""
+        caught = (self._classes(one.classes) or () for one in context.handlers)
+        differ = (issubclass(StopIteration, one) != issubclass(RuntimeError, one) for one in caught)
+        if not (any(differ) and self._may_stop):
+            return context
+        stop, error = (self.names.constant(o.__name__, o) for o in (StopIteration, RuntimeError))
+        (made,) = code(f"raise {error}('coroutine raised StopIteration')")
+        raising = BasicBlock([], [standing_for(made, call)], context.handlers)
+        handlers = ExceptHandler(expression(stop), None, raising), *context.handlers
+        return replace(context, handlers=handlers)
 
     def _call(
         self,

@@ -10,7 +10,7 @@ from itertools import islice
 from typing import NamedTuple
 
 from ..base.failures import UnfollowedChange
-from ..declare.class_tests import Source, is_other_source
+from ..declare.class_tests import Source, fits, is_other_source
 from ..declare.members import MISSING
 from ..declare.processes import has_fixed_keys
 from .awaits import assignment, has_effects, limit, waits
@@ -186,7 +186,10 @@ class LoopLowering:
         """The kind of source of which a copy means the same; None if that is certain."""
         certain = self._places.certain()
         if not certain.is_settled(source, *self._around):
-            return Source.VALUE
+            cls = self._places.class_of(source, self._body)
+            return (
+                Source.VALUE if cls is not MISSING and fits(cls, Source.VALUE) else Source.UNSHARED
+            )
         return None if certain.is_out_of_reach(source, self._body) else Source.PASSIVE
 
     def _confirming(self, source: ast.expr, kind: Source) -> ast.stmt:
@@ -201,10 +204,11 @@ class LoopLowering:
         whole, left = rebuilt(self._node.iter), iter(kinds)
         first, entry = list[ast.stmt](), list[ast.stmt]()
         for number, (one, is_source) in enumerate([*self._places.operands(whole, self._body)]):
-            if any(kinds) and has_effects(one):
+            kind = next(left) if is_source else None
+            if kind is Source.UNSHARED or (any(kinds) and has_effects(one)):
                 first.append(assignment(kept := self._local(f"source{number}"), rebuilt(one)))
                 vars(one)["place"] = standing_for(expression(kept), one)
-            if is_source and (kind := next(left)):
+            if kind:
                 entry.append(self._confirming(vars(one).get("place", one), kind))
         whole = rebuilt(whole, lambda one: vars(one).get("place", one))
         return [*first, assignment(rest, _listed(whole))], entry
@@ -266,6 +270,8 @@ class LoopLowering:
             noting, _, limits = self._unchanged(items, self._local("keys"), always=True, certain="")
             first += noting
             self._note(self._local("keys"), items)
+            if any(found[o] and self._places.iteration_has_effects(o, self._body) for o in found):
+                entry.append(limit("True", self._names, self._node.iter))  # It is asked too often.
         size = expression(f"{self._names.constant('len', len)}(ALL)", ALL=items)
         first += code(f"{at} = SIZE - 1" if backwards else f"{at} = 0", SIZE=size)
         test = expression(f"{'0 <= ' * backwards}{at} < SIZE", SIZE=rebuilt(size))

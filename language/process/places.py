@@ -10,6 +10,7 @@ import ast
 import contextlib
 import copy
 import inspect
+import re
 import sys
 import typing
 from collections import Counter, defaultdict, deque
@@ -27,7 +28,7 @@ from ..runtime.collections import Map, Seq
 from ..runtime.frozen import MutableCollection, UniformMap
 from ..syntax.wrappers import is_helper
 from .awaits import assignment
-from .call_graph import descendants, plain_classes
+from .call_graph import descendants, plain_classes, reached
 from .source import (
     COMPREHENSIONS,
     SCOPES,
@@ -57,6 +58,8 @@ _RESIZING |= {"pop", "popleft", "remove", "clear"}
 """The methods of a deque after which its iterators fail."""
 _REFLECTING = {"setattr", "getattr", "vars", "__dict__", "attrgetter", "methodcaller"}
 _OPERATIONS = ast.Compare, ast.BinOp, ast.UnaryOp, ast.Starred, ast.FormattedValue
+_OPERATORS = "add|sub|mul|matmul|truediv|floordiv|mod|pow|and|or|xor|lshift|rshift"
+_ITERATING = "__iter__", "__next__", "__getitem__"
 _HEADS = ast.For, ast.comprehension, ast.If, ast.While, ast.Assert
 
 
@@ -81,6 +84,11 @@ class Mentions:
         """The names of the functions that are defined at the top of a module."""
         tops = (part for one in self.nodes if isinstance(one, ast.Module) for part in one.body)
         return {one.name for one in tops if isinstance(one, ast.FunctionDef)}
+
+    @cached_property
+    def has_operators(self) -> bool:
+        """True if a class here defines an arithmetic operator, which may do anything."""
+        return any(re.fullmatch(rf"__r?({_OPERATORS})__", one) for one in self.functions)
 
     def of_local(self, name: str) -> list[ast.AST]:
         """The nodes that read or bind a local."""
@@ -121,6 +129,8 @@ class Mentions:
                 return False
             case ast.Call(called):
                 return name_of(called) in (_READING | WRAPPERS) - self.plain_functions
+            case ast.BinOp() if self.has_operators:
+                return False
         return isinstance(above, (*_OPERATIONS, *_HEADS))
 
     def constructs(self, node: ast.AST | None) -> bool:
@@ -209,6 +219,17 @@ class Places:
     def is_of_own_class(self, node: ast.expr, body: Sequence[ast.stmt]) -> bool:
         """True for an object whose declared class has an iterator of its own."""
         return self._is_declared_other(node, body, Source.COLLECTION)
+
+    def iteration_has_effects(self, node: ast.expr, body: Sequence[ast.stmt]) -> bool:
+        """True if the declared class of an object may change something when it is iterated."""
+        cls = self.class_of(node, body)
+        classes = () if cls is MISSING else (cls, *descendants(cls))
+        found = (getattr(one, name, None) for one in classes for name in _ITERATING)
+        methods = [one for one in found if inspect.isfunction(one)]
+        from ..cpython.guards import may_change, mutating_names  # Few specs need the plain engine.
+
+        changing = mutating_names(reached(methods, self._spec))
+        return any(may_change(ParsedFunction.read(one, None).node, changing) for one in methods)
 
     def _is_declared_other(self, node: ast.expr, body: Sequence[ast.stmt], kind: Source) -> bool:
         cls = self.class_of(node, body)
@@ -418,24 +439,30 @@ class Places:
                 return all(self._is_new(one, depth) for one in options)
             case ast.Call(called) if (found := self._names.value(called)) is not MISSING:
                 if is_helper(found):
-                    return depth < 4 and self._gives_new(found, depth + 1)
+                    return depth < 4 and self._gives_new(found, depth + 1, is_method=False)
                 return getattr(found, "__name__", "") in _COPYING or _is_value(found)
-            case ast.Call(ast.Attribute(_, name)):
-                return name in _COPYING_METHODS - self._code.functions
+            case ast.Call(ast.Attribute(inner, name)):
+                is_own = name in self._code.functions or self.is_of_own_class(inner, ())
+                return name in _COPYING_METHODS and not is_own
         return isinstance(node, _DISPLAYS)
 
-    def _gives_new(self, function: Any, depth: int) -> bool:
+    def _gives_new(self, function: Any, depth: int, *, is_method: bool = True) -> bool:
+        is_method &= not isinstance(function, staticmethod | classmethod)
         function = getattr(function, "fget", getattr(function, "__func__", function))
         if not inspect.isfunction(function) or inspect.isgeneratorfunction(function):
             return False
         try:
-            body = ParsedFunction.read(function, None).node.body
+            parsed = ParsedFunction.read(function, None)
         except MissingSourceError:
             return False
+        given = [*inspect.signature(function, follow_wrapped=False).parameters]
+        inner = copy.copy(self)  # The names of the helper are not those of the process.
+        inner._names, inner._held = ProcessScope(parsed), {}
+        inner.own = given[0] if is_method and given else " "
+        body = [*(assignment(one, expression(one)) for one in given), *parsed.node.body]
         returns = [one for part in body for one in within(part) if isinstance(one, ast.Return)]
         return all(
-            self._is_new(one.value, depth)
-            or (one.value and self._is_settled(one.value, body, (), {one.value}, depth))
+            one.value and inner._is_settled(one.value, body, (), {one.value}, depth)
             for one in returns
         )
 
@@ -447,6 +474,8 @@ class Places:
         `body` has the statements of its function, and of those whose `calls` lead there.
         """
         inside = {origin(part) for one in loop.body for part in ast.walk(one)}
+        if any(isinstance(one, ast.Yield) for one in ast.walk(loop)):  # It runs the `with` block.
+            inside = {*map(origin, _mentions(body).nodes)}
         nodes = (one for one in _mentions(body).nodes if isinstance(one, ast.Call))
         arguments = {one for call in nodes if origin(call) in calls for one in call.args}
         return self._is_settled(node, body, inside, arguments, 0)

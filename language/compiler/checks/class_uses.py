@@ -262,6 +262,17 @@ def indexed(body: Builder, value: Expr, node: ast.expr) -> None:
         body.unit[CollectionUses].checks.append(use)
 
 
+def unchanging(body: Builder, value: Expr, node: ast.expr) -> None:
+    """Refuse a mutable collection where a waiting loop copies what is declared as a value."""
+
+    def use(flow: ClassFlowAnalysis) -> None:
+        if {"list", "deque", "set", "dict"} & class_flow.outermost(flow.of(value)):
+            message = "this loop may run over a mutable collection where a value is declared"
+            body.fail(Code.TYPE, message, node, "make a tuple of it first")
+
+    body.unit[CollectionUses].checks.append(use)
+
+
 def stored(body: Builder, value: Expr, node: ast.AST) -> None:
     """Note a value that goes into the state."""
 

@@ -9,6 +9,7 @@ from ...declare.processes import has_fixed_keys, is_assigned, watch_loop
 from ...ir.nodes import Expr
 from ...ir.types import DictType, MapType, RecordType, SetType, Type
 from ...syntax.templates import written
+from ..checks import class_uses
 from ..core import construct
 from ..core.builder import Builder
 from ..dispatch.tables import FUNCTIONS
@@ -24,6 +25,9 @@ def _has_fixed_keys(body: Builder, node: ast.Call, expected: Type | None) -> Exp
 
 @FUNCTIONS.entry(is_other_source)
 def _is_other_source(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
+    match node.args:
+        case [ast.Lambda(_, source), ast.Constant("VALUE")]:
+            class_uses.unchanging(body, body.expression(source), node)
     return construct.truth(False)  # The store of a collection of another class is unsafe.
 
 

@@ -160,6 +160,42 @@ class Busy:
 """
 
 
+CUT = """
+def cut(self, items):
+    if len(items) > 3:
+        items = items[:3]
+    return items
+"""
+STATIC = "pending = ()\n@staticmethod\ndef get(box): return box.pending"
+EITHER = "it = (1, 2)\ndef get(self): return [3] if self.count else self.it"
+YIELDING = """
+@asynccontextmanager
+async def each(self, items):
+    for n in items:
+        if n == 1:
+            yield
+        self.count += n
+        await point()
+"""
+STOPPED = """\
+await point()
+try:
+    await self.first()
+except StopIteration:
+    self.count = 1
+except RuntimeError:
+    self.count = 2
+"""
+COUNTED = """
+@dataclass
+class Counted:
+    reads: int = 0
+    def __iter__(self):
+        self.reads += 1
+        return iter([1])
+"""
+
+
 def later(change):
     return (
         f"await point()\n{loop('self.todo')}",
@@ -186,6 +222,18 @@ CASES = {
         loop("self.it"), "self.it[2].append(7)", "it = defaultdict(list, {1: []})"
     ),
     "a list with its own iterator": (loop("self.it"), "pass", "it = Backwards([1, 2])", BACKWARDS),
+    "an argument that is passed on": (loop("self.cut(self.log)"), "self.log.append(7)", CUT),
+    "a local with the name of a builtin": (
+        loop("self.get()"), "self.log.append(7)", "def get(self): all = self.log; return all"
+    ),
+    "an argument of a static method": (
+        loop("self.get(self.it)"), "self.it.pending.append(7)", "it = Mailbox([1, 2])\n" + STATIC
+    ),
+    "a tuple or a new list": (loop("self.get()"), "self.count = 1", EITHER),
+    "a block that a loop yields to": (
+        "todo = [1, 2]\nasync with self.each(todo):\n    todo.append(3)", "", YIELDING
+    ),
+    "a StopIteration of a helper": (STOPPED, "", "async def first(self): return next(iter(()))"),
     "one wrapper of two helpers": ("await self.outer()", "", WRAPPED, TWO_TIMES),
     "a receiver that is missing": (
         "await point()\nawait self.all[1].idle()", "", "all = {0: Idle()}", IDLE
@@ -252,6 +300,7 @@ OTHER_SOURCES = {
     "a variable in place of a tuple": (*later("self.log"), "todo = ()"),
     "a result in place of a tuple": (*later("self.made()"), MADE),
     "a deque in place of a list": (*later("deque([1, 2])"), "todo = []"),
+    "an iteration with an effect": (loop("self.it"), "", "it = Counted()", COUNTED),
 }
 
 
@@ -272,6 +321,20 @@ def test_compiled_code_tests_the_class_of_an_object_that_may_have_several(tmp_pa
     use = "await point()\nawait self.all[-1].idle()"
     parts = use, "self.all.append(Busy())", "all = [Idle()]", IDLE
     assert UNDECLARED in failures(instantiate(example(tmp_path, *parts)).watched())
+
+
+def test_a_list_in_a_field_that_is_declared_as_a_tuple_is_left_to_cpython(tmp_path):
+    above = "@dataclass(frozen=True)\nclass Note:\n    items: tuple[int, ...]"
+    body = f"note = Note(self.log)\n{loop('note.items')}"
+    with pytest.raises(SpecErrors, match="where a value is declared"):
+        instantiate(example(tmp_path, body, "self.log.append(7)", above=above))
+
+
+def test_a_helper_that_is_replaced_later_is_not_ignored(tmp_path):
+    spec = example(tmp_path, "await self.rest()", "", "async def rest(self): await point()")
+    spec.rest = lambda self: None
+    with pytest.raises(SpecErrors, match="rest is replaced after the class"):
+        instantiate(spec)
 
 
 def test_a_subclass_below_the_spec_is_not_ignored(tmp_path):
