@@ -26,6 +26,8 @@ _ENTRY = re.compile(
 _NO_HOME = Path(os.devnull)  # under which nothing can be kept
 _UNFINISHED = ".new-"
 _said: set[Path] = set()  # folders
+_unswept: dict[Path, int] = {}  # by folder: bytes that this process wrote since it last looked
+_SWEEPS = 64  # looks at a folder while a process writes as much as the limit
 _STALE = 3600.0  # seconds after which an unfinished file has been left behind
 
 
@@ -83,14 +85,19 @@ def read(path: Path) -> bytes | None:
 
 
 def write(path: Path, content: bytes, *, quietly: bool = False) -> None:
-    """Keep an entry, and remove old ones where that makes too many."""
+    """Keep an entry, and now and then remove old ones where there are too many."""
     try:
         _replace(path, content)
     except OSError as error:
         if not quietly:
             _say(path.parent, error)
-    else:
+        return
+    # A look takes time for every entry, so one at each write would be quadratic.
+    unswept = _unswept.get(path.parent, LIMIT) + len(content)
+    if unswept > LIMIT // _SWEEPS:
         _shrink(path.parent)
+        unswept = 0
+    _unswept[path.parent] = unswept
 
 
 def _replace(path: Path, content: bytes) -> None:

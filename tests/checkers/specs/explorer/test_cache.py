@@ -40,6 +40,17 @@ def test_what_was_not_used_for_longest_goes(tmp_path: Path) -> None:
     assert set(tmp_path.iterdir()) == {old[0], old[2], new}
 
 
+def test_a_process_looks_at_the_folder_at_first_and_then_as_it_fills(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    looks: list[Path] = []
+    monkeypatch.setattr(cache, "LIMIT", 640 * SIZE)
+    monkeypatch.setattr(cache, "_shrink", looks.append)
+    for number in range(23):
+        put(tmp_path, number)
+        assert len(looks) == 1 + number // 11
+
+
 def test_kernels_are_entries_too(tmp_path: Path) -> None:
     kernels = tmp_path / f"kernels-wide-{'a' * 24}.o"
     cache.write(kernels, bytes(SIZE))
