@@ -11,7 +11,7 @@ import gc
 import sys
 import weakref
 from collections.abc import Callable, Iterator
-from functools import partialmethod
+from functools import partial, partialmethod
 from typing import Any
 
 from ..user_errors import is_own
@@ -19,6 +19,8 @@ from .scheduler import here
 
 _HEAP_TYPE, _IMMUTABLE = 1 << 9, 1 << 8
 _FUTURES = "concurrent.futures._base"  # `wait` and `as_completed` go through sets of them
+_FEW = 32
+_left_alone: dict[int, weakref.ref[Any]] = {}  # classes, so that no fork looks at them again
 _hashes: dict[int, int] = {}
 _references: dict[int, weakref.ref[Any]] = {}
 
@@ -35,8 +37,8 @@ class NumberedFuture(asyncio.Future[Any]):
 def hash_by_number(assign: Callable[[type, str, Any], None] = setattr) -> None:
     """Change the classes of asyncio and of the program. An object keeps its number for life."""
     classes = set(filter(_is_plain, _subclasses(object)))
-    for one in gc.get_objects() if classes else ():
-        if type(one) in classes and id(one) not in _hashes:  # it may be in a set already
+    for one in _instances(classes):
+        if id(one) not in _hashes:  # it may be in a set already
             _keep(one, object.__hash__(one))
     for cls in classes:
         # A spec may share the class, and a plain function would be read as its own method.
@@ -50,7 +52,27 @@ def _subclasses(base: type) -> Iterator[Any]:
     return iter(found[1:])
 
 
+def _instances(classes: set[type]) -> Iterator[object]:
+    """The objects of these classes.
+
+    A fork copies the page of each object that it takes a reference to. Referrers spare it that, but
+    the search for them takes time for each class.
+    """
+    if classes:
+        near = gc.get_referrers(*classes) if len(classes) <= _FEW else gc.get_objects()
+        yield from (one for one in near if type(one) in classes)
+
+
 def _is_plain(cls: Any) -> bool:
+    if id(cls) in _left_alone:
+        return False
+    if not _may_change(cls):
+        _left_alone[id(cls)] = weakref.ref(cls, partial(_left_alone.pop, id(cls)))
+        return False
+    return cls.__hash__ is object.__hash__
+
+
+def _may_change(cls: Any) -> bool:
     module = sys.modules.get(name := str(vars(cls).get("__module__")))
     if not (
         name.startswith(("asyncio.", _FUTURES)) or is_own(getattr(module, "__file__", None) or "<")
@@ -59,7 +81,7 @@ def _is_plain(cls: Any) -> bool:
     if issubclass(cls, asyncio.AbstractEventLoop):  # it is hashed for every step of a task
         return False
     changeable = cls.__flags__ & (_HEAP_TYPE | _IMMUTABLE) == _HEAP_TYPE
-    return bool(changeable and cls.__weakrefoffset__ and cls.__hash__ is object.__hash__)
+    return bool(changeable and cls.__weakrefoffset__)
 
 
 def _hash_of(cls: Any, classes: set[type]) -> Any:
