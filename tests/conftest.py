@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import gc
 import os
 import signal
@@ -11,7 +12,7 @@ import pytest
 from _pytest import runner
 from hypothesis import settings
 
-from quorate.cli.catalog import packages
+from quorate.cli.catalog import packages, registry
 from quorate.language import instantiate
 from quorate.language.base.stack import on_large_stack
 from quorate.language.reference import ReferenceSemantics
@@ -61,6 +62,20 @@ def garbage_of_one_file():
     yield
     gc.collect()
     gc.freeze()
+
+
+@pytest.fixture(autouse=True, scope="session")
+def manifests_of_the_checkout():
+    """Each search for a model by name reads all manifests of the project. Ours stay the same."""
+    root, read = Path(__file__).resolve().parents[1], registry.project_of
+    ours = functools.cache(read)
+
+    def project_of(folder):
+        return ours(folder) if folder == Path() and Path.cwd() == root else read(folder)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(registry, "project_of", project_of)
+        yield
 
 
 _NOTE = ReferenceSemantics._differs

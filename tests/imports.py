@@ -15,6 +15,8 @@ def forgetting(folder: Path) -> Iterator[None]:
     path, known = list(sys.path), dict(sys.modules)
     yield
     sys.path[:] = path
+    if sys.modules == known:
+        return
     new = [(name, one) for name, one in sys.modules.items() if known.get(name) is not one]
     own = [name for name, module in new if _is_below(module, folder)]
     for name in own:

@@ -41,6 +41,14 @@ MODELS = [from_manifest(manifest) for manifest in MANIFESTS]
 AGAIN = "run `python -m quorate.tools.flaw_table` after the corpus and parting.txt are renewed"
 
 
+@pytest.fixture(autouse=True, scope="module")
+def traces_read_once() -> Iterator[None]:
+    """Each table reads the whole corpus."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(flaw_table, "read_document", functools.cache(read_document))
+        yield
+
+
 def told(entry: InstanceEntry, name: Path) -> FlawReplayOutcomes:
     """Read the outcome of a replay from the manifest and `parting.txt`."""
     line = rf"^{re.escape(name.as_posix())}: (\w+)(?: (\d+) (\w+))?(?::.*)?$"

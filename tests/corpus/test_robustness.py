@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gc
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -21,19 +20,13 @@ from quorate.tools.flaw_table import RELEASES
 from quorate.tools.robustness import DOCUMENT, RUNS, render, trace_file
 from quorate.traces.trace import Outcome, TraceError
 
+# The library leaves files open for the garbage collector, which runs after the last test.
 pytestmark = pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
 
 MANIFESTS = manifests()
 DEFECTS = [(m, defect) for m in MANIFESTS.values() for defect in m.defects]
 NAMES = [defect.name for _, defect in DEFECTS]
 AGAIN = "run `python -m quorate.tools.robustness`"
-
-
-@pytest.fixture(autouse=True)
-def _collected() -> Iterator[None]:
-    """The library leaves files open for the garbage collector."""
-    yield
-    gc.collect()
 
 
 def test_the_document_has_the_tables_that_the_manifests_make() -> None:

@@ -499,10 +499,16 @@ def machine_paths(root: Path) -> list[str]:
         named = path.suffix in kinds or path.name in {"Makefile", "run", "make-venv"}
         if not named or not path.is_file():
             continue
-        for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
-            if MACHINE_PATH.search(line):
-                found.append(f"{path.relative_to(root)}:{number}: {line.strip()[:80]}")
+        for number, line in _matching(MACHINE_PATH, path):
+            found.append(f"{path.relative_to(root)}:{number}: {line.strip()[:80]}")
     return found
+
+
+def _matching(pattern: str | re.Pattern[str], path: Path) -> list[tuple[int, str]]:
+    """The lines of a file that hold a pattern, with their numbers."""
+    search, text = re.compile(pattern).search, path.read_text(encoding="utf-8")
+    lines = text.splitlines() if search(text) else ()
+    return [(number, line) for number, line in enumerate(lines, 1) if search(line)]
 
 
 def one_of_each(root: Path) -> list[str]:
@@ -512,8 +518,7 @@ def one_of_each(root: Path) -> list[str]:
         for path in python_files(root)
         for pattern, home, *excepted in ONE_OF_EACH
         if not module_name(root, path).startswith((f"support.{home}", *excepted, *NOT_SHIPPED))
-        for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1)
-        if re.search(pattern, line)
+        for number, _ in _matching(pattern, path)
     ]
 
 

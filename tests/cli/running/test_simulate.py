@@ -11,6 +11,8 @@ from quorate.cli.running.seeds import SeedResult, SimulatedSystem
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.depth import when_deep
 
+pytestmark = pytest.mark.usefixtures("shared_instances")
+
 SIMULATE = ("check", "raft", "--engine", "simulate")
 AGAINST = (*SIMULATE, "--against", "raft")
 
