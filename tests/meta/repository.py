@@ -468,6 +468,7 @@ def dead_modules(root: Path) -> list[str]:
     for name, path in files.items():
         wanted = {i.target.removeprefix("quorate.") for i in imports_of(root, path)}
         used |= wanted - {name}
+        used |= {*re.findall(r'pytest_plugins = \["quorate\.([\w.]+)"', path.read_text("utf-8"))}
     named = [*root.glob("models/*/*manifest.toml"), *root.glob("*/*/*stress.toml")]
     for path in [*named, root / "pyproject.toml", root / "Makefile"]:
         if path.exists():
