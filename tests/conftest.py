@@ -75,6 +75,7 @@ def manifests_of_the_checkout():
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(registry, "project_of", project_of)
+        patch.setattr(registry, "manifest_of", functools.cache(registry.manifest_of))
         yield
 
 
