@@ -188,7 +188,7 @@ class OmissionKind(Enum):
 
     # Of schedules
     UNREPEATED_FAILURE = _DOUBT, "{}", "make the program independent of all outside its process"
-    UNSTARTED_TASK = _DOUBT, "{}", "name a function that runs as a task"
+    UNSTARTED_TASK = _DOUBT, "{}", "name one that runs as a task or thread, or is not nested"
     TIMED_OUT_RUNS = _DOUBT, "{}", "set --max-delay to what the program must survive"
     CUT_RUNS = _DOUBT, "{}", "raise --time-limit, or shorten the program"
     ESCAPED_RUNS = _DOUBT, "{}", "replace that part with one that the loop can schedule"

@@ -41,7 +41,10 @@ from ..terminal.status import guarded, say
 EPILOG = "Exit status: 1 a failure was found, 2 wrong input, 3 none was, or it cannot be scheduled."
 
 _PROGRAM = "A function without arguments, as path/to/file.py:name or package.module:name."
-_FAULT = "Also inject cancel[=FUNCTION], reset, partition[=FUNCTION], crash=FUNCTION or loss."
+_FAULT = (
+    "Also inject cancel[=FUNCTION], reset, partition[=FUNCTION], crash=FUNCTION (unsynced writes"
+    " are lost), kill=FUNCTION or loss."
+)
 _WITH = "Install this release of a library in a separate folder, and run on it."
 _DELAY = "The most that a run is delayed in all. The program's time-outs must then survive it."
 _LINES = "Let threads change between any two lines of your own files."

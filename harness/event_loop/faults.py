@@ -14,7 +14,7 @@ from typing import Any
 
 from .frames import await_stack, innermost_line, is_own
 from .plain_hosts import as_host, named
-from .schedule import CANCEL, CRASH, PARTITION, RESET, ScheduleDecision
+from .schedule import CANCEL, CRASH, DEATHS, PARTITION, RESET, ScheduleDecision
 from .scheduler import TASK_GROUP, HostDied, TaskGroup
 from .sockets import SimulatedNetwork, SocketEndpoint
 from .sqlite_locks import close_connections
@@ -56,7 +56,7 @@ class FaultTargets:
         if not self._asked or self._starting:
             return coroutine
         self._names(coroutine, CANCEL)
-        if not self._names(coroutine, CRASH, PARTITION):
+        if not self._names(coroutine, *DEATHS, PARTITION):
             return coroutine
         call = _call_of(coroutine)
         coroutine.close()
@@ -78,7 +78,9 @@ class FaultTargets:
         return as_host(function) if is_host else function
 
     def enter(self, group: TaskGroup) -> None:
-        """Note that a life of a host begins."""
+        """Note that a life of a host begins. It inherits what a killed one has not synced."""
+        for one in self._scheduler.files.disk.unsynced if group.name in self._up else ():
+            one.host = group if one.host is self._up[group.name][0] else one.host
         self._up[group.name] = group, self.loop.create_future()
 
     async def _supervise(self, call: Call, name: str, life: Any) -> Any:
@@ -206,7 +208,8 @@ class FaultTargets:
         died.set_result(None)
         text = f"{group.name} dies{moment}{files.release(group)}, and is down"
         self._scheduler.take(decision, text)
-        files.forget(files.exposed(lambda one: one.host is group), self._scheduler.chooser)
+        if decision.kind == CRASH:
+            files.forget(files.exposed(lambda one: one.host is group), self._scheduler.chooser)
 
 
 def _call_of(coroutine: CoroutineType[Any, Any, Any]) -> Call:

@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 from ...support.plurals import counted
 from .disk import Change, Disk, Entry, Inode, Naming, Place, Write
 from .frames import await_stack, caller, innermost_line, program_lines, thread_stack
-from .schedule import CRASH
+from .schedule import mortal_functions
 from .scheduler import DelayChooser, HostDied, Scheduler, TaskGroup, here, unscheduled
 from .threads import actor, current_group
 
@@ -45,8 +45,7 @@ class FileWatcher:
 
     def __init__(self, loop: Any) -> None:
         self.disk, self._loop, self._scheduler = Disk(), loop, loop.scheduler
-        faults = self._scheduler.chooser.schedule.faults
-        self.is_on = any(one.startswith(f"{CRASH}=") for one in faults)
+        self.is_on = bool(mortal_functions(self._scheduler.chooser.schedule.faults))
         self.host: Callable[[], TaskGroup | None] = current_group
         self.reach: Callable[[str], None] = loop.faults.reach
         """Is told of each moment at which a host may crash, and raises HostDied if it does."""

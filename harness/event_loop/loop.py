@@ -43,6 +43,7 @@ from .sockets import FIRST_FD, SimulatedNetwork, SimulatedSocket, SocketEndpoint
 _TURN = 10e-6
 """The time of a turn. It is added in hundreds, and only to a loop that does not rest."""
 _EAGER = getattr(asyncio, "eager_task_factory", None)
+_FORWARDING = FileWatcher.__module__, f"{__package__}.intercepting"
 _SPINNING = 2000  # turns
 PATIENCE = 600.0
 """Virtual seconds after which a step counts as blocked, unless a longer timer is running."""
@@ -501,6 +502,8 @@ def _was_raised_again(task: Any, error: BaseException) -> bool:
 
 def _described(who: str, error: BaseException, *, handled: bool) -> AbortReason:
     lines, kind = list(traceback.walk_tb(error.__traceback__)), type(error).__name__
+    while lines and lines[-1][0].f_globals.get("__name__") in _FORWARDING:
+        lines.pop()
     causes: list[BaseException] = [error]
     while (cause := causes[-1].__cause__ or causes[-1].__context__) and cause not in causes:
         causes.append(cause)

@@ -16,15 +16,14 @@ from typing import Any
 
 from . import threads
 from .frames import function_name, is_own
-from .schedule import CRASH
+from .schedule import mortal_functions
 from .scheduler import TASK_GROUP, Scheduler, TaskGroup, here
 
 
 def named(function: object, faults: Sequence[str]) -> set[str]:
     """The names by which crashes were asked for a function."""
     name = f".{getattr(function, '__qualname__', '')}"
-    asked = (one.removeprefix(f"{CRASH}=") for one in faults if one.startswith(f"{CRASH}="))
-    return {one for one in asked if name.endswith(f".{one}")}
+    return {one for one in mortal_functions(faults) if name.endswith(f".{one}")}
 
 
 def host_plain_functions(faults: Sequence[str]) -> None:
@@ -32,7 +31,7 @@ def host_plain_functions(faults: Sequence[str]) -> None:
 
     A name that an async function has is left to that one.
     """
-    if not any(one.startswith(f"{CRASH}=") for one in faults):
+    if not mortal_functions(faults):
         return
     modules = [one for one in [*sys.modules.values()] if type(one) is ModuleType]
     owners: list[Any] = [one for one in modules if is_own(vars(one).get("__file__") or "<")]

@@ -4,11 +4,15 @@ from __future__ import annotations
 
 import math
 import time
+from collections.abc import Iterable
 from dataclasses import asdict, dataclass, field
 from typing import Any, Self
 
 LATE, STALL, SWITCH = "late", "stall", "switch"
-CANCEL, RESET, PARTITION, CRASH, LOSS = FAULTS = "cancel", "reset", "partition", "crash", "loss"
+FAULTS = "cancel", "reset", "partition", "crash", "kill", "loss"
+CANCEL, RESET, PARTITION, CRASH, KILL, LOSS = FAULTS
+DEATHS = CRASH, KILL
+"""The faults by which a host dies. Only in a crash does its disk FORGET anything."""
 FORGET = "forget"
 
 
@@ -94,6 +98,11 @@ class Schedule:
             if type(one.seconds) not in (int, float) or not 0 <= one.seconds < 1e9:
                 raise ValueError(f"{one.seconds!r} is not a number of seconds")
         return made
+
+
+def mortal_functions(faults: Iterable[str]) -> list[str]:
+    """The names of the functions whose hosts can die."""
+    return [name for kind, _, name in (one.partition("=") for one in faults) if kind in DEATHS]
 
 
 def duration(seconds: float) -> str:

@@ -91,6 +91,7 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
         ("interleaving.md", "../README.md"),
         ("how-to/read-a-counterexample.md", "tutorial.md"),
         ("reference/api.md", "../README.md"),
+        ("disks.md", None),
         ("processes.md", None),
         ("progress.md", None),
         ("implementations.md", None),

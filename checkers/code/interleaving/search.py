@@ -22,7 +22,7 @@ from typing import Any, TypeVar
 
 from ....harness.event_loop.intercepting import intercepting, wrap_all_locks
 from ....harness.event_loop.plain_hosts import host_plain_functions
-from ....harness.event_loop.schedule import CANCEL, CRASH, FAULTS, PARTITION, Schedule, duration
+from ....harness.event_loop.schedule import CANCEL, DEATHS, FAULTS, PARTITION, Schedule, duration
 from ....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser
 from ....harness.event_loop.set_order import hash_by_number
 from ....harness.event_loop.threads import as_program
@@ -132,10 +132,10 @@ def _require(faults: Sequence[str], **numbers: float | None) -> None:
         kind, equals, function = str(fault).partition("=")
         if kind not in FAULTS:
             raise UsageError(f"unknown fault {kind!r}; allowed: {', '.join(FAULTS)}")
-        if equals and kind not in (CANCEL, PARTITION, CRASH):
+        if equals and kind not in (CANCEL, PARTITION, *DEATHS):
             raise UsageError(f"the fault {kind} takes no function")
-        if (equals or kind == CRASH) and not all(map(str.isidentifier, function.split("."))):
-            plain = ", or a plain one" * (kind == CRASH)
+        if (equals or kind in DEATHS) and not all(map(str.isidentifier, function.split("."))):
+            plain = ", or a plain one" * (kind in DEATHS)
             raise UsageError(
                 f"write {kind}=FUNCTION, with an async function that runs as a task{plain}"
             )

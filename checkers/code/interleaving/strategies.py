@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from ....harness.event_loop.loop import SimulatedLoop
 from ....harness.event_loop.schedule import (
-    CRASH,
+    DEATHS,
     FORGET,
     LATE,
     LOSS,
@@ -114,7 +114,7 @@ class RandomDelayChooser(DelayChooser):
         kind = self.chance.choice(self.kinds)
         if kind == LOSS or not (targets := [*self.loop.faults.targets(kind)]):
             return None
-        seconds = self._time() if kind in (PARTITION, CRASH) else 0
+        seconds = self._time() if kind in (PARTITION, *DEATHS) else 0
         return self._within(key, kind, seconds, target=self.chance.choice(targets))
 
     @cached_property
@@ -123,11 +123,13 @@ class RandomDelayChooser(DelayChooser):
 
     def operation(self, key: str, host: str) -> ScheduleDecision | None:
         """See `DelayChooser`. A recovery is short, so it gets a larger chance."""
-        crashes = sum(one.kind == CRASH for one, _ in self.loop.scheduler.taken)
+        crashes = sum(one.kind in DEATHS for one, _ in self.loop.scheduler.taken)
         chance = max(self._of_operation, 0.1 * (crashes == 1 and self.schedule.seed % 4 == 0))
-        if CRASH not in self.kinds or crashes >= _CRASHES or self.chance.random() >= chance:
+        kinds = [one for one in self.kinds if one in DEATHS]
+        if not kinds or crashes >= _CRASHES or self.chance.random() >= chance:
             return None
-        return self._within(key, CRASH, self.chance.choice((0, self._time())), target=host)
+        kind, seconds = self.chance.choice(kinds), self.chance.choice((0, self._time()))
+        return self._within(key, kind, seconds, target=host)
 
     def losses(self, changes: Mapping[str, int]) -> list[ScheduleDecision]:
         """See `DelayChooser`. It loses nothing, all, or some; a write may be torn."""

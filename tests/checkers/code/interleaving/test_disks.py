@@ -83,6 +83,11 @@ def test_the_loss_of_a_plain_function_is_shrunk_told_and_replayed():
     assert interleave(program, saved=saved).failure.told == found.failure.told
 
 
+def test_a_kill_loses_only_what_python_has_buffered():
+    assert failure(partial(on_a_host, append_all, "no sync"), RUNS, ("kill=node",)) is None
+    assert " raised " in failure(partial(on_a_host, append_all, "no flush"), 1000, ("kill=node",))
+
+
 def test_a_thread_can_be_a_host():
     right = list(runs(as_program(durable.served_by_threads), RUNS // 2, ("crash=serve",)))
     assert [one.ending for one in right if one.ending] == []
