@@ -17,7 +17,7 @@ from ..capacity import retries_with_capacity
 from .attempt import ExplorationAttempt, ExplorerOptions
 from .compiled import CompiledCheck, restricted_to
 from .judging.summary import ENGINE
-from .narrowing.scans import is_recodable, recoder
+from .narrowing.scans import is_recodable, loses_room, recoder
 from .narrowing.widths import DECLARED, Widths, has_slack
 from .states.layout import LayoutError, StateLayout
 from .symmetry_reduction import SymmetryUnsound
@@ -92,7 +92,7 @@ class _Attempts:
                 break
             # Narrow code begins anew: a value on its way may not fit even in the first levels.
             goes_on = self._narrower is None
-            compiled, self._narrower = self._narrower or self._wider(outcome), None
+            compiled, self._narrower = self._narrower or self._following(outcome), None
         if self._options.remembered and compiled.native.sites and not outcome.cut_short:
             self._options.remembered.keep(self._instance, compiled.widths)
         return outcome
@@ -114,6 +114,21 @@ class _Attempts:
             with suppress(SpecErrors):
                 return self._code(widths)
         return self._code(DECLARED)
+
+    def _following(self, widths: Widths) -> CompiledCheck:
+        """Code in some widths, or in wider ones if the states of the last attempt need that.
+
+        A set with few possible elements holds more of them than its widths say.
+        """
+        from .width_choice import widths_for_stored
+
+        assert self._last is not None
+        last, compiled = self._last, self._wider(widths)
+        layouts = last.compiled.native.codec.layout, compiled.native.codec.layout
+        if not _can_go_on(last, compiled) or not loses_room(*layouts):
+            return compiled
+        enough = widths_for_stored(last.compiled, last.search, widths)
+        return compiled if enough == widths else self._wider(enough)
 
     def _first_code(self) -> CompiledCheck:
         """Code for the declared types, or narrow code if these are too large for any layout."""
@@ -181,7 +196,7 @@ class _Attempts:
 
         try:
             self._instance.grow(short)
-            grown = self._wider(widths_after_growth(compiled, search.findings))
+            grown = self._following(widths_after_growth(compiled, search.findings))
         except (CapacityLimitReached, SpecErrors):
             raise short from None
         if not _can_go_on(self._last, grown):

@@ -104,6 +104,17 @@ def widths_after_growth(compiled: CompiledCheck, hits: Sequence[SearchHit]) -> W
         return compiled.widths
 
 
+def widths_for_stored(compiled: CompiledCheck, search: BreadthFirstSearch, wider: Widths) -> Widths:
+    """Some widths with room for all that a search has stored, whatever room it had itself."""
+    layout = compiled.native.codec.layout
+    scan = ExtremeStates(layout, layout.parts, search.figures.distinct)
+    for piece in search.space.every_state():
+        scan.add(piece)
+    hits = *search.witnesses.values(), *search.step_witnesses.values()
+    states = map(compiled.unpack, [*scan.found(), *(hit.after for hit in hits)])
+    return wider.covering(compiled.instance.ir, compiled.instance.universe, states)
+
+
 def _targets(compiled: CompiledCheck, hit: SearchHit) -> Sequence[State | Trap]:
     """The outcomes of the steps that trapped, by the reference. Raises OutOfCapacity."""
     evaluator = compiled.instance.evaluator()

@@ -384,6 +384,13 @@ class BreadthFirstSearch:
         assert other.closed is not None
         depth, counters, self.uncounted = other.closed
         self._initial, self._earlier = other._initial, other._earlier
+        with closing(other):
+            other.space.rest(other.budget // 2)
+            sizes = other.space.levels[:depth]
+            states = cut_at_levels([sum(sizes)], other.space.every_state(), other.functions.words)
+            self.space.adopt(sizes, map(recode, next(states)), counters)
+            both = other.space.memory() + self.space.peak()
+            self.figures.engine_bytes = max(other.figures.engine_bytes, both)
 
         def moved(state: Words) -> Words:
             words = self._canonical(recode(packed([state])))
@@ -393,13 +400,6 @@ class BreadthFirstSearch:
             for number, hit in theirs.items():
                 if hit.level <= depth:
                     ours[number] = replace(hit, before=moved(hit.before), after=moved(hit.after))
-        with closing(other):
-            other.space.rest(other.budget // 2)
-            sizes = other.space.levels[:depth]
-            states = cut_at_levels([sum(sizes)], other.space.every_state(), other.functions.words)
-            self.space.adopt(sizes, map(recode, next(states)), counters)
-            both = other.space.memory() + self.space.peak()
-            self.figures.engine_bytes = max(other.figures.engine_bytes, both)
         self._before = None
         self._save()
         return self._go_on()

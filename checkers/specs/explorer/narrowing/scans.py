@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection
 from functools import lru_cache, partial
 
 from .....language.ir import types
+from .....language.ir.signatures import fits, max_size
 from .....language.ir.walk import inner_types
 from ..jit.codegen import FAST, QUICK, LinkedCode, linked, object_code
 from ..lowering import collections, shapes
@@ -146,6 +147,19 @@ def is_recodable(old: StateLayout, new: StateLayout) -> bool:
     """True if two layouts differ only in the ranges of ints and in capacities."""
     kinds = ([(n, _shape(p.layout.kind)) for n, p in one.parts.items()] for one in (old, new))
     return next(kinds) == next(kinds)
+
+
+def loses_room(old: StateLayout, new: StateLayout) -> bool:
+    """True if a layout has less room somewhere than another, from which it `is_recodable`."""
+    pairs = zip(old.parts.values(), new.parts.values(), strict=True)
+    return any(_loses_room(ours.layout.kind, theirs.layout.kind) for ours, theirs in pairs)
+
+
+def _loses_room(old: types.Type, new: types.Type) -> bool:
+    if isinstance(old, types.IntType):
+        return not fits(old, new)
+    is_smaller = isinstance(old, types.Collection) and max_size(new) < max_size(old)
+    return is_smaller or any(map(_loses_room, inner_types(old), inner_types(new)))
 
 
 def _shape(kind: types.Type) -> object:

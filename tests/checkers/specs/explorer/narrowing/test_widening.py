@@ -126,7 +126,7 @@ def test_a_checkpoint_outlives_a_widening_whose_save_fails(wide, searches, monke
 
 def test_a_checkpoint_outlives_a_recoding_without_memory(wide, searches, monkeypatch, tmp_path):
     def cut_off(sizes, *rest, cut=local.cut_at_levels):
-        yield from islice(cut(sizes, *rest), 3)
+        yield from islice(cut(sizes, *rest), 2)
         raise MemoryError
 
     folder = tmp_path / "saved"
@@ -134,7 +134,7 @@ def test_a_checkpoint_outlives_a_recoding_without_memory(wide, searches, monkeyp
     with monkeypatch.context() as patch:
         patch.setattr(local, "cut_at_levels", cut_off)
         patch.setattr(local.BfsLevelCompactor, "are_thin", lambda *_: False)
-        short = explore(journal(), resume=folder)
+        short = explore(journal(), resume=folder, witness_traces=True)
     assert counts(explore(journal(), resume=folder)) == counts(wide[False])
     assert (short.verdict, short.resumable) == (Verdict.INCONCLUSIVE, str(folder))
     assert short.generated_states >= short.distinct_states >= before.distinct_states
@@ -248,3 +248,26 @@ def test_wide_declared_bounds_are_compiled():
     result = explore(instantiate(Roomy))
     assert (result.verdict, result.distinct_states) == (Verdict.HOLDS, 7)
     assert result.state_bits < 128
+
+
+class Late(Counter):
+    """A set of few possible elements takes any number of them. Then there can be many more."""
+
+    seen: set[int] = set()
+
+    @action
+    def note(self) -> None:
+        require(self.count == 10 and len(self.seen) < 4)
+        self.seen.add(len(self.seen))
+
+    @action
+    def leap(self) -> None:
+        require(len(self.seen) == 4)
+        self.seen = {1000}
+        self.count = 11
+
+
+def test_a_set_keeps_its_room_when_its_elements_widen(searches):
+    result = explore(instantiate(Late))
+    assert (result.verdict, result.distinct_states) == (Verdict.HOLDS, 16)
+    assert searches.count("_start") == 2
