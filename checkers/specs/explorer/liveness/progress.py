@@ -181,6 +181,8 @@ class LivenessBatchCheck:
         for state in self._starts if graph[f.CONSTRAINT] else ():
             if not evaluated(graph[f.CONSTRAINT], state)[0]:
                 marks, trap = evaluated(graph[f.CONDITIONS], state)
+                if trap < 0:
+                    raise TooNarrow
                 if for_ever or trap or marks & marks >> f.ASKED & case:
                     return "the constraint cuts a run at its start"
         if not (self._may_be_cut(claim) if for_ever else case & self._cuts):

@@ -23,11 +23,13 @@ from quorate.language import (
     action,
     at_most,
     between,
+    constraint,
     empty,
     instantiate,
     invariant,
     leads_to,
     require,
+    start,
     within,
     witness,
 )
@@ -271,3 +273,74 @@ def test_a_set_keeps_its_room_when_its_elements_widen(searches):
     result = explore(instantiate(Late))
     assert (result.verdict, result.distinct_states) == (Verdict.HOLDS, 16)
     assert searches.count("_start") == 2
+
+
+def test_a_recoding_that_runs_out_of_memory_leaves_the_checkpoint(
+    wide, searches, monkeypatch, tmp_path
+):
+    folder, adopt = tmp_path / "saved", LocalStateStore.adopt
+    saved = explore(journal(), checkpoint=folder, max_depth=25)
+
+    def failing(self, sizes, states, counters):
+        adopt(self, sizes[:2], states, replace(counters, coverage=[]))
+        raise MemoryError
+
+    with monkeypatch.context() as patch:
+        patch.setattr(LocalStateStore, "adopt", failing)
+        stopped = explore(journal(), resume=folder, witness_traces=True)
+    assert (stopped.verdict, stopped.resumable) == (Verdict.INCONCLUSIVE, str(folder))
+    assert stopped.generated_states >= stopped.distinct_states >= saved.distinct_states
+    assert json.loads((folder / "checkpoint.json").read_text())["levels"] >= 25
+    assert counts(explore(journal(), resume=folder)) == counts(wide[False])
+
+
+class Joined(Counter):
+    """Lists that are computed from a narrow one stand beside longer ones."""
+
+    short: list[bool] = []
+    long: list[bool] = [True, True, True]
+
+    @action
+    def measure(self) -> None:
+        require(self.count == 10 and self.other == 0)
+        joined = self.short + self.short
+        if self.count:
+            joined = self.long + self.long
+        is_long = self.short + [True] == [True, True, True, True, True]  # noqa: RUF005
+        self.other = len(joined) + is_long
+
+    @witness
+    def measured(self) -> bool:
+        return self.other == 6
+
+
+def test_a_value_computed_from_narrow_ones_leaves_room_for_others(searches):
+    result = explore(instantiate(Joined))
+    assert (result.verdict, result.distinct_states) == (Verdict.HOLDS, 12)
+    assert result.state_bits < 64
+
+
+class Outside(Counter):
+    """Only the start outside the constraint meets a large number, and no wait begins there."""
+
+    mark: int | None = None
+
+    @start
+    def begin(self, away: bool) -> None:
+        self.other = int(away)
+
+    @constraint
+    def inside(self) -> bool:
+        return self.other == 0
+
+    def waiting(self) -> bool:
+        return self.count == 1 or (self.other == 1 and self.mark == 1000)
+
+    @leads_to(when="waiting")
+    def answered(self) -> bool:
+        return self.count == 1
+
+
+def test_a_lack_of_room_at_a_start_outside_the_constraint_says_nothing_of_progress(searches):
+    assert explore(instantiate(Outside)).verdict is Verdict.HOLDS
+    assert "_adopt" in searches
