@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import ctypes
 from bisect import bisect_right
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from itertools import accumulate
 
+from .....language.values.labels import Trap
 from .....support.limits import Deadline
 from ....result import ShortestRun
 from ..bfs.search import BreadthFirstSearch, initial_states
@@ -42,6 +43,10 @@ class _CountingExpander:
                 return self._counts
             self._limit *= 4
             self._out = (ctypes.c_uint64 * (self._limit * self._words))()
+
+    def has_trapped(self) -> bool:
+        """True if a step out of the last state has run into a trap."""
+        return bool(self._trap.value)
 
     def successors(self) -> list[Words]:
         """The successors of the last state, action by action."""
@@ -102,9 +107,20 @@ class ShortestRunFinder:
             path.append(before)
         states, actions = self._runs[path.pop()]
         for wanted in reversed(path):
-            counts = self._expand.counts(packed([states[-1]]))
-            names = [name for at, name in enumerate(self._names) for _ in range(counts[at])]
-            steps = zip(names, self._expand.successors(), strict=True)
+            steps = self._steps(states[-1])
             name, after = next(one for one in steps if self._compiled.canonical(one[1]) == wanted)
             states, actions = self._runs[wanted] = (*states, after), (*actions, name)
         return True
+
+    def _steps(self, state: Words) -> Iterable[tuple[str, Words]]:
+        """The actions and targets of the steps out of a stored state, or out of a renaming."""
+        compiled, counts = self._compiled, self._expand.counts(packed([state]))
+        if self._expand.has_trapped():  # narrow code can lack room in another order of nodes
+            steps = compiled.instance.evaluator().successors(compiled.unpack(state))
+            return [
+                (one.label.action, tuple(compiled.native.pack(one.target)))
+                for one in steps
+                if not isinstance(one.target, Trap)
+            ]
+        names = [name for at, name in enumerate(self._names) for _ in range(counts[at])]
+        return zip(names, self._expand.successors(), strict=True)

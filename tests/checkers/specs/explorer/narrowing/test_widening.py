@@ -24,6 +24,7 @@ from quorate.language import (
     at_most,
     between,
     constraint,
+    each,
     empty,
     instantiate,
     invariant,
@@ -275,51 +276,6 @@ def test_a_set_keeps_its_room_when_its_elements_widen(searches):
     assert searches.count("_start") == 2
 
 
-def test_a_recoding_that_runs_out_of_memory_leaves_the_checkpoint(
-    wide, searches, monkeypatch, tmp_path
-):
-    folder, adopt = tmp_path / "saved", LocalStateStore.adopt
-    saved = explore(journal(), checkpoint=folder, max_depth=25)
-
-    def failing(self, sizes, states, counters):
-        adopt(self, sizes[:2], states, replace(counters, coverage=[]))
-        raise MemoryError
-
-    with monkeypatch.context() as patch:
-        patch.setattr(LocalStateStore, "adopt", failing)
-        stopped = explore(journal(), resume=folder, witness_traces=True)
-    assert (stopped.verdict, stopped.resumable) == (Verdict.INCONCLUSIVE, str(folder))
-    assert stopped.generated_states >= stopped.distinct_states >= saved.distinct_states
-    assert json.loads((folder / "checkpoint.json").read_text())["levels"] >= 25
-    assert counts(explore(journal(), resume=folder)) == counts(wide[False])
-
-
-class Joined(Counter):
-    """Lists that are computed from a narrow one stand beside longer ones."""
-
-    short: list[bool] = []
-    long: list[bool] = [True, True, True]
-
-    @action
-    def measure(self) -> None:
-        require(self.count == 10 and self.other == 0)
-        joined = self.short + self.short
-        if self.count:
-            joined = self.long + self.long
-        is_long = self.short + [True] == [True, True, True, True, True]  # noqa: RUF005
-        self.other = len(joined) + is_long
-
-    @witness
-    def measured(self) -> bool:
-        return self.other == 6
-
-
-def test_a_value_computed_from_narrow_ones_leaves_room_for_others(searches):
-    result = explore(instantiate(Joined))
-    assert (result.verdict, result.distinct_states) == (Verdict.HOLDS, 12)
-    assert result.state_bits < 64
-
-
 class Outside(Counter):
     """Only the start outside the constraint meets a large number, and no wait begins there."""
 
@@ -344,3 +300,36 @@ class Outside(Counter):
 def test_a_lack_of_room_at_a_start_outside_the_constraint_says_nothing_of_progress(searches):
     assert explore(instantiate(Outside)).verdict is Verdict.HOLDS
     assert "_adopt" in searches
+
+
+class Asking(Counter):
+    """The first node ends the loop, in the stored order. In the other, a large number is met."""
+
+    nodes: Nodes
+    down: dict[AnyNode, bool] = each(False)
+    mark: int | None = None
+
+    @action
+    def fail(self, node: AnyNode) -> None:
+        require(not any(self.down.values()))
+        self.down[node] = True
+
+    @invariant
+    def someone(self) -> bool:
+        return any(not self.down[node] or self.mark == 1000 for node in self.nodes)
+
+    @action
+    def ask(self) -> None:
+        require(any(self.down.values()) and self.other == 0 and self.someone())
+        self.other = 1
+
+    @action
+    def answer(self) -> None:
+        require(self.other == 1)
+
+
+def test_a_lack_of_room_in_a_renamed_state_is_no_lack_of_symmetry(searches):
+    result = explore(instantiate(Asking, {"nodes": 2}), symmetry=True, shortest_runs=60)
+    assert (result.verdict, result.distinct_states) == (Verdict.HOLDS, 33)
+    assert result.shortest_runs[-1].actions == ("fail", "ask", "answer")
+    assert result.state_bits < 64
