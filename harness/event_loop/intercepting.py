@@ -310,6 +310,8 @@ def _by_number(scheduler: Scheduler, clock: int) -> float:
 def _sleep(scheduler: Scheduler, seconds: float) -> None:
     if threads.local.thread is not None and not seconds:
         threads.local.thread.pause("goes on")
+    elif not seconds:
+        switching.point()
     threads.wait(scheduler, lambda: False, seconds)
 
 

@@ -193,8 +193,10 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         if not scheduler.fault_free:
             self._decide(f"{scheduler.last} +{scheduler.since}", timer=False)
         if (stepwise := self.threads.stepwise) is not None:
-            stepwise.run_others(lambda: self._ready or self._stopping or self._scheduled)
-            if self._scheduled or self.network.open:
+            stepwise.run_others(
+                lambda: self._ready or self._stopping or self._scheduled or self._idlers
+            )
+            if self._scheduled or self._idlers or self.network.open:
                 stepwise.give_up()
         while True:
             scheduler.complete()

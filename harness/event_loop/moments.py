@@ -1,4 +1,7 @@
-"""The moments within a step at which something else can happen: both ends of each await."""
+"""The moments within a step at which something else can happen: both ends of each await.
+
+In a threaded service, so are the points of its threads.
+"""
 
 from __future__ import annotations
 
@@ -13,6 +16,7 @@ from ..user_errors import is_foreign
 from .frames import Line, await_chain, await_stack
 from .loop import SimulatedLoop
 from .set_order import NumberedFuture
+from .threads import ScheduledThread, wait
 
 _LOCKS = asyncio.Lock, asyncio.Semaphore, asyncio.Condition
 
@@ -26,7 +30,9 @@ class StepMoments:
 
     def __init__(self, loop: SimulatedLoop, tell: Callable[[int], None]) -> None:
         self._loop, self._tell, self._outer = loop, tell, loop.before_turn
-        self._idle = {task: _places(task) for task in loop.tasks}
+        self._service = loop.threads.service
+        self._idle = {one: _places(one) for one in (*loop.tasks, *self._threads())}
+        self._stopped: set[ScheduledThread] = set()
         self._timers = {id(one): one for one in loop._scheduled}
         self._sockets = {*loop.network.open}
         self._woken: dict[Any, None] = {}
@@ -40,10 +46,33 @@ class StepMoments:
     def begin(self) -> None:
         """Start counting. The step's first task calls it."""
         self.has_run, self._loop.before_turn = True, self._before_turn
+        if self._service is not None:
+            self._service.at_moment = self._stop
 
     def end(self) -> None:
         """Stop counting."""
         self._loop.before_turn = self._outer
+        self._stopped.clear()
+        if self._service is not None:
+            self._service.at_moment = None
+
+    def _threads(self) -> list[ScheduledThread]:
+        threads = self._loop.threads.alive.values() if self._service else ()
+        return [one for one in threads if not one.is_held]
+
+    def _stop(self, thread: ScheduledThread) -> None:
+        """Stop a thread until the next turn, unless the loop's thread needs it to go on."""
+        loop, stopped, self.has_run = self._loop, self._stopped, True
+        stopped.add(thread)
+        self._woken[thread] = None
+        loop.call_soon(int)
+        wait(loop.scheduler, lambda: thread not in stopped or loop.threads.is_main_waiting, None)
+
+    def preempt(self) -> None:
+        """Keep the threads that have stopped at this moment there, until nothing else can run."""
+        stopped, self._stopped = self._stopped, set()
+        if stopped:
+            self._loop.idle().add_done_callback(lambda _: stopped.clear())
 
     def _before_turn(self) -> None:
         if self._outer is not None:
@@ -53,6 +82,7 @@ class StepMoments:
         if due or self.has_run:
             self._reach(is_within_turn=False)
             self.has_run = bool(due)
+        self._stopped.clear()
         ready = self._loop._ready
         turns = [at for at, one in enumerate(ready) if _task_of(one) in due]
         for at in reversed(turns[1:]):
@@ -71,24 +101,29 @@ class StepMoments:
         return (one for one in tasks if one is not None and one not in self.others)
 
     def working(self) -> list[Any]:
-        """The tasks that the step has started or woken, and that are not yet done with it."""
+        """The tasks and threads that the step has started or woken, and that are not yet done."""
         due, idle = set(self._due()), self._idle
         alive = (one for one in self._loop.tasks if not one.done() and one not in self.others)
         woken = (one for one in alive if one not in idle or one in self._woken)
-        return [one for one in woken if one in due or _places(one) != idle.get(one)]
+        threads = self._threads()
+        due |= {one for one in threads if one in self._stopped or (one.until and one.until())}
+        return [one for one in (*woken, *threads) if one in due or _places(one) != idle.get(one)]
 
     def is_serving(self, task: Any) -> bool:
         """True for a task that is older than the step, or that a connection has started."""
-        return task in self._idle or not task.has_parent
+        return task in self._idle or not getattr(task, "has_parent", True)
 
     def stacks(self) -> list[list[Line]]:
         """The lines of the program and its libraries at which each working task waits."""
-        stacks = (await_stack(one.get_coro()) for one in self.working())
+        stacks = map(_stack, self.working())
         return [[one for one in stack if is_foreign(one[0].f_code.co_filename)] for stack in stacks]
 
     def hold(self) -> None:
         """Let the working tasks wait for ever, with their locks. Their timers do not fire."""
-        loop, tasks = self._loop, self.working()
+        loop, working = self._loop, self.working()
+        tasks = [one for one in working if isinstance(one, asyncio.Task)]
+        for thread in {*working} - {*tasks}:
+            thread.is_held = True
         for handle in loop._ready:
             if _task_of(handle) in tasks:
                 handle.cancel()
@@ -96,7 +131,7 @@ class StepMoments:
             is_sleep = getattr(timer._callback, "__module__", "") == "asyncio.futures"
             if id(timer) not in self._timers and not is_sleep:
                 timer.cancel()
-        for task in tasks:
+        for task in list[Any](tasks):
             if (awaited := task._fut_waiter) is not None:
                 for callback, _ in awaited._callbacks or ():
                     if getattr(callback, "__self__", None) is task:
@@ -122,6 +157,9 @@ class StepMoments:
             for lock in _held(task.get_coro()):
                 with suppress(RuntimeError, ValueError):  # it has not got that one yet
                     lock.release()
+        for real, holder in self._service.holders.items() if self._service else ():
+            with suppress(RuntimeError):  # it is free already
+                _ = holder is not None and holder.is_held and real.release()
         loop.killed += tasks
         loop._asyncgens.clear()  # some are theirs, and must not be wound up
 
@@ -131,8 +169,12 @@ def _task_of(handle: Any) -> Any:
     return owner if isinstance(owner, asyncio.Task) else None
 
 
-def _places(task: Any) -> list[tuple[object, int]]:
-    return [(frame.f_code, line) for frame, line in await_stack(task.get_coro())]
+def _stack(one: Any) -> list[Line]:
+    return one.stack() if isinstance(one, ScheduledThread) else await_stack(one.get_coro())
+
+
+def _places(one: Any) -> list[tuple[object, int]]:
+    return [(frame.f_code, line) for frame, line in _stack(one)]
 
 
 def _held(coroutine: Any) -> Iterator[Any]:

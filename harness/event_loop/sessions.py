@@ -9,6 +9,7 @@ from contextlib import suppress
 from contextvars import copy_context
 from copy import deepcopy
 from enum import Enum
+from functools import partial
 from typing import Any, cast
 
 from ...language.cpython.library import is_frozen
@@ -19,10 +20,11 @@ from ...traces.differences import state_differences
 from ...traces.formatting import show
 from ...traces.partial_states import Named
 from ...traces.trace import Setting
-from ..adapter import AnyAdapter, NondeterministicStep, StepRefused
+from ..adapter import AnyAdapter, NondeterministicStep, StepRefused, is_threaded
 from .frames import await_stack, innermost_line
 from .loop import PATIENCE, SimulatedLoop
 from .scheduler import TASK_GROUP, TaskGroup
+from .threads import ThreadedService, in_thread
 
 LATE = 2.0
 """Virtual seconds for which work is watched that goes on after a step has answered."""
@@ -53,16 +55,24 @@ class SessionDriver:
         self, adapter: AnyAdapter, parameters: Mapping[str, Setting], flaws: tuple[str, ...]
     ) -> None:
         """Make the session."""
+        if is_threaded(adapter):
+            self.loop.threads.service = ThreadedService(self.loop)
         made: Any = adapter.start(dict(parameters), flaws)
         self.session = await made if _is_awaitable(made) else made
+        if (service := self.loop.threads.service) is not None:
+            service.atomic = tuple(f"{one.__qualname__}." for one in type(self.session).__mro__)
 
     def has(self, method: str) -> bool:
         """True if the session has a method."""
         return callable(getattr(self.session, method, None))
 
     async def call(self, method: str, *args: Any) -> Any:
-        """Call a method of the session."""
-        found = getattr(self.session, method)(*args)
+        """Call a method of the session. A plain `apply` of threaded code gets a thread."""
+        call = partial(getattr(self.session, method), *args)
+        is_apart = self.loop.threads.service and method == "apply"
+        found = (
+            await in_thread(call) if is_apart and not inspect.iscoroutinefunction(call) else call()
+        )
         return await found if _is_awaitable(found) else found
 
     async def begin(self, initial: Named) -> None:
@@ -161,7 +171,8 @@ class SessionDriver:
         task = self.spawn(self.call("apply", label, dict(before), dict(after)), label.action)
         await self.loop.idle(task)
         if not task.done():
-            line = innermost_line(await_stack(task.get_coro()))
+            own = [one for one in self.loop.threads.alive.values() if one.task is task]
+            line = innermost_line(own[0].stack() if own else await_stack(task.get_coro()))
             task.cancel()
             await self.loop.idle()
             raise StepBlocked(f"it waits for ever ({line})")

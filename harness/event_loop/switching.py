@@ -83,7 +83,7 @@ def _with_points(real: Any, *, of_pool: bool) -> Any:
         is_pools = of_pool and threads.stepwise is not None and "/concurrent/futures/" in file
         if not (is_foreign(file) or file == contextlib.__file__ or is_pools):
             return real(*args, **options)
-        threads.point()
+        threads.point(is_moment=False)
         result = real(*args, **options)
         threads.point()
         return result
@@ -99,7 +99,9 @@ def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], A
         inner, code = outer and outer(frame, event, arg), frame.f_code
         if not (is_own(code.co_filename) or code is _REWRITING[0] or code is _REWRITING[1]):
             return inner
-        if not (lines := _lines(code, code.co_filename, every=every)):
+        service = local.threads.service
+        lines = _lines(code, code.co_filename, every=every or service is not None)
+        if not lines or (service is not None and code.co_qualname.startswith(service.atomic)):
             return inner
 
         def traced(frame: FrameType, event: str, arg: Any) -> Any:

@@ -18,11 +18,12 @@ import time
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, TypeVar
 
 from ..user_errors import is_own
-from .frames import IN_PYTHON, caller, function_name, innermost_line, thread_stack
+from .frames import IN_PYTHON, Line, caller, function_name, innermost_line, thread_stack
 from .schedule import LATE, ScheduleDecision
 from .scheduler import (
     TASK_GROUP,
@@ -57,6 +58,23 @@ local = _CurrentThread()
 """The threads of this thread's run, and this one among them unless it runs the loop."""
 
 
+@dataclass
+class ThreadedService:
+    """The threads of a session with `threaded = True`. Their time-outs are timers of the `loop`."""
+
+    loop: asyncio.AbstractEventLoop
+    atomic: tuple[str, ...] = ()
+    """The prefixes of the session's own functions, whose lines are no points."""
+    at_moment: Callable[[ScheduledThread], None] | None = None
+    """Stops a thread at its points, while the moments of a step are counted."""
+    profile: Any = None
+    """The profile function of all threads."""
+    is_peeking: bool = False
+    """True while the state is read in the middle of a step. Nothing may wait then."""
+    holders: dict[Any, ScheduledThread | None] = field(default_factory=dict)
+    """The thread that has last taken each lock."""
+
+
 class ThreadScheduler:
     """The threads of a run. `started` has the lines at which the program began its own."""
 
@@ -89,25 +107,30 @@ class ThreadScheduler:
         """True while the loop's thread runs a plain function."""
         self.deadlock: tuple[str, ...] = ()
         """The lines of all threads when that function was found to wait for ever."""
+        self.service: ThreadedService | None = None
+        self.is_main_waiting = False
         self._imports, self._is_main_traced = len(_IMPORTS), False
 
-    def point(self) -> None:
-        """Let others run first, if the schedule says so. No import is ever interrupted."""
-        scheduler, thread = self.scheduler, local.thread
+    def point(self, *, is_moment: bool = True) -> None:
+        """Let others run first, if the schedule says so. No import is ever interrupted.
+
+        A point that `is_moment` is also one at which a service's step can be overtaken or struck.
+        """
+        scheduler, thread, service = self.scheduler, local.thread, self.service
+        if service is not None and service.is_peeking:
+            return
         self.streak += 1
         if scheduler.ending is not None and (self.ended or thread is None):
             if self.streak > _LAST_POINTS:
                 self.streak = 0
                 raise RunAborted if thread is None else SystemExit
-        elif (
-            self.tracer
-            and self.alive
-            and not scheduler.fault_free
-            and len(_IMPORTS) <= self._imports
-        ):
-            self.points += 1
+        elif self.tracer and self.alive and len(_IMPORTS) <= self._imports:
             with suppress(SystemExit, RunAborted):  # a lock may be about to be released
-                self._give_way(thread)
+                if service and service.at_moment and thread and is_moment:
+                    service.at_moment(thread)
+                elif not scheduler.fault_free:
+                    self.points += 1
+                    self._give_way(thread)
 
     def _give_way(self, thread: ScheduledThread | None) -> None:
         scheduler, stepwise = self.scheduler, self.stepwise
@@ -147,9 +170,10 @@ class ThreadScheduler:
 
     def waiting(self) -> list[str]:
         """Describe the threads that are in the middle of something."""
-        frames = sys._current_frames()
-        busy = ((one.name, frames.get(one.real.ident or 0)) for one in self.alive.values())
-        return [f"{name} ({innermost_line(thread_stack(frame))})" for name, frame in busy if name]
+        busy = (one for one in self.alive.values() if one.name and not one.is_held)
+        line = caller() if self.is_plain and self.is_main_waiting else IN_PYTHON
+        main = [f"{Contender.label} ({line})"] * (line != IN_PYTHON)
+        return [*main, *(f"{one.name} ({innermost_line(one.stack())})" for one in busy)]
 
     def end(self) -> None:
         """Unwind the threads that are left, unless one of them does not yield."""
@@ -170,6 +194,11 @@ class ScheduledThread(Contender):
         self._go, self._back, self._done = _thread.allocate_lock(), _thread.allocate_lock(), False
         self._go.acquire()
         self._back.acquire()
+        self.is_held = False
+        """True if it stands still until the run ends."""
+        self.task: object = None
+        """The task for which it calls a session."""
+        self._is_unwound = False
 
     def run(self, body: Callable[[], None]) -> None:
         """The life of the thread."""
@@ -178,6 +207,7 @@ class ScheduledThread(Contender):
         try:
             if not self.threads.ended:
                 self.threads.trace_lines()
+                self._profile()
                 body()
         except SystemExit:
             pass
@@ -197,6 +227,8 @@ class ScheduledThread(Contender):
 
     def resume(self) -> None:
         """Let it run until it stops again. Called by the loop's thread."""
+        if self._done or (self.is_held and not self.threads.ended):
+            return
         self.threads.running, self.threads.streak = self, 0
         self.threads.around(self, self._switch)
         if self._done:
@@ -214,11 +246,25 @@ class ScheduledThread(Contender):
 
     def stop(self) -> None:
         """Give control back until `resume`. Called by the thread itself."""
-        if not self.threads.ended:
+        if not (self.threads.ended or self._is_unwound):
             self._back.release()
             self._go.acquire()
-        if self.threads.ended:
+            self._profile()
+        if self.threads.ended or self._is_unwound:
             raise SystemExit
+
+    def stack(self) -> list[Line]:
+        """The lines at which it stands, outermost first."""
+        return thread_stack(sys._current_frames().get(self.real.ident or 0))
+
+    def _profile(self) -> None:
+        if (service := self.threads.service) is not None:
+            sys.setprofile(service.profile)
+
+    def unwind(self) -> None:
+        """End it by an exception where it waits. Called by the loop's thread."""
+        self._is_unwound = True
+        self.resume()
 
     def later(self, doing: str, *, acts: bool = True) -> None:
         """Have it resumed by an event. An idle thread of a pool needs none.
@@ -243,14 +289,18 @@ class ScheduledThread(Contender):
 
     def watch(self, until: Callable[[], object], deadline: float) -> None:
         """Have it resumed once a condition holds, or at a deadline."""
-        scheduler = self.threads.scheduler
-        if self.threads.stepwise is not None:
-            self.until, self.deadline = until, deadline
+        threads, scheduler, timer = self.threads, self.threads.scheduler, None
+        self.until, self.deadline = until, deadline
+        if threads.stepwise is not None:
             return
+        if threads.service is not None and deadline < math.inf:
+            timer = threads.service.loop.call_at(deadline, int)
 
         def poll() -> float:
-            if scheduler.now < deadline and not until():
-                return deadline
+            if scheduler.now < deadline and not (self._done or self.is_held or until()):
+                return deadline if timer is None or threads.is_main_waiting else math.inf
+            if timer is not None:
+                timer.cancel()
             del scheduler.watches[poll]
             self.later("goes on")
             return scheduler.now
@@ -269,24 +319,27 @@ def wait(scheduler: Scheduler, until: Callable[[], object], timeout: float | Non
         scheduler.is_timed |= deadline < math.inf
         if scheduler.now >= deadline:
             return False
+        if threads.service is not None and threads.service.is_peeking:
+            raise BlockingIOError
         if thread is not None:
             thread.watch(until, deadline)
             thread.stop()
             continue
+        threads.is_main_waiting = True
         try:
             if threads.stepwise is not None:
                 threads.stepwise.run_others(until, deadline)
             elif passed:
                 threads.on_pass()
                 scheduler.advance(deadline)
+            scheduler.complete()
         except Deadlocked as error:
             if threads.is_plain:  # at once: on its way out it releases locks
-                line = caller()
-                main = [f"{Contender.label} ({line})"] * (line != IN_PYTHON)
-                threads.deadlock = (*main, *threads.waiting())
+                threads.deadlock = tuple(threads.waiting())
                 threads.raised("", error)
             raise
-        scheduler.complete()
+        finally:
+            threads.is_main_waiting = False
         passed = True
     if host is not None and host.dead:
         raise HostDied
@@ -363,12 +416,33 @@ def actor() -> str:
     try:
         return getattr(asyncio.current_task(), "label", "callback")
     except RuntimeError:  # the loop stands still
-        return "callback"
+        return "main" if local.threads.is_plain else "callback"
 
 
 def current_group() -> TaskGroup | None:
     """The group of the task or thread that runs."""
     return TASK_GROUP.get() if local.thread is None else local.thread.group
+
+
+async def in_thread(function: Callable[[], T]) -> T:
+    """Call a function in a thread of the running task. If that is cancelled, it is unwound."""
+    threads, future = local.threads, asyncio.get_running_loop().create_future()
+
+    def work() -> None:
+        try:
+            future.set_result(function())
+        except Exception as error:  # noqa: BLE001 - the task raises it
+            future.set_exception(error)
+
+    name = threads.scheduler.numbered(f"{actor()} thread ")
+    thread = ScheduledThread(threads, threading.Thread(target=work, daemon=True), name)
+    thread.task = asyncio.current_task()
+    _begin(thread)
+    try:
+        return await future  # type: ignore[no-any-return]
+    except asyncio.CancelledError:
+        thread.unwind()
+        raise
 
 
 def start(scheduler: Scheduler, real: threading.Thread) -> None:
@@ -378,18 +452,22 @@ def start(scheduler: Scheduler, real: threading.Thread) -> None:
         target = getattr(real, "_target", None) or type(real)
         name = function_name(getattr(target, "__qualname__", "thread"))
         name = scheduler.numbered(f"thread {name}#")
-        if (line := caller()) != IN_PYTHON:
+        if threads.service is None and (line := caller()) != IN_PYTHON:
             threads.started[line] = None
         if hasattr(real, "_target"):
             vars(real)["_target"] = scheduler.faults.hosted_call(real._target)
     is_plain = threads.is_plain and asyncio._get_running_loop() is None
     if local.thread is None and (is_plain or threads.stepwise or scheduler.chooser.schedule.lines):
         threads.trace_main()  # for coroutines, it would slow down every run
-    thread, body = ScheduledThread(threads, real, name), real.run
+    _begin(ScheduledThread(threads, real, name))
+
+
+def _begin(thread: ScheduledThread) -> None:
+    real, body = thread.real, thread.real.run
     real.run = lambda: thread.run(body)  # type: ignore[method-assign]
     with unscheduled():
         _start(real)
-    threads.alive[real] = thread
+    thread.threads.alive[real] = thread
     thread.watch(lambda: True, math.inf)
 
 
@@ -444,12 +522,14 @@ class SimulatedLock:
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
         """Take the lock."""
         real, scheduler = self._real, here.scheduler
-        if scheduler is None or not blocking:
+        if scheduler is None:
             return bool(real.acquire(blocking, timeout))
         deadline = math.inf if timeout < 0 else scheduler.now + timeout
         while not real.acquire(False):
-            if not _wait_for(scheduler, self._is_free, deadline - scheduler.now):
+            if not (blocking and _wait_for(scheduler, self._is_free, deadline - scheduler.now)):
                 return False
+        if (service := local.threads.service) is not None:
+            service.holders[real] = local.thread
         return True
 
     __enter__ = acquire

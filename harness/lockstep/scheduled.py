@@ -284,7 +284,8 @@ class ScheduledSession:
         if self._now.is_resting:
             return []
         steered = tuple(f"{group.name} " for group, _ in self._now.processes.values())
-        return [f"task {one}" for one in self._now.loop.waiting() if not one.startswith(steered)]
+        waiting = (one for one in self._now.loop.waiting() if not one.startswith(steered))
+        return [one if one.startswith("thread ") else f"task {one}" for one in waiting]
 
     def linger(self) -> None:
         """Let pending work run on after the last step."""

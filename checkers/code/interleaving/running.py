@@ -29,6 +29,8 @@ from .timeline import TimelineRecorder, TimelineRow, told
 
 Program = Callable[[], Awaitable[Any]]
 
+_PASS = 16
+"""The turns of the loop that a pass through the threads of a plain function counts as."""
 _NO_RUN = BaselineRunSize(0, 0, 0, ())
 _HOUR, _LAST_TURNS = 3600.0, 100_000
 """The virtual seconds and the turns that a run still gets before it counts as endless."""
@@ -183,9 +185,10 @@ def _preempting(loop: SimulatedLoop) -> Iterator[None]:
     detect_hang = loop.before_turn
 
     def count_pass() -> None:
-        if threads.is_plain and detect_hang is not None:  # it stands for a turn of the loop
-            loop.turns += 1
-            detect_hang()
+        if threads.is_plain and detect_hang is not None:
+            for _ in range(_PASS):
+                loop.turns += 1
+                detect_hang()
 
     threads.on_pass = count_pass
     threads.tracer = lambda: switching.line_tracer(sys.gettrace(), every=schedule.lines)

@@ -269,6 +269,8 @@ class _ScheduleSearch:
             tally.failed = found
         elif self._gave_up(found):
             text = f"ended at a time-out of the program, after over {duration(_PATIENT)} of delays"
+            if found.is_overdue:
+                text = "failed after delays had used up a thread's time-out of a second or more"
             tally.omissions[OmissionKind.TIMED_OUT_RUNS.of(text)] += 1
         elif found.ending is not None and found.ending.kind is AbortKind.OUT_OF_TIME:
             tally.omissions[OmissionKind.CUT_RUNS.of("were cut off", _text(found))] += 1

@@ -104,8 +104,10 @@ class TimelineRecorder:
         self._loop_stops()
         began, name = self._scheduler.now, thread.name
         run()
-        lines = thread_stack(sys._current_frames().get(thread.real.ident or 0))
-        self._stretch(began, name or thread.name or "thread", lines)
+        who, service = name or thread.name or "thread", self._loop.threads.service
+        while service is not None and self._last and self.rows and self.rows[-1].who == who:
+            self.rows.pop()  # it has only stopped for a moment that nobody used
+        self._stretch(began, who, thread.stack())
         self.rows += self._preemption
         self._preemption, self._began = [], self._scheduler.now
 

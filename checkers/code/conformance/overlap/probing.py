@@ -20,6 +20,7 @@ from types import CodeType, FrameType
 from typing import Any, NamedTuple, cast
 
 from .....harness.adapter import StepRefused
+from .....harness.event_loop import threads
 from .....harness.event_loop.disk import Place
 from .....harness.event_loop.frames import innermost_line
 from .....harness.event_loop.schedule import CRASH
@@ -155,9 +156,10 @@ class StepProber:
             callees = {type(one) for stack in stacks for one in _below(stack, mine)}
             # A peer lives on, and so does a service with a task of its own: neither may be killed.
             others = (one[0] for one in servers if mine.isdisjoint(map(id, one)))
-            if not callees & classes and not any(
-                id(x) in alive or type(x) in classes for x in others
-            ):
+            is_others = any(id(x) in alive or type(x) in classes for x in others)
+            if driver.loop.threads.service:  # a call of what outlives the node is one operation
+                is_others |= any(id(x) in alive for one in stacks for x in _below(one, mine))
+            if not callees & classes and not is_others:
                 moments.append(moment._replace(callees=_names(callees)))
         has_peers = any(type(one) in classes and key not in mine for key, one in own.ran.items())
         within, places = step_use.of_node(recovery_use, is_alone=not has_peers)
@@ -259,17 +261,20 @@ class _CallWatcher:
                 frames = _callers(frame if event == "call" else frame.f_back)
                 owners = _owners(frames, self._session)
                 self.ran.update((id(one), one) for one in owners)
-                self.called.update(
-                    id(one) for one in owners[:1] if _has_coroutines(cast(Any, type(one)))
-                )
-                is_applying = bool(frames) and asyncio.current_task() is task()
+                self.called.update(id(one) for one in owners[:1] if _can_be_node(one))
+                thread = threads.local.thread
+                running = asyncio.current_task() if thread is None else thread.task or thread
+                is_applying = bool(frames) and running is task()
                 self._enter(frozenset(map(id, owners)) if is_applying else None)
 
         outer, self._shown = sys.getprofile(), self._look() or self._shown
+        service = self._driver.loop.threads.service or threads.ThreadedService(self._driver.loop)
+        service.profile = profile
         sys.setprofile(profile)
         try:
             yield
         finally:
+            service.profile = None
             sys.setprofile(outer)
         self._enter(frozenset() if self._stretches else None)
 
@@ -306,9 +311,15 @@ class _CallWatcher:
 
 def _projected(session: Any) -> Named:
     """The state in the middle of a turn of the loop; empty if the session has none to show."""
-    with suppress(Exception):
+    if service := threads.local.threads.service:
+        service.is_peeking = True
+    try:
         return deepcopy(dict(projection_now(session)))
-    return {}
+    except Exception:  # noqa: BLE001 - whatever the adapter raises
+        return {}
+    finally:
+        if service:
+            service.is_peeking = False
 
 
 def _callers(frame: FrameType | None) -> list[FrameType]:
@@ -338,10 +349,18 @@ def _is_programs(kind: type) -> bool:
     return is_foreign(getattr(sys.modules.get(kind.__module__), "__file__", None) or "<")
 
 
+def _can_be_node(one: object) -> bool:
+    """True for an object with coroutines, or in a threaded service with any public method."""
+    return _has_methods(cast(Any, type(one)), plain=threads.local.threads.service is not None)
+
+
 @cache
-def _has_coroutines(kind: Any) -> bool:
-    members = (one for base in kind.__mro__ for one in vars(base).values())
-    return _is_programs(kind) and any(map(inspect.iscoroutinefunction, members))
+def _has_methods(kind: Any, *, plain: bool) -> bool:
+    members = (one for base in kind.__mro__ for one in vars(base).items())
+    return _is_programs(kind) and any(
+        inspect.iscoroutinefunction(one) or (plain and inspect.isfunction(one) and name[0] != "_")
+        for name, one in members
+    )
 
 
 def _held_by(session: object) -> dict[int, tuple[int, object]]:
@@ -357,7 +376,7 @@ def _held_by(session: object) -> dict[int, tuple[int, object]]:
                     parts += gc.get_referents(one)
                 elif _is_programs(type(one)) and not isinstance(one, type):
                     level.append(one)
-        found |= {id(one): (depth, one) for one in level if _has_coroutines(cast(Any, type(one)))}
+        found |= {id(one): (depth, one) for one in level if _can_be_node(one)}
     return found
 
 

@@ -382,6 +382,7 @@ class OverlapTester(CaseRunner):
 
         def start_others(moment: int) -> None:
             while starts and moment >= case.moment:
+                moments.preempt()
                 moments.end()
                 starts.pop(0)()
 

@@ -25,13 +25,18 @@ def tested(tmp_path_factory):
     shutil.copytree(Path(__file__).with_name("ledger"), folder, dirs_exist_ok=True)
     with forgetting(folder), pytest.MonkeyPatch.context() as patch:
         patch.syspath_prepend(folder)
-        spec, code, adapters = map(importlib.import_module, ("ledger", "books", "ledger_adapter"))
+        names = "ledger", "books", "ledger_adapter", "threaded_books"
+        spec, code, adapters, threaded = map(importlib.import_module, names)
         instance = instantiate(spec.Ledger, {"servers": by_depth(1, 2)}, ())
         graph = SpecGraph(found := graph_of(instance), edge_coverage(found), beyond=False)
 
         def run(server, disk="SlowToWrite", *, tester=CrashTester, workers=1, **options):
-            adapter = adapters.Adapter(getattr(code, server), getattr(code, disk), **options)
-            most = by_depth(24, 600)
+            if disk == "threads":
+                adapter = threaded.Adapter(getattr(threaded, server))
+                most = by_depth(24 if server == "SplitLock" else 9, 200)
+            else:
+                adapter = adapters.Adapter(getattr(code, server), getattr(code, disk), **options)
+                most = by_depth(24, 600)
             return tester(instance, adapter, ()).searched(graph, most, 600, seed=0, workers=workers)
 
         yield run
@@ -300,3 +305,24 @@ def test_a_spec_that_is_not_compiled_lets_a_rebooting_node_refuse(quorate):
     options = "--against", "slot.py:Reboots", "--stages", "overlaps", "--schedules", 40
     ran = quorate("conform", "slot.py:Rebooting", *options)
     assert (ran.status, "not compiled" in ran.out) == (0, True), ran.out
+
+
+@pytest.mark.parametrize(
+    ("server", "tester", "reason"),
+    [
+        ("Right", OverlapTester, None),
+        ("Worker", CrashTester, None),
+        ("SplitLock", OverlapTester, "no order of them explains"),
+        ("TwoWrites", CrashTester, "leaves neither the whole step nor none of it"),
+        *when_deep(
+            ("Right", CrashTester, None),
+            ("Worker", OverlapTester, None),
+            ("AnswersEarly", CrashTester, "after the answer to pay"),
+        ),
+    ],
+)
+def test_a_threaded_service_is_overtaken_and_struck_within_its_steps(
+    tested, server, tester, reason
+):
+    _, group = tested(server, "threads", tester=tester)
+    assert reason in group.first.reason if reason else group is None

@@ -72,6 +72,10 @@ def test_a_plain_function_ends_with_its_last_thread():
     assert "ZeroDivisionError" in search(threaded.unjoined).reason
 
 
+def test_a_plain_function_that_polls_for_ever_fails():
+    assert "has not ended" in search(threaded.polls_in_vain).reason
+
+
 def test_a_thread_that_spins_gives_way():
     assert search(threaded.spinning, 1)
 

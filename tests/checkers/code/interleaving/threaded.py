@@ -203,6 +203,12 @@ def spinning():
         pass
 
 
+def polls_in_vain():
+    threading.Thread(target=int).start()
+    while True:
+        time.sleep(0.01)
+
+
 def alone():
     together(int)
 
