@@ -7,8 +7,10 @@ the same workers and their default settings, but for a limit on the time.
 from __future__ import annotations
 
 import importlib
-import importlib.util
 import queue
+import shutil
+import subprocess
+import sys
 import threading
 import time
 from collections.abc import Callable
@@ -18,8 +20,6 @@ from functools import partial
 from typing import Any
 
 from ...checkers.code.interleaving import interleave
-from ...checkers.code.interleaving.search import run_silenced
-from ...support.processes import ProcessPool
 
 SECONDS = 5.0
 
@@ -108,28 +108,32 @@ def ours(workers: Workers, is_right: bool) -> str:
     return f"{found.verdict}, preemptions: {found.coverage.preemptions}, {found.schedules:,} runs"
 
 
-def theirs(workers: Workers, is_right: bool) -> str:
-    """The verdict of frontrun, in a process of its own."""
+def under_frontrun(name: str, is_right: bool) -> str:
+    """The verdict of frontrun. The process must have been started by its command."""
+    frontrun, began = importlib.import_module("frontrun"), time.perf_counter()
+    found = frontrun.explore(
+        partial(Shop, is_right), CASES[name], lambda x: len(x.sold) == 1, total_timeout=SECONDS
+    )
+    verdict = {True: "holds", False: "failed", None: "inconclusive"}[found.property_holds]
+    return f"{verdict}, run {found.num_explored:,}, {time.perf_counter() - began:.2f} s"
 
-    def explore(_: None) -> str:
-        frontrun, began = importlib.import_module("frontrun"), time.perf_counter()
-        found = frontrun.explore(
-            partial(Shop, is_right), workers, lambda x: len(x.sold) == 1, total_timeout=SECONDS
-        )
-        verdict = {True: "holds", False: "failed", None: "inconclusive"}[found.property_holds]
-        return f"{verdict}, run {found.num_explored:,}, {time.perf_counter() - began:.2f} s"
 
-    (finished,) = ProcessPool().run(partial(run_silenced, explore), [None])
-    return f"raised {type(finished.error).__name__}" if finished.error else finished.result()
+def theirs(name: str, is_right: bool) -> str:
+    """The verdict of frontrun, from a process of its own."""
+    if (command := shutil.which("frontrun")) is None:
+        return "not installed"
+    code = f"import {__spec__.name} as cases; print(cases.under_frontrun({name!r}, {is_right}))"
+    words = [command, sys.executable, "-c", code]
+    ran = subprocess.run(words, capture_output=True, text=True, timeout=20 * SECONDS, check=False)
+    return (ran.stderr if ran.returncode else ran.stdout).strip().rpartition("\n")[2]
 
 
 def main() -> None:
     """Print a table."""
-    has_peer = importlib.util.find_spec("frontrun") is not None
     print("| program | `quorate interleave` | frontrun |\n| --- | --- | --- |")
     for name, workers in CASES.items():
         for is_right in (False, True):
-            peer = theirs(workers, is_right) if has_peer else "not installed"
+            peer = theirs(name, is_right)
             print(f"| {name}{', repaired' * is_right} | {ours(workers, is_right)} | {peer} |")
 
 

@@ -143,7 +143,8 @@ class ThreadScheduler:
         if (decision := scheduler.chooser.point(key, thread is None)) is not None:
             scheduler.take(decision, f"{who} is preempted ({caller()}), and goes on")
         elif self.streak > _SLICE:
-            decision = ScheduleDecision(key, LATE, 0.001)
+            late = min((one.due for one in scheduler.pending), default=0) - scheduler.now
+            decision = ScheduleDecision(key, LATE, max(late, 0.001))
         else:
             return
         due, self.streak = scheduler.now + decision.seconds, 0

@@ -89,6 +89,7 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
         ("../README.md", None),
         ("tutorial.md", None),
         ("interleaving.md", "../README.md"),
+        ("threads.md", None),
         ("how-to/read-a-counterexample.md", "tutorial.md"),
         ("reference/api.md", "../README.md"),
         ("disks.md", None),

@@ -33,7 +33,7 @@ def tested(tmp_path_factory):
         def run(server, disk="SlowToWrite", *, tester=CrashTester, workers=1, **options):
             if disk == "threads":
                 adapter = threaded.Adapter(getattr(threaded, server))
-                most = by_depth(24 if server == "SplitLock" else 9, 200)
+                most = by_depth(60 if server == "SplitLock" else 9, 200)
             else:
                 adapter = adapters.Adapter(getattr(code, server), getattr(code, disk), **options)
                 most = by_depth(24, 600)
@@ -311,11 +311,11 @@ def test_a_spec_that_is_not_compiled_lets_a_rebooting_node_refuse(quorate):
     ("server", "tester", "reason"),
     [
         ("Right", OverlapTester, None),
-        ("Worker", CrashTester, None),
         ("SplitLock", OverlapTester, "no order of them explains"),
         ("TwoWrites", CrashTester, "leaves neither the whole step nor none of it"),
         *when_deep(
             ("Right", CrashTester, None),
+            ("Worker", CrashTester, None),
             ("Worker", OverlapTester, None),
             ("AnswersEarly", CrashTester, "after the answer to pay"),
         ),

@@ -14,7 +14,7 @@ from quorate.harness.event_loop.threads import as_program
 from quorate.support.errors import UsageError
 from quorate.support.processes import ProcessPool
 from quorate.tests.checkers.code.interleaving import threaded
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, when_deep
 
 
 def search(program, schedules=600, **options):
@@ -31,7 +31,7 @@ def search(program, schedules=600, **options):
         ("lost_wake_up", "AssertionError"),
         ("emptied_queue", "Empty"),
         ("half_written", "ValueError"),
-        ("timer_and_barrier", "AssertionError"),
+        *when_deep(("timer_and_barrier", "AssertionError")),
     ],
 )
 def test_a_race_is_told_from_its_repair(name, failure):
@@ -74,6 +74,10 @@ def test_a_plain_function_ends_with_its_last_thread():
 
 def test_a_plain_function_that_polls_for_ever_fails():
     assert "has not ended" in search(threaded.polls_in_vain).reason
+
+
+def test_generous_time_outs_do_not_alarm():
+    assert search(partial(threaded.timer_and_barrier, right=True), 16)
 
 
 def test_a_thread_that_spins_gives_way():

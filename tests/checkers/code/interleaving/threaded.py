@@ -178,18 +178,16 @@ def timer_and_barrier(right=False):
 
 
 def torn_read():
-    pair, reads = [0, 0], []
+    pair = [0, 0]
 
     def read():
         first = pair[0]
-        second = pair[1]
-        return reads.append(first == second)
+        assert first == pair[1]
 
     def write():
         pair[:] = 1, 1
 
     together(write, read)
-    assert reads == [True]
 
 
 def unjoined():
@@ -204,8 +202,10 @@ def spinning():
 
 
 def polls_in_vain():
-    threading.Thread(target=int).start()
-    while True:
+    states = []
+    threading.Thread(target=lambda: states.append("done")).start()
+    states.append("begun")
+    while states[-1] != "done":
         time.sleep(0.01)
 
 
