@@ -240,8 +240,8 @@ class Disk:
         for one in reversed(causes):
             if isinstance(one, Naming):
                 self._undo(one)
-        firsts = list(causes.values())
-        return {x.key: _told(x, kept[x.key], firsts.count(x) - 1) for x in dict.fromkeys(firsts)}
+        chains = {x: [one for one in causes if causes[one] is x] for x in causes.values()}
+        return {first.key: _told(chain, kept[first.key]) for first, chain in chains.items()}
 
     def _undo(self, change: Naming) -> None:
         source, target = self._path(change.source), self._path(change.target)
@@ -313,8 +313,10 @@ def _builds_on(change: Change, earlier: Change, size: int) -> bool:
     return False
 
 
-def _told(change: Change, kept: int, later: int) -> str:
+def _told(chain: list[Change], kept: int) -> str:
+    change, *later = chain
     fate = f"is torn after {counted(kept, 'byte')}" if kept else "is lost"
-    more = f", and {counted(later, 'later change')} with it" * bool(later)
+    shown = [one.text for one in later[:2]] + [f"{len(later) - 2:,} more"] * bool(later[2:])
+    more = f", and with it {' and '.join(shown)}" * bool(later)
     unsynced = "file" if isinstance(change, Write) else "folder"
     return f"{change.text} {fate}{more}: the {unsynced} was not synced"

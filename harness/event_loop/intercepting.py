@@ -44,6 +44,7 @@ _gmtime, _localtime, _gettime = time.gmtime, time.localtime, time.clock_gettime
 _getaddrinfo, _seed, _as_completed = socket.getaddrinfo, random.Random.seed, asyncio.as_completed
 _lock, _LOCKS = threading.Lock, (_thread.LockType, _thread.RLock)
 _TAKING = "acquire", "release", "_acquire_restore"
+_all_tasks = asyncio.all_tasks
 _users = 0
 _undo = ExitStack()
 
@@ -125,6 +126,7 @@ def _install() -> None:
         select.select: _select,
         select.poll: _SimulatedPoll,
         asyncio.as_completed: _in_order,
+        asyncio.all_tasks: _living_tasks,
     }
     new = {id(real): _stand_in(real, virtual) for real, virtual in functions.items()}
     new[id(queue.SimpleQueue)] = vars(queue)["_PySimpleQueue"]  # it blocks on our locks
@@ -340,6 +342,11 @@ def _seeded(scheduler: Scheduler, chance: random.Random, a: Any = None, version:
 def _in_order(_: Scheduler, fs: Any, **options: Any) -> Any:
     """`as_completed` starts coroutines in the order of their addresses, which no run repeats."""
     return _as_completed([asyncio.ensure_future(one) for one in dict.fromkeys(fs)], **options)
+
+
+def _living_tasks(_: Scheduler, loop: Any = None) -> set[Any]:
+    """`all_tasks` without those of dead hosts, for which `asyncio.run` would wait at its end."""
+    return {one for one in _all_tasks(loop) if not getattr(getattr(one, "group", None), "dead", 0)}
 
 
 def _new_socket(cls: Any, family: int = -1, type: int = -1, *args: Any, **options: Any) -> Any:  # noqa: A002

@@ -9,7 +9,7 @@ from typing import Any, cast
 
 from . import threads
 from .loop import SimulatedLoop, SimulatedSelector
-from .scheduler import Deadlocked, RunAborted, Scheduler, here
+from .scheduler import Deadlocked, HostDied, RunAborted, Scheduler, here
 
 __tracebackhide__ = True  # for pytest
 _TURNS, _SECONDS = 100, 0.001
@@ -50,6 +50,8 @@ class ProgramLoop(SimulatedLoop):
 
     def poll(self, ready: Callable[[], list[Any]]) -> list[Any]:
         """See `SimulatedLoop`. In another thread than the main one, the loop blocks as they do."""
+        if (host := threads.current_group()) is not None and host.before_wait and host.dead:
+            raise HostDied  # a plain host has started this loop
         if (thread := threads.local.thread) is None:
             return super().poll(ready)
         if self.threads.stepwise is not None:

@@ -83,6 +83,27 @@ def test_the_loss_of_a_plain_function_is_shrunk_told_and_replayed():
     assert interleave(program, saved=saved).failure.told == found.failure.told
 
 
+@pytest.mark.parametrize("host", ["node_with_job", "own_loop"])
+def test_hosts_die_in_a_loop_of_the_program_and_with_one(host):
+    def own_loop(work, *arguments):
+        async def serve():
+            done = asyncio.Event()
+            task = asyncio.create_task(durable.node(work, *arguments))
+            task.add_done_callback(lambda _: task.exception() or done.set())
+            await done.wait()
+
+        asyncio.run(serve())
+
+    async def node_with_loop(*arguments):
+        await asyncio.get_running_loop().run_in_executor(None, own_loop, *arguments)
+
+    node = node_with_loop if host == "own_loop" else durable.node_with_job
+    program = as_program(lambda: asyncio.run(on_a_host(count_up, "", node)))
+    found = list(runs(program, RUNS // 2, (f"crash={host}",)))
+    assert [one.ending for one in found if one.ending] == []
+    assert any(x.kind == "crash" for one in found for x in one.schedule.decisions)
+
+
 def test_a_kill_loses_only_what_python_has_buffered():
     assert failure(partial(on_a_host, append_all, "no sync"), RUNS, ("kill=node",)) is None
     assert " raised " in failure(partial(on_a_host, append_all, "no flush"), 1000, ("kill=node",))
@@ -191,7 +212,7 @@ def test_a_file_loses_a_tail_but_an_overwrite_can_overtake_it():
 
     left, found = after_a_crash(work, Forgetful(lambda number, _: 1 if number == 1 else None))
     assert left == {"old": b"H123abc"}
-    assert "is torn after 1 byte, and 1 later change with it" in found.told[1]
+    assert "is torn after 1 byte, and with it the write of 2 bytes" in found.told[1]
 
 
 def test_writes_that_cannot_be_followed_are_named_and_stay(tmp_path):
