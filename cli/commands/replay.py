@@ -65,20 +65,17 @@ def command(
     json: JsonOption = None,
 ) -> CommandResult[list[ReplayedFile]]:
     """Replay traces on their spec, then on an implementation, comparing each state."""
-    with_hash_seed(*_hash_seeds(traces))
+    with_hash_seed(next(_hash_seeds(traces), ""))
     return replay_all(traces, against=against, json=json, model=model, fixed=fixed)
 
 
 def _hash_seeds(traces: Iterable[Path]) -> Iterator[object]:
-    """The PYTHONHASHSEED of the first trace that has a schedule."""
+    """The PYTHONHASHSEED of each trace that has a schedule."""
     for path in filter(Path.is_file, files_of(traces)):  # a pipe can be read only once
-        with suppress(UsageError, OSError):  # its replay will tell
-            if b'"hash_seed"' not in path.read_bytes():  # quicker than reading the trace twice
-                continue
-            header = read_document(path).header
-            if header is not None and header.overlap is not None:
-                yield header.overlap.schedule.get("hash_seed")
-                return
+        with suppress(UsageError, OSError, LookupError, TypeError):  # its replay will tell
+            if b'"hash_seed"' in path.read_bytes():  # quicker than reading each trace twice
+                meta: Any = read_document(path).meta
+                yield meta["overlap"]["schedule"]["hash_seed"]
 
 
 def replay_all(

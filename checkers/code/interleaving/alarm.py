@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ctypes
+import math
 import os
 import signal
 import sys
@@ -37,19 +38,18 @@ class Alarm:
         self, loop: SimulatedLoop, seconds: float, spin: float, table: TimelineRecorder | None
     ) -> None:
         self._loop, self._spin, self._table = loop, spin, table
-        self._left = seconds
+        self._end = _real_time() + seconds
         self._progress: object = None
         self._places: list[tuple[tuple[int, CodeType], int]] = []
         self._values: object = None
         self._since = self._changed = 0.0
-        self._rings = 0
+        self._rings = self._late = 0
 
     @contextmanager
     def set(self) -> Iterator[None]:
         """Watch the run."""
         signal.signal(signal.SIGALRM, self._ring)
         signal.setitimer(signal.ITIMER_REAL, _RING, _RING)
-        self._left += _real_time()
         try:
             yield
         finally:
@@ -73,8 +73,15 @@ class Alarm:
         staying = [(new[0], old[1]) for new, old in zip(stack, self._places, strict=False)]
         if self._spins(staying, used):
             self._end_spinning(staying)
-        elif _real_time() > self._left and (self._rings > 2 or _real_time() > self._left + 0.1):
-            self._end_late(stack)
+        elif _real_time() > self._end:
+            self._late += 1
+            is_suspect = (
+                self._table is None and self._spin < math.inf and used - self._since > _RING
+            )
+            if is_suspect:  # the machine is too busy for it to use its `spin` in time
+                self._end_spinning(staying)
+            elif self._late > 2:  # by then it has shown if the loop still turns
+                self._end_late(stack)
 
     def _spins(self, stack: list[Line], used: float) -> bool:
         if min(used - self._since, self._rings * _RING) < self._spin:  # native code hears no ring

@@ -65,6 +65,7 @@ class ScheduledRun:
     """The exceptions that nobody retrieved, if the program has asked to go on after them."""
     outcome: Any = None
     """The value that the program has left in `Scheduler.outcome`."""
+    processor_seconds: float = 0.0
 
     @property
     def course(self) -> tuple[object, ...]:
@@ -131,7 +132,7 @@ def run(
     `patience` is in turns, `limit` in real seconds, `spin` as for `Alarm`, and `usual` as in
     `SimulatedLoop`.
     """
-    began = time.perf_counter()
+    began, used = time.perf_counter(), time.process_time()
     loop = SimulatedLoop(chooser)
     scheduler, table = loop.scheduler, TimelineRecorder(loop) if traced else None
     waiting = loop.before_turn = _HangDetector(loop, patience, table)
@@ -173,6 +174,7 @@ def run(
         unfollowed=tuple(loop.files.omissions()),
         unread=tuple(loop.unread or ()),
         outcome=scheduler.outcome,
+        processor_seconds=time.process_time() - used,
     )
     loop.close()
     return found

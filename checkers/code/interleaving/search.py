@@ -215,7 +215,7 @@ class _ScheduleSearch:
         """Make the run without delays, by which the others are judged."""
         first = self.first = self._fresh(self.plain)
         self.usual = {one.signature for one in first.unread}
-        self.spin = _SPIN + 4 * first.seconds
+        self.spin = _SPIN + 4 * first.processor_seconds
         for one in first.unread:
             self.tally.omissions[OmissionKind.UNREAD_EXCEPTION.of(one.text)] = 0
         return first
@@ -465,7 +465,7 @@ class _ScheduleSearch:
         was_endless = failed.ending is not None and failed.ending.kind is AbortKind.ENDLESS
         if was_endless and not once.ending:
             self.patience = max(self.patience, once.shape.turns) * 2  # it was only long
-            self.spin = max(self.spin, 2 * once.seconds)
+            self.spin = max(self.spin, 2 * once.processor_seconds)
             return None
         if (self.isolated and self.workers == 1) or self.deadline.is_over:
             text = "failed in a way that did not repeat"

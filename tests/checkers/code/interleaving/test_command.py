@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -97,3 +98,13 @@ def test_a_public_race(program, racy, repaired, tmp_path):
         words = [*command, "--with", release, f"--schedules={by_depth(50, 1000)}"]
         ran = subprocess.run(words, cwd=tmp_path, capture_output=True, text=True)
         assert ran.returncode == status, ran.stdout + ran.stderr
+
+
+def test_replay_takes_the_hash_seed_of_a_trace(tmp_path):
+    trace = (HERE.parent / "conformance/earlier_traces/WrongAnswer.itf.json").read_text()
+    (tmp_path / "t.itf.json").write_text(re.sub(r'"hash_seed": "\d*"', '"hash_seed": "7"', trace))
+    (tmp_path / "spec.py").write_text("import os; print('seed', os.environ['PYTHONHASHSEED'])")
+    command = [sys.executable, "-c", "from quorate.cli.main import main; main()", "replay"]
+    words = [*command, "t.itf.json", "--model", "spec.py"]
+    ran = subprocess.run(words, cwd=tmp_path, capture_output=True, text=True)
+    assert "seed 7" in ran.stdout + ran.stderr
