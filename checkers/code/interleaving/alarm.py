@@ -22,7 +22,7 @@ from .timeline import TimelineRecorder
 
 SPINS = "spins"
 """The signature of a run that spins."""
-_RING = 0.05  # seconds
+_RING, _HOUR = 0.05, 3600.0  # seconds
 _UNCHANGED, _CHANGING = 1.0, 10.0
 """The processor seconds after which code spins for ever, by what its variables do meanwhile."""
 
@@ -44,6 +44,8 @@ class Alarm:
         self._values: object = None
         self._since = self._changed = 0.0
         self._rings = self._late = 0
+        self.hurried: float | None = None
+        """The processor time at which the clock was put forward, to see if that ends the spin."""
 
     @contextmanager
     def set(self) -> Iterator[None]:
@@ -70,6 +72,8 @@ class Alarm:
         pairs = zip(self._places, places, strict=False)
         same = takewhile(lambda two: two[0][0] == two[1][0], list(pairs))
         self._places = [min(old, new) for old, new in same]
+        if not any(is_foreign(code.co_filename) for (_, code), _ in self._places):
+            self._places = places  # an earlier ring has met the loop itself, or another thread
         staying = [(new[0], old[1]) for new, old in zip(stack, self._places, strict=False)]
         if self._spins(staying, used):
             self._end_spinning(staying)
@@ -90,17 +94,20 @@ class Alarm:
             return True
         frames = [frame for frame, _ in stack if is_foreign(frame.f_code.co_filename)]
         variables = [value for frame in frames[-2:] for value in frame.f_locals.values()]
-        values = self._loop.scheduler.now, [one for one in variables if type(one) in (int, float)]
+        values = [one for one in variables if type(one) in (int, float)]
         if values != self._values:
             self._values, self._changed = values, used
-        return used - self._changed > _UNCHANGED or used - self._since > self._spin + _CHANGING
+        if self.hurried is not None:
+            return used - self.hurried > _UNCHANGED / 2
+        if used - self._changed > _UNCHANGED or used - self._since > self._spin + _CHANGING:
+            self._loop.scheduler.now += _HOUR  # it may wait for the clock, or for a thread's sleep
+            self.hurried, self._table.open = used, False
+        return False
 
     def _end_spinning(self, stack: list[Line]) -> None:
         text = f"it spins for ever, and never lets the loop go on ({innermost_line(stack)})"
         self._loop.scheduler.end(AbortReason(AbortKind.ENDLESS, text, SPINS))
         self._progress = None
-        if self._table is not None:
-            self._table.open = False  # the line at which it stands is a matter of chance
         if (thread := self._loop.threads.running) is None:
             raise RunAborted
         ident, stop = ctypes.c_ulong(thread.real.ident or 0), ctypes.py_object(RunAborted)

@@ -136,6 +136,7 @@ def run(
     loop = SimulatedLoop(chooser)
     scheduler, table = loop.scheduler, TimelineRecorder(loop) if traced else None
     waiting = loop.before_turn = _HangDetector(loop, patience, table)
+    alarm = Alarm(loop, limit, spin, table)
     if isinstance(chooser, RandomDelayChooser):
         chooser.loop = loop
     loop.usual = usual
@@ -144,7 +145,7 @@ def run(
     with ExitStack() as contexts, suppress(RunAborted):
         contexts.callback(asyncio.set_event_loop, None)
         asyncio.set_event_loop(loop)
-        contexts.enter_context(Alarm(loop, limit, spin, table).set())
+        contexts.enter_context(alarm.set())
         contexts.enter_context(loop.entered())
         if table is not None:
             contexts.enter_context(table.recording())
@@ -159,7 +160,7 @@ def run(
     is_random = chance and ("entropy" in vars(scheduler) or random.getstate() != chance)
     found = ScheduledRun(
         replace(chooser.schedule, decisions=tuple(one for one, _ in scheduler.taken)),
-        _judged(scheduler.ending, loop, hurried=bool(waiting.stride)),
+        _judged(scheduler.ending, loop, hurried=bool(waiting.stride or alarm.hurried)),
         tuple(told(*one) for one in scheduler.taken) if traced else (),
         shape._replace(operations=loop.faults.operations),
         scheduler.digest,

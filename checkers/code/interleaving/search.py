@@ -459,9 +459,12 @@ class _ScheduleSearch:
 
     def _confirmed(self, failed: ScheduledRun) -> ScheduledRun | None:
         """Run a failure twice in new processes. If it does not repeat, take more care from now."""
+        spin = self.spin
+        self.spin = spin if failed.course[0] == SPINS else math.inf  # tracing makes any run slow
         once = self._fresh(failed.schedule, traced=True)
         if self._fails(once) and self._fresh(failed.schedule, traced=True).course == once.course:
             return once
+        self.spin = spin
         was_endless = failed.ending is not None and failed.ending.kind is AbortKind.ENDLESS
         if was_endless and not once.ending:
             self.patience = max(self.patience, once.shape.turns) * 2  # it was only long
