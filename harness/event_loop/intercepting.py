@@ -25,7 +25,7 @@ from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
 from datetime import UTC, datetime
-from functools import partial, wraps
+from functools import cache, partial, wraps
 from types import BuiltinFunctionType, CellType, FunctionType, MemberDescriptorType, ModuleType
 from typing import Any
 
@@ -257,10 +257,17 @@ def _replace_locks() -> None:
                 _put(space, key, wrapped[id(value)])
 
 
+@cache
+def wrap_all_locks_once() -> None:
+    """`wrap_all_locks`, once for each outermost interception."""
+    _undo.callback(wrap_all_locks_once.cache_clear)
+    wrap_all_locks()
+
+
 def wrap_all_locks() -> None:
     """Wrap every older lock, wherever it is kept: a thread may be stopped while it holds one.
 
-    The process must be `intercepting`, and have no other threads.
+    The process must be `intercepting`.
     """
     wrappers, locks, methods = list[Any](), list[Any](), list[Any]()
     kinds = dict.fromkeys(map(id, _LOCKS), locks)

@@ -24,8 +24,8 @@ from ...language.values.labels import Label
 from ...traces.differences import state_differences
 from ...traces.partial_states import IGNORE, Named
 from ...traces.trace import Setting
-from ..adapter import AnyAdapter, NondeterministicStep, StepRefused
-from ..event_loop.intercepting import intercepting
+from ..adapter import AnyAdapter, NondeterministicStep, StepRefused, is_threaded
+from ..event_loop.intercepting import intercepting, wrap_all_locks_once
 from ..event_loop.loop import PATIENCE, DeterministicTask, SimulatedLoop
 from ..event_loop.schedule import Schedule
 from ..event_loop.scheduler import AbortKind, Deadlocked, DelayChooser, RunAborted, TaskGroup
@@ -242,6 +242,8 @@ class ScheduledSession:
         self._first_try: tuple[int, ...] = ()
         self._contexts = ExitStack()
         self._contexts.enter_context(intercepting())
+        if is_threaded(adapter):
+            wrap_all_locks_once()
         self._now = _ReplayAttempt()
         try:
             self._now.run(partial(self._start, self._now.driver))

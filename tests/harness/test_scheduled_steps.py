@@ -1,10 +1,12 @@
 """One step on the scheduled loop: when it ends, and what becomes of work after its answer."""
 
 import asyncio
+import gc
 import math
 import random
 import subprocess
 import sys
+import threading
 import time
 import uuid
 from collections import namedtuple
@@ -193,6 +195,26 @@ def test_a_late_worker_conforms_with_a_doubt_unless_it_takes_a_forbidden_step(be
     found = conform(instantiate(Once), FreshCounter(), beyond=beyond, stages=["transitions"])
     assert (found.agreement.value, found.early) == (verdict, ("add",))
     assert OmissionKind.EARLY_ANSWER.of("add") in found.omissions(beyond=beyond)
+
+
+class StuckCounter(Counter):
+    threaded, locks = True, [threading.Lock()]
+
+    def start(self, parameters, flaws):
+        return self
+
+    def apply(self, label, before, after):
+        with self.locks[0], self.locks[0]:
+            self.count += 1
+
+
+def test_a_threaded_step_that_waits_for_a_lock_of_the_import_is_refused():
+    gc.unfreeze()  # as in the command
+    try:
+        found = conform(instantiate(Once), StuckCounter(), stages=["transitions"])
+    finally:
+        gc.freeze()
+    assert found.agreement.value == "diverged"
 
 
 def test_several_tasks_settle_at_once():
