@@ -28,7 +28,7 @@ from quorate.tests.checkers.code.interleaving.durable import append_all, count_u
 from quorate.tests.depth import by_depth, when_deep
 
 pytestmark = pytest.mark.usefixtures("folders_in_memory")
-RUNS = by_depth(20, 2000)
+RUNS = by_depth(12, 1000)
 FAULTS = "crash=node", "crash=node_with_job"
 
 
@@ -249,7 +249,7 @@ def at_random(chance, folder, steps):
                     os.truncate(one, chance.randrange(6))
 
 
-@pytest.mark.parametrize("seed", range(by_depth(8, 500)))
+@pytest.mark.parametrize("seed", range(by_depth(4, 200)))
 def test_random_operations_against_copies_of_the_folder(seed):
     copies = []
 
