@@ -91,7 +91,8 @@ OWN_CLOCKS = (
 )
 CODE = ("implementations.", "integrations.")
 NOT_SHIPPED = {"tests", "benchmarks", "docs"}
-PROJECTS = ("cli/scaffolding/template", "benchmarks/projects")  # of users, not modules of ours
+# Of users, not modules of ours.
+PROJECTS = ("cli/scaffolding/template", "benchmarks/projects", "benchmarks/scheduling/programs")
 
 # In pieces, so that this file does not contain what it looks for.
 MACHINE_PATH = re.compile(
