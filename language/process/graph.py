@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import contextlib
 import inspect
+from collections import deque
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
@@ -90,6 +91,8 @@ class ControlFlowGraph:
                 raise Untranslatable(one, message, "assign to a local with another name")
         self._parts = members_of(spec)
         self._places = Places(spec, self.names, self.own, spec_code)
+        stores = (one for one in spec_code.nodes if type(getattr(one, "ctx", 0)) is ast.Store)
+        self._fields = {one.attr for one in stores if isinstance(one, ast.Attribute)}
         self._may_stop = bool(spec_code.of_local("next") or spec_code.of_local("StopIteration"))
         self.loops: set[str] = set()
         self.inlined: list[InlinedHelper] = []
@@ -106,9 +109,12 @@ class ControlFlowGraph:
         return fixed or self.names.value(node) is not MISSING
 
     def _is_method(self, node: ast.Attribute) -> bool:
-        """False for a property or a variable of the spec, which may give another function later."""
+        """False for a property, a variable or a field, which may give another function later."""
         member = inspect.getattr_static(self.spec, node.attr, print)
-        return name_of(node.value) != self.own or not (member is None or type(member) is property)
+        if name_of(node.value) == self.own:
+            return not (member is None or type(member) is property)
+        known = (hasattr(one, node.attr) for one in (self.spec, list, dict, set, deque))
+        return any(known) or node.attr not in self._fields
 
     def _body(self, same: dict[str, ast.expr], context: JumpTargets) -> FlowNode:
         function = context.functions[-1]

@@ -187,9 +187,9 @@ class LoopLowering:
         certain = self._places.certain()
         if not certain.is_settled(source, *self._around):
             cls = self._places.class_of(source, self._body)
-            return (
-                Source.VALUE if cls is not MISSING and fits(cls, Source.VALUE) else Source.UNSHARED
-            )
+            is_field = isinstance(source, ast.Attribute) and name_of(source.value) != certain.own
+            is_value = is_field or (cls is not MISSING and fits(cls, Source.VALUE))
+            return Source.VALUE if is_value else Source.UNSHARED
         return None if certain.is_out_of_reach(source, self._body) else Source.PASSIVE
 
     def _confirming(self, source: ast.expr, kind: Source) -> ast.stmt:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import ast
 import contextlib
 import copy
+import dataclasses
 import inspect
 import re
 import sys
@@ -20,6 +21,7 @@ from types import GenericAlias
 from typing import Any
 
 from ..base.kinds import Durability
+from ..cpython.object_structure import attributes_of
 from ..declare.class_tests import VALUES, Source, fits
 from ..declare.computed import ComputedDefault, parts_of
 from ..declare.declarations import InitialValue
@@ -162,6 +164,7 @@ class Places:
         self._spec, self._names, self.own, self._code = spec, names, own, spec_code
         self._held: dict[str, Any] = {}
         self._trusts_classes = True
+        self._source: ast.expr | None = None  # of the loop at hand, which tests its class
 
     def certain(self) -> Places:
         """The same without trust in declared classes, which Python does not enforce."""
@@ -192,7 +195,7 @@ class Places:
         parts = [
             (name, id(o))
             for name, one in values
-            for o in parts_of(one)
+            for o in _parts(one, self._classes, set())
             if isinstance(o, list | dict | set | deque)
         ]
         places = Counter(one for _, one in parts)
@@ -414,7 +417,14 @@ class Places:
         if lost and [key] == [one.arg for one in self._names.main.node.args.args[1:2]]:
             losses = len(self._code.of_attribute("lose_volatile"))
             lost = losses > 1 or not hasattr(self._spec, "crash_processes")
-        return not (self._is_opaque or lost or name in self._code.functions)
+        return not (self._is_opaque or lost or self._is_computed(name))
+
+    def _is_computed(self, name: str) -> bool:
+        """True if some class may give an attribute of this name by running code."""
+        members = (vars(one).get(name) for one in (*self._spec.__mro__, *self._classes))
+        own = (o for o in members if isinstance(o, property) or type(o) in self._classes)
+        named = self._code.functions & {name, "__getattr__", "__getattribute__"}
+        return bool(named) or any(hasattr(one, "__get__") for one in own)
 
     def _is_unchanged(self, name: str, depth: int) -> bool:
         """True if no step changes in place what lies `depth` look-ups below an attribute."""
@@ -478,6 +488,7 @@ class Places:
             inside = {*map(origin, _mentions(body).nodes)}
         nodes = (one for one in _mentions(body).nodes if isinstance(one, ast.Call))
         arguments = {one for call in nodes if origin(call) in calls for one in call.args}
+        self._source = node
         return self._is_settled(node, body, inside, arguments, 0)
 
     def _is_settled(
@@ -507,7 +518,7 @@ class Places:
                     return not levels and depth < 4 and self._gives_new(member, depth + 1)
                 return self._is_unchanged(name, levels)
             case ast.Attribute(_, name):
-                return not levels and self._is_frozen_field(name)
+                return not levels and self._is_frozen_field(name, self._trusts(node))
         return False
 
     def is_out_of_reach(self, node: ast.expr, body: Sequence[ast.stmt], depth: int = 0) -> bool:
@@ -520,7 +531,15 @@ class Places:
         cls = self.class_of(node, body)
         is_variable = name_of(getattr(node, "value", None)) == self.own
         converts = is_variable and _is_value(cls) and issubclass(cls, MutableCollection)
-        return converts or (self._trusts_classes and _is_value(cls))
+        return converts or (_is_value(cls) and self._trusts(node, cls))
+
+    def _trusts(self, node: ast.expr, cls: type = tuple) -> bool:
+        """True if another class than the declared one would be seen: by a store, or by the loop."""
+        root = node
+        while isinstance(root, ast.Attribute | ast.Subscript):
+            root = root.value
+        is_stored = name_of(root) == self.own or issubclass(cls, MutableCollection)
+        return self._trusts_classes and (is_stored or node is self._source)
 
     def _is_private(
         self,
@@ -547,7 +566,7 @@ class Places:
         found = body.of_local(name)
         return any(map(_binds, found)) and all(map(is_harmless, found))
 
-    def _is_frozen_field(self, name: str) -> bool:
+    def _is_frozen_field(self, name: str, is_trusted: bool) -> bool:
         """True if all classes in the spec's modules that have this field keep a value in it."""
         modules = {sys.modules.get(one.__module__) for one in spec_classes(self._spec)}
         members = (one for module in modules if module for one in vars(module).values())
@@ -555,15 +574,24 @@ class Places:
         owners = [one for one in classes if name in inspect.get_annotations(one)]
         frozen = (
             hasattr(one, "__quorate_record__")
-            or (self._trusts_classes and _is_value(self._member(one, name)))
+            or (is_trusted and _is_value(self._member(one, name)))
             for one in owners
         )
-        elsewhere = name in self._code.functions or any(map(_binds, self._code.of_attribute(name)))
+        elsewhere = self._is_computed(name) or any(map(_binds, self._code.of_attribute(name)))
         return bool(owners) and all(frozen) and not elsewhere
 
 
 def _mentions(body: Iterable[ast.stmt]) -> Mentions:
     return Mentions(part for one in body for part in ast.walk(one))
+
+
+def _parts(value: object, classes: Collection[type], seen: set[int]) -> Iterator[object]:
+    """A value and all inside it, also in the attributes of objects of some classes."""
+    for one in parts_of(value):
+        yield one
+        if type(one) in classes and not dataclasses.is_dataclass(one) and id(one) not in seen:
+            seen.add(id(one))
+            yield from _parts(tuple(attributes_of(one).values()), classes, seen)
 
 
 def _is_lazy(node: ast.expr | None) -> bool:

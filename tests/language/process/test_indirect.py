@@ -168,6 +168,8 @@ def cut(self, items):
 """
 STATIC = "pending = ()\n@staticmethod\ndef get(box): return box.pending"
 EITHER = "it = (1, 2)\ndef get(self): return [3] if self.count else self.it"
+HOLDER = "class Holder:\n    def __init__(self, held): self.held = held"
+COMPUTED = "def get(self): return self.spare if self.count else self.log\nit = property(get)"
 YIELDING = """
 @asynccontextmanager
 async def each(self, items):
@@ -229,6 +231,7 @@ CASES = {
     "an argument of a static method": (
         loop("self.get(self.it)"), "self.it.pending.append(7)", "it = Mailbox([1, 2])\n" + STATIC
     ),
+    "a property without a decorator": (loop("self.it"), "self.count = 1", COMPUTED),
     "a tuple or a new list": (loop("self.get()"), "self.count = 1", EITHER),
     "a block that a loop yields to": (
         "todo = [1, 2]\nasync with self.each(todo):\n    todo.append(3)", "", YIELDING
@@ -328,6 +331,19 @@ def test_a_list_in_a_field_that_is_declared_as_a_tuple_is_left_to_cpython(tmp_pa
     body = f"note = Note(self.log)\n{loop('note.items')}"
     with pytest.raises(SpecErrors, match="where a value is declared"):
         instantiate(example(tmp_path, body, "self.log.append(7)", above=above))
+
+
+@pytest.mark.parametrize(
+    ("body", "other", "more"),
+    [
+        ("for n in self.todo:\n    await point()\n    assert n != 7", "self.it.held.append(7)",
+         "todo = [1, 2]\nit = Holder(todo)"),
+        ("assert self.it.held(await self.read()) != 2 or self.it.held is abs",
+         "self.it.held = bool", "it = Holder(abs)\nasync def read(self): await point(); return 2"),
+    ],
+)  # fmt: skip
+def test_what_a_plain_object_holds_is_followed(body, other, more, tmp_path):
+    assert failures(under_cpython(example(tmp_path, body, other, more, HOLDER), {}))
 
 
 def test_a_helper_that_is_replaced_later_is_not_ignored(tmp_path):
