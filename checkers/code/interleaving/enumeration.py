@@ -48,6 +48,7 @@ class ThreadCoverage:
 
     def __str__(self) -> str:
         bound = f"up to {counted(self.preemptions, 'preemption')}"
+        bound = bound if self.preemptions else "no preemption"
         bound = "any number of preemptions" if self.is_exhausted else bound
         if self.is_complete:
             return f"the search is complete for {bound}, between any two lines"

@@ -508,6 +508,8 @@ class _ScheduleSearch:
             slower = "runs differ within one process, so each had its own, which is slower"
             omissions += [OmissionKind.SAMPLE.of(slower)] * self.isolated
             omissions += self._unreached()
+        elif failure is not None:  # where else threads might change no longer matters
+            omissions = [one for one in omissions if one.kind is not OmissionKind.THREAD_SWITCHES]
         omissions += [INTERRUPTION] * bool(self.shared[1] and failure is None)
         usual = tuple(sorted(self.usual or ()))
         return Interleaving(

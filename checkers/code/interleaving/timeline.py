@@ -104,7 +104,7 @@ class TimelineRecorder:
         self._loop_stops()
         began, name = self._scheduler.now, thread.name
         run()
-        who, service = name or thread.name or "thread", self._loop.threads.service
+        who, service = name or thread.label, self._loop.threads.service
         while service is not None and self._last and self.rows and self.rows[-1].who == who:
             self.rows.pop()  # it has only stopped for a moment that nobody used
         self._stretch(began, who, thread.stack())
