@@ -10,6 +10,7 @@ import heapq
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 from itertools import count
+from random import Random
 from typing import NamedTuple
 
 from ....harness.event_loop.schedule import SWITCH, Schedule, ScheduleDecision
@@ -69,6 +70,22 @@ class ChoiceRecorder(DelayChooser):
         way = hash((self.choices[-1].way if self.choices else 0, key, others, preempts))
         self.choices.append(ThreadChoice(key, others, preempts, way))
         return super().switch(key, others, preempts)
+
+
+class RandomSwitcher(DelayChooser):
+    """Switches threads by chance, to meet races that need more preemptions than were tried."""
+
+    def __init__(self, schedule: Schedule, number: int) -> None:
+        super().__init__(replace(schedule, stepwise=True))
+        self._chance = Random(f"switches {schedule.seed} {number}")
+        self._of_preemption = self._chance.choice((0.1, 0.25, 0.5))
+
+    def switch(self, key: str, others: tuple[str, ...], preempts: bool) -> ScheduleDecision | None:
+        """See `DelayChooser`."""
+        odds = self._of_preemption if preempts else len(others) / (len(others) + 1)
+        if self._chance.random() >= odds:
+            return None
+        return ScheduleDecision(key, SWITCH, target=self._chance.choice(others))
 
 
 Attempt = Callable[[Schedule], tuple[ScheduledRun, list[ThreadChoice]]]

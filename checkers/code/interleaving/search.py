@@ -36,6 +36,7 @@ from .alarm import SPINS
 from .enumeration import (
     PREEMPTIONS,
     ChoiceRecorder,
+    RandomSwitcher,
     ThreadChoice,
     ThreadCoverage,
     ThreadEnumeration,
@@ -56,6 +57,7 @@ _EXAMPLES = 6  # omissions of one kind
 _BATCH = 0.25  # seconds
 _SPIN = 0.1  # seconds without a turn after which a run is suspected to spin
 _OTHERS = 200  # seeds with which a smaller failure is looked for
+_BY_CHANCE = range(24, 324)  # the enumerated runs that one with random switches follows
 _MOST_RUNS = 1000  # for that, with the runs that shrink what it finds
 _GRACE = 5.0  # seconds that a process gets beyond its runs' own limits
 _FAILURES = AbortKind.RAISED, AbortKind.STUCK, AbortKind.ENDLESS
@@ -358,11 +360,19 @@ class _ScheduleSearch:
 
         tally, bound = _ScheduleBatchResult(), self.preemptions
         orders = ThreadEnumeration(self.plain, PREEMPTIONS if bound is None else bound)
-        for found in orders.runs(attempt) if most >= 1 else ():
+
+        def runs() -> Iterator[ScheduledRun]:
+            for number, found in enumerate(orders.runs(attempt)):
+                yield found
+                if bound is None and found.ending is None and number in _BY_CHANCE:
+                    work = partial(self._run, RandomSwitcher(self.plain, number))
+                    yield self._apart(work, self.limit) if self.isolated else work()
+
+        for found in runs() if most >= 1 else ():
             if found.ending is None or found.ending.kind is not AbortKind.OUT_OF_TIME:
                 self._count(tally, found)
             self.shared[0] = tally.runs
-            if self.shared[1] or deadline.is_over or tally.runs + 1 > most:
+            if tally.failed or self.shared[1] or deadline.is_over or tally.runs + 1 > most:
                 break
         tally.coverage = orders.coverage
         return tally

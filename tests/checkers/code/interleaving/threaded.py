@@ -99,6 +99,23 @@ def lost_wake_up(right=False):
     together(take, give)
 
 
+def stolen_wake_up(right=False):
+    returned, idle = threading.Condition(), [1]
+
+    def borrow():
+        with returned:
+            while not idle:
+                returned.wait()
+                if not right:
+                    break
+            item = idle.pop()
+        with returned:
+            idle.append(item)
+            returned.notify()
+
+    together(borrow, borrow, borrow)
+
+
 def emptied_queue(right=False):
     jobs, lock = queue.Queue(), guard(right)
     jobs.put(1)
