@@ -1,11 +1,11 @@
-"""A worker in a thread finishes a job. The next one is put and joined, and a task takes it."""
-
 import asyncio
+import contextlib
 
 import janus
 
 
 async def all_joined():
+    """A worker in a thread finishes a job. The next one is put and joined, and a task takes it."""
     queue = janus.Queue()
 
     def in_a_thread():
@@ -29,3 +29,25 @@ async def all_joined():
 async def joined(queue):
     await asyncio.sleep(0.1)
     await queue.async_q.join()
+
+
+async def nothing_lost():
+    queue, taken = janus.Queue(maxsize=1), []
+
+    def produce():
+        for number in range(3):
+            queue.sync_q.put(number)
+        queue.sync_q.join()
+
+    async def consume(patience):
+        with contextlib.suppress(TimeoutError, janus.AsyncQueueShutDown):
+            while True:
+                async with asyncio.timeout(patience):
+                    taken.append(await queue.async_q.get())
+                queue.async_q.task_done()
+
+    consumers = asyncio.gather(consume(0.01), consume(None))
+    await asyncio.to_thread(produce)
+    await queue.aclose()
+    await consumers
+    assert taken == [0, 1, 2]

@@ -1,11 +1,14 @@
-"""Four clients with three requests each, half of which they give up on."""
+"""What the workloads share: impatient clients, threads, and small servers."""
 
 import asyncio
 import contextlib
 import random
+import threading
 
 
 async def impatient_clients(request, *tolerated):
+    """Four clients with three requests each, half of which they give up on."""
+
     async def client(number):
         for turn in range(3):
             patience = random.choice((0.01, 0.02)) if random.random() < 0.5 else None
@@ -16,6 +19,14 @@ async def impatient_clients(request, *tolerated):
     await asyncio.gather(*map(client, range(4)))
     with contextlib.suppress(*tolerated):
         await request("last")  # whatever was cancelled before, this one is served
+
+
+def in_threads(*functions):
+    threads = [threading.Thread(target=one) for one in functions]
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join()
 
 
 @contextlib.asynccontextmanager
