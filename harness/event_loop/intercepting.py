@@ -80,6 +80,13 @@ def _escapes(what: str) -> Callable[..., None]:
     return lambda scheduler, *_, **__: scheduler.escape(what)
 
 
+def _kill(real: Callable[[int, int], None], scheduler: Scheduler, pid: int, number: int) -> None:
+    """Signal 0 is never sent: it asks whether a process exists, as lock files do of their owner."""
+    if number != 0:
+        scheduler.escape("it sends a signal")
+    real(pid, number)
+
+
 def _install() -> None:
     if gc.get_freeze_count():  # the collector would not tell of frozen objects
         gc.unfreeze()
@@ -117,7 +124,8 @@ def _install() -> None:
         **sqlite_functions(),
         os.urandom: lambda scheduler, size: scheduler.entropy.randbytes(size),
         **dict.fromkeys((os.system, os.fork, os.posix_spawn), program),
-        **dict.fromkeys((os.kill, signal.raise_signal), _escapes("it sends a signal")),
+        os.kill: partial(_kill, os.kill),
+        signal.raise_signal: _escapes("it sends a signal"),
         _thread.start_new_thread: _escapes("it starts a thread without `threading`"),
         socket.getaddrinfo: _resolved,
         socket.gethostbyname: lambda s, host: _resolved(s, host, 0, socket.AF_INET)[0][4][0],

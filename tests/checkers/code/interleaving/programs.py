@@ -5,6 +5,7 @@ import contextlib
 import datetime
 import os
 import random
+import signal
 import socket
 import subprocess
 import threading
@@ -247,7 +248,14 @@ async def needs_a_descriptor():
 
 
 async def sends_a_signal():
+    os.kill(os.getpid(), signal.SIGCONT)
+
+
+async def asks_for_a_process():
     os.kill(os.getpid(), 0)
+    with contextlib.suppress(ProcessLookupError):
+        os.kill(2**31 - 1, 0)
+        raise AssertionError("no process has that number")
 
 
 async def has_a_time_out():

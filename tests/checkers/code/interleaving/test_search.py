@@ -132,6 +132,10 @@ def test_an_escape_is_named_and_gives_no_verdict(name, reason, monkeypatch):
     assert (found.verdict, reason in found.reason) == ("not scheduled", True), str(found)
 
 
+def test_asking_whether_a_process_exists_is_no_escape():
+    assert searched("asks_for_a_process", schedules=2).verdict == "nothing found"
+
+
 def test_a_file_that_one_run_leaves_for_the_next_is_no_race(tmp_path):
     async def program():
         (tmp_path / "lock").touch(exist_ok=False)
