@@ -16,6 +16,7 @@ from collections.abc import Awaitable, Callable, Generator, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
+from traceback import walk_tb
 from typing import Any
 
 import pytest
@@ -173,6 +174,8 @@ class TestProgram:
         if fails and self._failure is None and scheduler.ending is None:
             if isinstance(error, asyncio.CancelledError) and _has_cancelled(loop):
                 self._is_cancelled = True
+            elif error is not None and _is_from_trio(error):
+                scheduler.end(AbortReason(AbortKind.ESCAPED, "it runs on trio, and not on asyncio"))
             elif error is not None:
                 phase = "" if report.when == "call" else f"the {report.when} of "
                 loop.raised(f"{phase}{self._name}", error, handled=True)
@@ -214,6 +217,11 @@ class TestProgram:
 
 _CHANGED = "own_markers", "user_properties", "_report_sections"
 """The lists of an item to which a run adds."""
+
+
+def _is_from_trio(error: BaseException) -> bool:
+    modules = (one.f_globals.get("__name__", "") for one, _ in walk_tb(error.__traceback__))
+    return any(one.startswith("trio.") for one in modules)
 
 
 def _has_cancelled(loop: SimulatedLoop) -> bool:

@@ -329,7 +329,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         if factory is None or factory is _EAGER:
             task = DeterministicTask.__new__(DeterministicTask)
             _assign(task, known)
-            options["name"] = options.get("name") or f"Task-{number}"
+            if options.get("name") is None:
+                options["name"] = f"Task-{number}"
             if factory is not None and options.get("eager_start") is None:
                 options["eager_start"] = True
             DeterministicTask.__init__(task, coro, loop=self, **options)

@@ -52,6 +52,13 @@ def test_a_swallowed_refusal_is_a_doubt():
     assert "nothing in the program listens on 127.0.0.1:1 (test_seen.py:" in str(doubt)
 
 
+def test_a_task_keeps_an_empty_name():
+    async def program():
+        assert asyncio.create_task(asyncio.sleep(0), name="").get_name() == ""
+
+    assert searched(program, schedules=1)
+
+
 def own_factory(loop, coroutine, **options):
     return asyncio.Task(coroutine, loop=loop, **options)
 
