@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import io
 import linecache
+import os
 import re
 import runpy
 import shlex
@@ -45,13 +46,13 @@ def write(name: str, text: str) -> None:
     place.parent.mkdir(parents=True, exist_ok=True)
     place.write_text(text, encoding="utf-8")
     linecache.checkcache()
-    for module in [name for name, one in sys.modules.items() if _stands_here(one)]:
+    here = str(Path.cwd())
+    for module in [name for name, one in sys.modules.items() if _folder_of(one) == here]:
         del sys.modules[module]
 
 
-def _stands_here(module: object) -> bool:
-    file = getattr(module, "__file__", None)
-    return file is not None and Path(file).parent == Path.cwd()
+def _folder_of(module: object) -> str:
+    return str(getattr(module, "__file__", "")).rpartition(os.sep)[0]
 
 
 def commands(block: str) -> Iterator[tuple[str, int, str]]:
