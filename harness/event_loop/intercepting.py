@@ -23,6 +23,7 @@ import time
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures._base import LOGGER
 from contextlib import ExitStack, contextmanager, suppress
 from datetime import UTC, datetime
 from functools import cache, partial, wraps
@@ -97,6 +98,7 @@ def _install() -> None:
         (threading.Thread, "start", threads.start),
         (threading.Thread, "join", threads.join),
         (ThreadPoolExecutor, "submit", threads.submit),
+        (LOGGER, "exception", partial(threads.log_callback, LOGGER.exception)),
         (random.Random, "seed", _seeded),
         (subprocess.Popen, "__init__", program),
         (asyncio.BaseEventLoop, "__init__", _escapes("it makes an event loop of another kind")),
@@ -325,6 +327,8 @@ def _by_number(scheduler: Scheduler, clock: int) -> float:
 
 
 def _sleep(scheduler: Scheduler, seconds: float) -> None:
+    if seconds < 0:
+        raise ValueError("sleep length must be non-negative")
     if threads.local.thread is not None and not seconds:
         threads.local.thread.pause("goes on")
     elif not seconds:

@@ -1,8 +1,8 @@
 """The points at which a thread that could go on may give way to another.
 
 They lie before and after each operation on a lock, condition, event, queue or future, and before
-the program's lines that change something, or before all its lines. A point without a decision
-leaves no mark on the run.
+the program's lines that change something, or before all its lines. Such a line has another point
+where a function of the program returns to it. A point without a decision leaves no mark on the run.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from functools import cache, wraps
+from itertools import takewhile
 from pathlib import Path
 from types import CodeType, FrameType
 from typing import Any
@@ -54,6 +55,8 @@ _CHANGING = {
     *("write_text", "write_bytes", "rename", "replace", "unlink", "mkdir", "makedirs", "rmdir"),
 }
 """The functions and methods by which a line changes a collection, or reaches a file."""
+_PRIVATE = "POP_", "STORE_FAST", "LOAD_CONST", "RETURN_", "JUMP_", "TO_BOOL", "NOT_TAKEN"
+"""The beginnings of the instructions that no other thread can notice."""
 _REWRITING = Path.write_text.__code__, Path.write_bytes.__code__  # the file is empty in between
 
 
@@ -74,11 +77,15 @@ _POOLS = Future, ThreadPoolExecutor
 
 
 def _with_points(real: Any, *, of_pool: bool) -> Any:
+    is_heeding = of_pool and real.__name__ in ("result", "exception", "cancel")
+
     @wraps(real)
     def operation(*args: Any, **options: Any) -> Any:
         if here.scheduler is None:
             return real(*args, **options)
         threads, file = local.threads, sys._getframe(1).f_code.co_filename
+        if is_heeding:
+            threads.unheeded.pop(args[0], None)
         # Within Python's library, an operation is a part of another. Jobs have events instead.
         is_pools = of_pool and threads.stepwise is not None and "/concurrent/futures/" in file
         if not (is_foreign(file) or file == contextlib.__file__ or is_pools):
@@ -95,19 +102,29 @@ def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], A
     """A trace function with points at lines. It also serves an `outer` one that is Python's."""
     outer = outer if inspect.ismethod(outer) else None
 
+    def points(code: CodeType) -> frozenset[int | None]:
+        service = local.threads.service
+        if service is not None and code.co_qualname.startswith(service.atomic):
+            return frozenset()
+        return _lines(code, code.co_filename, every=every or service is not None)
+
     def entered(frame: FrameType, event: str, arg: Any) -> Any:
         inner, code = outer and outer(frame, event, arg), frame.f_code
         if not (is_own(code.co_filename) or code is _REWRITING[0] or code is _REWRITING[1]):
             return inner
-        service = local.threads.service
-        lines = _lines(code, code.co_filename, every=every or service is not None)
-        if not lines or (service is not None and code.co_qualname.startswith(service.atomic)):
+        lines, back = points(code), frame.f_back
+        is_within = (
+            back and is_own(back.f_code.co_filename) and back.f_lineno in points(back.f_code)
+        )
+        if not (lines or is_within):
             return inner
 
         def traced(frame: FrameType, event: str, arg: Any) -> Any:
             if event == "line" and frame.f_lineno in lines:
                 _ = inner and inner(frame, event, arg)  # it is told of both stretches
                 point()
+            elif event == "return" and is_within and back and _goes_on(back.f_code, back.f_lasti):
+                point()  # as in `self.count = self.read() + 1`
             _ = inner and inner(frame, event, arg)
             return traced
 
@@ -124,3 +141,12 @@ def _lines(code: CodeType, _file: str, *, every: bool) -> frozenset[int | None]:
 
     found = (one.positions for one in dis.get_instructions(code) if every or changes(one))
     return frozenset(one.lineno for one in found if one)
+
+
+@cache
+def _goes_on(code: CodeType, offset: int) -> bool:
+    """True if a line does more after the instruction at an offset than keep or drop its result."""
+    steps = [(x, x.positions and x.positions.lineno) for x in dis.get_instructions(code)]
+    at = sum(one.offset <= offset for one, _ in steps)
+    rest = takewhile(lambda step: step[1] == steps[at - 1][1], steps[at:])
+    return not all(one.opname.startswith(_PRIVATE) for one, _ in rest)

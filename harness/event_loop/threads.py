@@ -20,10 +20,19 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
+from traceback import walk_tb
 from typing import Any, TypeVar
 
 from ..user_errors import is_own
-from .frames import IN_PYTHON, Line, caller, function_name, innermost_line, thread_stack
+from .frames import (
+    IN_PYTHON,
+    Line,
+    caller,
+    function_name,
+    innermost_line,
+    program_lines,
+    thread_stack,
+)
 from .schedule import LATE, ScheduleDecision
 from .scheduler import (
     TASK_GROUP,
@@ -82,6 +91,8 @@ class ThreadScheduler:
         self.scheduler, self.raised = scheduler, raised
         self.alive: dict[threading.Thread, ScheduledThread] = {}
         self.jobs: list[Future[Any]] = []
+        self.unheeded: dict[Future[Any], tuple[str, TaskGroup | None]] = {}
+        """The jobs, with name and group, that may fail and that nobody has asked for a result."""
         self.started: dict[str, None] = {}
         self.dropped: set[str] = set()
         """The tasks that were killed with their process. Their jobs no longer begin."""
@@ -176,6 +187,12 @@ class ThreadScheduler:
         main = [f"{Contender.label} ({line})"] * (line != IN_PYTHON)
         return [*main, *(f"{one.name} ({innermost_line(one.stack())})" for one in busy)]
 
+    def find_unretrieved(self) -> None:
+        """Report the exceptions of jobs that nobody has asked for. Python drops them silently."""
+        for future, (name, group) in [*self.unheeded.items()]:
+            if future._exception is not None and not (group and (group.dead or group.held)):
+                self.raised(name, future._exception)
+
     def end(self) -> None:
         """Unwind the threads that are left, unless one of them does not yield."""
         self.ended, log = True, logging.getLogger("concurrent.futures")
@@ -210,14 +227,14 @@ class ScheduledThread(Contender):
                 self.threads.trace_lines()
                 self._profile()
                 body()
-        except SystemExit:
-            pass
         except BaseException as error:  # noqa: BLE001 - Python would only print it
             hook: Any = threading.excepthook
             file = getattr(getattr(hook, "__code__", None), "co_filename", "<")
-            if self.group is not None and self.group.dead:
+            exits = isinstance(error, SystemExit)
+            is_ended = exits and (self._is_unwound or self.threads.scheduler.ending is not None)
+            if is_ended or (self.group is not None and self.group.dead):
                 return  # it was unwound
-            is_handled = hook is not self.threads.hook or is_own(file)
+            is_handled = exits or hook is not self.threads.hook or is_own(file)
             if not is_handled:
                 self.threads.raised(self.name or "a thread", error)
             if is_handled or self.threads.scheduler.ending is None:  # pytest has a hook
@@ -474,7 +491,9 @@ def _begin(thread: ScheduledThread) -> None:
 
 def join(scheduler: Scheduler, real: threading.Thread, timeout: float | None = None) -> None:
     """`ScheduledThread.join`."""
-    if real in (alive := local.threads.alive):
+    if real is threading.current_thread():
+        _join(real)  # it raises
+    elif real in (alive := local.threads.alive):
         _wait_for(scheduler, lambda: real not in alive, timeout)
     elif real.is_alive():
         scheduler.escape("it waits for a thread that began before the run")
@@ -510,8 +529,19 @@ def submit(
         future = _submit(pool, job)
     finally:
         threads.pooling = False
+    for one in threads.jobs:
+        if one.done() and one._exception is None:
+            threads.unheeded.pop(one, None)  # its result is to be freed
     threads.jobs = [*(one for one in threads.jobs if not one.done()), future]
+    threads.unheeded[future] = name, side
     return future
+
+
+def log_callback(log: Callable[..., None], _: Scheduler, *args: Any) -> None:
+    """`log` the exception of a future's callback, and report it if it is the program's."""
+    log(*args)
+    if (error := sys.exception()) and program_lines([*walk_tb(error.__traceback__)]):
+        local.threads.raised("a callback", error)
 
 
 class SimulatedLock:
@@ -523,7 +553,7 @@ class SimulatedLock:
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
         """Take the lock."""
         real, scheduler = self._real, here.scheduler
-        if scheduler is None:
+        if scheduler is None or (timeout != -1 and (timeout < 0 or not blocking)):  # it raises
             return bool(real.acquire(blocking, timeout))
         deadline = math.inf if timeout < 0 else scheduler.now + timeout
         while not real.acquire(False):

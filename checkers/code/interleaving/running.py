@@ -235,6 +235,7 @@ def _to_the_end(loop: SimulatedLoop, program: Program) -> bool:
     if loop.scheduler.ending is None:
         loop.run_until_complete(loop.cancel_all())
         loop.find_unretrieved()
+        loop.threads.find_unretrieved()
         gc.collect(0)  # a future tells of its unread exception when it is freed
     return False
 

@@ -32,6 +32,9 @@ def search(program, schedules=600, **options):
         ("stolen_wake_up", "IndexError"),
         *when_deep(("emptied_queue", "Empty")),
         ("half_written", "ValueError"),
+        ("through_a_getter", "AssertionError"),
+        ("forgotten_job", "job 1 raised ZeroDivisionError"),
+        ("failing_callback", "a callback raised ZeroDivisionError"),
         *when_deep(("timer_and_barrier", "AssertionError")),
     ],
 )
@@ -75,6 +78,10 @@ def test_a_plain_function_ends_with_its_last_thread():
 
 def test_a_plain_function_that_polls_for_ever_fails():
     assert "has not ended" in search(threaded.polls_in_vain).reason
+
+
+def test_calls_that_python_refuses_are_refused():
+    assert search(threaded.misuses, 1)
 
 
 def test_generous_time_outs_do_not_alarm():

@@ -244,3 +244,44 @@ def reading_the_clock():
 
 async def with_timer():
     await asyncio.gather(asyncio.to_thread(int), asyncio.sleep(0.01))
+
+
+def through_a_getter(right=False):
+    counts, whole = [0], guard(right)
+
+    def read():
+        return counts[0]
+
+    def count():
+        with whole:
+            counts[0] = read() + 1
+
+    together(count, count)
+    assert counts == [2]
+
+
+def forgotten_job(right=False):
+    with ThreadPoolExecutor(1) as pool:
+        job = pool.submit(divmod, 1, 0)
+        with contextlib.suppress(ZeroDivisionError):
+            list(pool.map(divmod, (1, 2), (0, 0)))
+    assert not right or job.exception()
+
+
+def failing_callback(right=False):
+    with ThreadPoolExecutor(1) as pool:
+        pool.submit(int, right).add_done_callback(lambda job: 1 / job.result())
+
+
+def misuses():
+    def misuse():
+        refused = []
+        joins, takes = threading.current_thread().join, Lock().acquire
+        for call in (joins, lambda: time.sleep(-1), lambda: takes(False, 1)):
+            try:
+                call()
+            except (RuntimeError, ValueError):
+                refused.append(call)
+        assert len(refused) == 3
+
+    together(misuse)
