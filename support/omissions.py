@@ -203,6 +203,11 @@ class OmissionKind(Enum):
     REFUSED_CONNECTION = _DOUBT, "{}", "start that server within the program"
     UNREAD_EXCEPTION = _DOUBT, "even without delays, {}", "await it, or read its exception"
     UNDELAYED_TEST = _DOUBT, "there was no time for a run with delays", "raise the time limit"
+    UNSEEN_CHANGE = (
+        _DOUBT,
+        "the teardown of the fixture {} does not see what the test has changed",
+        "give it the scope of a function",
+    )
     STALE_SCHEDULE = _DOUBT, "{}", "search again, without the saved schedule"
     UNSHRUNK_FAILURE = _LIMIT, "there was no time to shrink the failure fully", "raise --time-limit"
 

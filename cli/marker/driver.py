@@ -21,7 +21,9 @@ def has_driver(item: Any) -> bool:
         for one in item.ihook.pytest_pyfunc_call.get_hookimpls()
         if not (one.wrapper or one.hookwrapper)
     }
-    has_asyncio = item.config.pluginmanager.has_plugin("asyncio")
+    has_asyncio = any(
+        map(item.config.pluginmanager.has_plugin, ("asyncio", "pytest_asyncio.plugin"))
+    )
     return bool(
         isinstance(item.instance, TestCase)
         or (has_asyncio and item.get_closest_marker("asyncio"))

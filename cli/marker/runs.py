@@ -27,6 +27,7 @@ from ...harness.event_loop.scheduler import AbortKind, AbortReason, RunAborted, 
 from .driver import Driver, has_driver
 from .fixtures import forget_loops
 from .kinds import is_async
+from .sharing import SharedState
 from .timing import TimingAssumptions
 
 _SILENT = "pytest_exception_interact", "pytest_enter_pdb"
@@ -44,6 +45,9 @@ class RunOutcome:
     """The test's own assumption about time that the delays have broken."""
     exit: tuple[str, int | None] | None = None
     """The arguments of `pytest.exit`."""
+    changed: set[str] = field(default_factory=set)
+    """The wider fixtures whose teardown would see the test's changes."""
+    virtual_seconds: float = 0.0
 
 
 class TestProgram:
@@ -58,6 +62,7 @@ class TestProgram:
         factory = getattr(item.config, "_tmp_path_factory", None)
         self._temporary: Path | None = factory and factory.getbasetemp()
         self._process, self._kept = os.getpid(), list[object]()
+        self._changed = set[str]()
 
     def __call__(self) -> Awaitable[None]:
         """Run the test. Nothing is left to await."""
@@ -68,9 +73,11 @@ class TestProgram:
         self._error: BaseException | None = None
         self._is_cancelled, self._tasks = False, loop._made
         loop.unread, loop.scheduler.outcome = [], self._outcome
+        shared = None
         if self._process != os.getpid():
             self._process = os.getpid()
             self._take_over()
+            shared = SharedState(self._item)
         self._timing = TimingAssumptions(loop, getattr(self._item, "obj", None))
         runner = self._config.pluginmanager.get_plugin("runner")
         with self._afresh(), self._recording_warnings():
@@ -79,6 +86,8 @@ class TestProgram:
             except pytest.exit.Exception as end:
                 self._outcome.exit = end.msg, end.returncode
                 loop.scheduler.escape("it ends the session")
+        self._outcome.changed = self._changed = shared.changed() if shared else self._changed
+        self._outcome.virtual_seconds = loop.scheduler.now - loop.scheduler.began
         self._conclude(reports)
         return asyncio.sleep(0)
 

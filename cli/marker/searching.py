@@ -19,6 +19,7 @@ from ...support.escaping import plain
 from ...support.omissions import INTERRUPTION, Omission, OmissionKind
 from ..plugin import doubt_properties, from_root
 from . import kinds
+from .driver import has_driver
 from .fixtures import set_up_shared
 from .runs import RunOutcome, TestProgram
 
@@ -33,6 +34,7 @@ OPTIONS = (
     "preemptions",
 )
 """The options of `interleave` that the marker takes."""
+_BRIEF = 2.0  # virtual seconds that a marked test may also take in real time
 
 
 class InterleavedTest:
@@ -44,6 +46,8 @@ class InterleavedTest:
         self._doubts: list[Omission] = []
         self._finding: tuple[str, str, int] | None = None
         self._runs_plainly = False
+        self._is_only_for_fixtures = False
+        """True if that run only leaves the test's changes to the teardowns of wider fixtures."""
         self._runner = item.config.pluginmanager.get_plugin("runner")
 
     def run(self, nextitem: pytest.Item | None) -> None:
@@ -51,7 +55,10 @@ class InterleavedTest:
         item = self._item
         item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
         reports = self._stand_in(nextitem)
-        if self._runs_plainly:
+        if self._is_only_for_fixtures:
+            kept = [one for one in reports if one.when != "teardown"]
+            reports = [*kept, self._plainly(nextitem)[-1]]
+        elif self._runs_plainly:
             reports = self._plainly(nextitem)
         main = [one for one in reports if one.when == "call"][-1:] or reports[:1]
         main[0].user_properties = [*main[0].user_properties, *doubt_properties(self._doubts)]
@@ -175,6 +182,7 @@ class InterleavedTest:
             warnings.showwarning(text, category, file, line)
         if kind == kinds.NOTHING:
             self._warn(found.notes if is_saved else found.hindrances)
+            self._pass_on_changes(outcome)
             return ""
         text = "\n".join((str(found), *self._saved(found, is_saved=is_saved)))
         if not (found.failure and outcome.is_reported):
@@ -185,6 +193,14 @@ class InterleavedTest:
             else:
                 report.longrepr = f"{report.longrepr}\n{plain(text)}"
         return ""
+
+    def _pass_on_changes(self, outcome: RunOutcome) -> None:
+        """Have a test that changes wider fixtures run in pytest's process too, or name them."""
+        needs_loop = kinds.is_async(self._item) and not has_driver(self._item)
+        if self._mark and (needs_loop or outcome.virtual_seconds > _BRIEF):
+            self._doubts += OmissionKind.UNSEEN_CHANGE.each(sorted(outcome.changed))
+        elif outcome.changed:
+            self._runs_plainly, self._is_only_for_fixtures = True, self._mark is not None
 
     def _warn(self, notes: Iterable[str]) -> None:
         for note in notes if self._mark else ():

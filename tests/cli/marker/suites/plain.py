@@ -118,3 +118,16 @@ def test_subprocess_failed():
 
 @pytest.mark.interleave(speed=3)
 async def test_misused_failed(): ...
+
+
+@pytest.fixture(scope="class")
+def borrowed():
+    borrowed = []
+    yield borrowed
+    assert not borrowed
+
+
+class TestLeak:
+    @once
+    def test_wider_teardown_error(self, borrowed):
+        borrowed.append("connection")
