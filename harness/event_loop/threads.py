@@ -247,6 +247,8 @@ class ScheduledThread(Contender):
         """Let it run until it stops again. Called by the loop's thread."""
         if self._done or (self.is_held and not self.threads.ended):
             return
+        if self.threads.running is not None:  # the time limit has left that one running
+            raise RunAborted
         self.threads.running, self.threads.streak = self, 0
         self.threads.around(self, self._switch)
         if self._done:

@@ -351,3 +351,22 @@ async def expects_its_datagram():
         one.setblocking(False)
         other.sendto(b"ping", one.getsockname())
         assert await loop.sock_recv(one, 9) == b"ping"
+
+
+def cleans_up_beside_a_busy_thread():
+    done = []
+
+    def busy():
+        while not done:
+            pass
+        time.sleep(1)
+
+    worker = threading.Thread(target=busy)
+    try:
+        worker.start()
+        worker.join()
+    finally:  # the time limit leads here
+        done.append(True)
+        cleaner = threading.Thread(target=int)
+        cleaner.start()
+        cleaner.join()

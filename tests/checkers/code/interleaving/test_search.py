@@ -132,6 +132,10 @@ def test_an_escape_is_named_and_gives_no_verdict(name, reason, monkeypatch):
     assert (found.verdict, reason in found.reason) == ("not scheduled", True), str(found)
 
 
+def test_the_time_limit_may_strike_while_a_thread_runs():
+    assert searched("cleans_up_beside_a_busy_thread", time_limit=0.2).verdict == "not scheduled"
+
+
 def test_asking_whether_a_process_exists_is_no_escape():
     assert searched("asks_for_a_process", schedules=2).verdict == "nothing found"
 
