@@ -18,7 +18,7 @@ from .schedule import CANCEL, CRASH, DEATHS, PARTITION, RESET, ScheduleDecision
 from .scheduler import TASK_GROUP, HostDied, TaskGroup
 from .sockets import SimulatedNetwork, SocketEndpoint
 from .sqlite_locks import close_connections
-from .threads import current_group
+from .threads import current_group, local
 
 Call = Callable[[], Coroutine[Any, Any, Any]]
 
@@ -51,8 +51,8 @@ class FaultTargets:
         self.met |= found
         return bool(found)
 
-    def hosted(self, coroutine: Any, name: str) -> Any:
-        """The coroutine for a new task: that of a host is supervised."""
+    def hosted(self, coroutine: Any, name: str, loop: Any) -> Any:
+        """The coroutine for a new task of a loop: that of a host is supervised."""
         if not self._asked or self._starting:
             return coroutine
         self._names(coroutine, CANCEL)
@@ -60,16 +60,16 @@ class FaultTargets:
             return coroutine
         call = _call_of(coroutine)
         coroutine.close()
-        life = self._first_life = self._live(call, name)  # it starts when it would without us
+        life = self._first_life = self._live(call, name, loop)  # it starts as it would without us
         return self._supervise(call, name, life)
 
-    def _live(self, call: Call, name: str) -> Any:
+    def _live(self, call: Call, name: str, loop: Any) -> Any:
         group, context = TaskGroup(name), copy_context()
         context.run(TASK_GROUP.set, group)
         self._starting = True
-        life = self.loop.create_task(call(), context=context)
+        life = loop.create_task(call(), context=context)
         self._starting, life.label = False, name
-        self.enter(group)
+        self.enter(group, loop)
         return life
 
     def hosted_call(self, function: Any) -> Any:
@@ -77,14 +77,16 @@ class FaultTargets:
         is_host = self._asked and named(function, self._scheduler.chooser.schedule.faults)
         return as_host(function) if is_host else function
 
-    def enter(self, group: TaskGroup) -> None:
+    def enter(self, group: TaskGroup, loop: Any) -> None:
         """Note that a life of a host begins. It inherits what a killed one has not synced."""
         for one in self._scheduler.files.disk.unsynced if group.name in self._up else ():
             one.host = group if one.host is self._up[group.name][0] else one.host
-        self._up[group.name] = group, self.loop.create_future()
+        self._up[group.name] = group, loop.create_future()
 
     async def _supervise(self, call: Call, name: str, life: Any) -> Any:
         """Wait for a host, and start it again with the same arguments whenever it has died."""
+        if local.thread is not None:  # faults strike between the turns of the main thread's loop
+            self._scheduler.escape(f"the host {name} runs on a loop outside the main thread")
         while True:
             group, died = self._up[name]
             self._hosts |= {} if group.dead else {name: self._up[name]}
@@ -101,7 +103,7 @@ class FaultTargets:
             if not group.dead or (life.done() and group not in self._interrupted):
                 return await life
             await asyncio.sleep(self.downtimes[group])
-            life = self._live(call, name)
+            life = self._live(call, name, life.get_loop())
 
     def kill(self, group: TaskGroup) -> None:
         """Stop a group as `kill -9` does: no `finally` runs, and its sockets are closed."""

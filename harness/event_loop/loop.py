@@ -325,7 +325,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         label, parent = self.scheduler.numbered(f"{function}#"), asyncio.current_task(self)
         is_main = number == 1 or not self.is_running()
         known = {"number": number, "label": label, "has_parent": bool(parent), "is_main": is_main}
-        coro = self.faults.hosted(coro, label)
+        coro = self.faults.hosted(coro, label, self)
         if factory is None or factory is _EAGER:
             task = DeterministicTask.__new__(DeterministicTask)
             _assign(task, known)

@@ -70,7 +70,7 @@ def _supervise(scheduler: Scheduler, name: str, call: Callable[[], Any]) -> Any:
     """Call a host, and again whenever it has died and its threads have ended."""
     while True:
         group = TaskGroup(name, before_wait=scheduler.faults.reach)
-        scheduler.faults.enter(group)
+        scheduler.faults.enter(group, scheduler.loop)
         try:
             with _within(group):
                 result = call()

@@ -104,6 +104,22 @@ def test_hosts_die_in_a_loop_of_the_program_and_with_one(host):
     assert any(x.kind == "crash" for one in found for x in one.schedule.decisions)
 
 
+def test_the_main_task_of_a_loop_can_be_a_host():
+    def main(mistake):
+        with tempfile.TemporaryDirectory() as folder:
+            asyncio.run(durable.node(count_up, folder, [], mistake))
+
+    assert failure(as_program(partial(main, "")), RUNS // 2) is None
+    assert " raised " in failure(as_program(partial(main, "no sync")), 1000)
+
+
+def test_a_host_on_the_loop_of_another_thread_is_refused():
+    async def main():
+        await asyncio.to_thread(asyncio.run, on_a_host(count_up))
+
+    assert failure(main, 0).startswith("the host node#1 runs on a loop outside the main thread")
+
+
 def test_a_kill_loses_only_what_python_has_buffered():
     assert failure(partial(on_a_host, append_all, "no sync"), RUNS, ("kill=node",)) is None
     assert " raised " in failure(partial(on_a_host, append_all, "no flush"), 1000, ("kill=node",))
