@@ -41,15 +41,14 @@ def pytest_configure(config: pytest.Config) -> None:
         raise pytest.UsageError(f"--interleave-seed has to be from 0 to {(1 << 31) - 1}")
 
 
-@pytest.hookimpl(wrapper=True, tryfirst=True)
-def pytest_cmdline_main(config: pytest.Config) -> Generator[None, object, object]:
+@pytest.hookimpl(hookwrapper=True, tryfirst=True)  # an old pytest cannot even load `wrapper=`
+def pytest_cmdline_main(config: pytest.Config) -> Generator[None, object]:
     """Start pytest again with a known hash seed: at once, or when a session has asked for it."""
     if config.getoption("interleave") and restart.is_needed(config):
         restart.now(config, "0")
-    status = yield
+    yield
     if restart.SEED in config.stash:
         restart.now(config, config.stash[restart.SEED])
-    return status
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -72,6 +71,8 @@ def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> 
         return None
     if config.getoption("setuponly", False):
         return None
+    if pytest.version_tuple < (8,):
+        raise pytest.UsageError(f"{MARKER} needs pytest 8 or later, not {pytest.__version__}")
     from .searching import InterleavedTest
 
     share = _share(item) if config.getoption("interleave") else None
