@@ -10,6 +10,8 @@ from pathlib import Path
 
 import pytest
 
+from quorate.cli import plugin
+from quorate.cli.marker import hooks
 from quorate.tests.depth import when_deep
 
 SUITES = Path(__file__).parent / "suites"
@@ -44,6 +46,7 @@ PLAIN = (
     "\nnot scheduled: it starts a subprocess (test_it.py:",
     "doubt: even without delays, _fails#1 raised KeyError",
     "the marker interleave takes only",
+    "the file was not synced",
 )
 RARE = "1 skipped", "typo was never started as a task", " is cancelled (", " is preempted ("
 
@@ -73,3 +76,10 @@ def test_async_plugins_drive_a_test_that_is_marked_late(tmp_path):
     (tmp_path / "conftest.py").write_text(LATE)
     plugins = "-p", "pytest_asyncio.plugin", "-p", "anyio.pytest_plugin"
     assert "\nit takes\n" in run_suite("plugins", tmp_path, *plugins)
+
+
+def test_the_hooks_that_every_suite_loads_need_no_recent_pytest():
+    """pytest 7 may come with a pluggy that refuses `wrapper=`."""
+    functions = [*vars(hooks).values(), *vars(plugin).values()]
+    options = [one.pytest_impl for one in functions if hasattr(one, "pytest_impl")]
+    assert {one["wrapper"] for one in options} == {False}

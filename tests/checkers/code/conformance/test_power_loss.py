@@ -82,11 +82,30 @@ class Right(Adapter):
 
 class OnlyKilled(Adapter):
     power_loss = False
+
+class PlainNode(Node):
+    def recover(self):
+        self.count = int(self.path.read_text()) if self.path.exists() else 0
+
+    def add(self):
+        self.save(count := min(2, self.count + 1))
+        self.count = count
+
+class PlainSession(Session):
+    def begin(self, initial):
+        self.node = PlainNode(self.folder.name, self.mistake)
+        self.node.recover()
+
+    def apply(self, label, before, after):
+        self.node.add() if label.action == "add" else self.begin({})
+
+if "threaded" in MISTAKE:
+    Adapter.threaded, Session = True, PlainSession
 """
 
 
 def conformed(quorate, name):
-    options = "--against", f"counter.py:{name}", "--stages", "crashes", "--schedules", 6
+    options = "--against", f"counter.py:{name}", "--stages", "crashes"
     return quorate("conform", "counter.py", *options, "--workers", 1)
 
 
@@ -94,6 +113,7 @@ def conformed(quorate, name):
     ("mistake", "words"),
     [
         ("no sync", "to count.new (counter.py:36) is lost: the file was not synced"),
+        *when_deep(("folder, threaded", "the folder was not synced")),
         *when_deep(("folder, job", "the folder was not synced")),
         *when_deep(("in place", "before the write"), ("in place, job", "before the write")),
     ],
@@ -106,3 +126,10 @@ def test_a_loss_is_found_told_and_replayed(quorate, mistake, words):
     assert conformed(quorate, "OnlyKilled").status == 0
     ran = conformed(quorate, "Right")
     assert (ran.status, "doubt" in ran.out) == (0, False), ran.out
+
+
+def test_a_threaded_service_loses_what_it_has_not_synced(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "crashes=6")
+    Path("counter.py").write_text(COUNTER.replace("MISTAKE", repr("folder, threaded")))
+    ran = conformed(quorate, "Adapter")
+    assert (ran.status, "the folder was not synced" in " ".join(ran.out.split())) == (1, True), ran

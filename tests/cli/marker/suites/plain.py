@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.tests.checkers.code.interleaving import programs
+from quorate.tests.checkers.code.interleaving import durable, programs
 
 once = pytest.mark.interleave(schedules=1)
 often = pytest.mark.interleave(schedules=8, workers=1)
@@ -131,3 +131,8 @@ class TestLeak:
     @once
     def test_wider_teardown_error(self, borrowed):
         borrowed.append("connection")
+
+
+@pytest.mark.interleave(faults=["crash=count_up"], schedules=300, workers=1, time_limit=600)
+def test_unsynced_file_in_tmp_path_failed(tmp_path):
+    durable.count_up(tmp_path, [], "no sync")
