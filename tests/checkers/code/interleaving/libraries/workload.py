@@ -1,4 +1,4 @@
-"""What the workloads share: impatient clients, threads, and small servers."""
+"""Impatient clients, threads and small servers, which the workloads share."""
 
 import asyncio
 import contextlib
