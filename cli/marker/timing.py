@@ -13,6 +13,7 @@ from ...harness.event_loop.schedule import LATE, STALL, ScheduleDecision
 from ...harness.event_loop.scheduler import SLACK
 from ...harness.user_errors import is_foreign, place
 
+_LONG = 1.0  # seconds of delays: tests give their leases and caches about so long to live
 _CLOCKS = {"time", "monotonic", "perf_counter", "current_time", "now", "utcnow"}
 
 
@@ -44,6 +45,8 @@ class TimingAssumptions:
         for when, line in self._timers:
             if any(began - 2 * SLACK <= when <= ended + 2 * SLACK for began, ended in self._delays):
                 return f"a delay outlasts its own sleep or time-out ({line})"
+        if sum(one.seconds for one in taken) >= _LONG:
+            return "it takes delays of a second or more"
         if isinstance(error, TimeoutError):
             return "a delay outlasts a time-out"
         reads_clock = self._code is not None and not _CLOCKS.isdisjoint(self._code.co_names)

@@ -63,7 +63,7 @@ def test_a_whole_suite_is_summed_up(tmp_path):
     summary = out.partition("schedules of Quorate")[2].partition("runs in all")[0]
     assert re.findall(r"^\w.*|test_\w+(?= - )", summary, re.MULTILINE) == [
         *("races: 1", "test_racy_failed"),
-        *("tests that assume short delays: 1", "test_hasty_failed"),
+        *("tests that assume short delays: 2", "test_hasty_failed", "test_leased_failed"),
         *("tests that could not be scheduled: 1", "test_escapes_passed"),
     ]
 
