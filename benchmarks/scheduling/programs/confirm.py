@@ -23,8 +23,8 @@ DELAYS = {
     "sessions": {"touched =": [0.02], "def expire": [0.06]},
     "profiles": {"def put": [0.05], "return from select": [0.2]},
     "settings": {"self.values[name]": [0.1], "values[name]": [0.1]},
-    # The third borrower queues for the lock while the first holds it to notify, and so is ahead of the second.
-    "pool": {"served.append": [0.1, 0.2], "def request": [0, 0.05, 0.15], "self.returned.notify()": [0.1]},
+    # The second borrower is woken, but is slow to take the lock back inside `Condition.wait`.
+    "pool": {"served.append": [0.2, 0.8], "def request": [0, 0.1, 0.4], "self._acquire_restore": [0.6]},
 }
 
 
@@ -38,9 +38,10 @@ def survives_delays(name, version):
     passed = []
 
     def trace(frame, event, _):
-        if frame.f_code.co_filename != module.__file__:
+        owner = frame.f_back if frame.f_code.co_name == "wait" else frame
+        if owner.f_code.co_filename != module.__file__:
             return None
-        line = linecache.getline(module.__file__, frame.f_lineno).strip()
+        line = linecache.getline(frame.f_code.co_filename, frame.f_lineno).strip()
         if event == "return":
             line = f"return from {frame.f_code.co_name}"
         for text, seconds in delays.items():
