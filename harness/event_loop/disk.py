@@ -172,6 +172,15 @@ class Disk:
         """Make a file's content last, or the names in a folder."""
         self.settle(lambda x: inode in x.folders if isinstance(x, Naming) else x.inode is inode)
 
+    def sync_write(self, write: Write) -> None:
+        """Make the latest write last. The file's others follow only if it builds on one of them."""
+        others, data = [one for one in self.unsynced if one is not write], write.inode.data
+        if any(_builds_on(write, one, len(data)) for one in others):
+            self.sync(write.inode)
+        else:
+            self.unsynced = others
+            write.apply(data)
+
     def settle(self, lasts: Callable[[Change], bool]) -> None:
         """Make some changes last, and the earlier ones that they build on."""
         left, writes, touched, files = [], [], set[Hashable](), set[Inode]()

@@ -206,7 +206,7 @@ class FileWatcher:
         if fcntl.fcntl(fd, fcntl.F_GETFL) & (os.O_SYNC | os.O_DSYNC):
             if write.host is not None:
                 self.reach(f"within {write.text}")
-            self.disk.sync(write.inode)
+            self.disk.sync_write(write)
 
     def copy(self, real: Any, *args: Any, at: int = 0, **options: Any) -> Any:
         """Any other way to write to the descriptor among the arguments, such as `os.sendfile`."""

@@ -209,6 +209,14 @@ def test_each_way_to_write_is_followed(work, left):
     assert (found, run.unfollowed) == ({"old": left} if left else {}, ())
 
 
+def test_a_synchronous_write_in_place_does_not_sync_other_writes():
+    def work(folder):
+        os.write(os.open(folder / "old", os.O_WRONLY | os.O_APPEND), b"45")
+        os.write(os.open(folder / "old", os.O_WRONLY | os.O_DSYNC), b"H")
+
+    assert after_a_crash(work, Forgetful())[0] == {"old": b"H123"}
+
+
 def test_the_buffer_of_python_is_lost_and_named():
     def work(folder):
         file = open(folder / "old", "a")  # noqa: SIM115
