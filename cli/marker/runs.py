@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+import multiprocessing
 import os
 import pickle
 import shutil
@@ -31,6 +32,7 @@ from .sharing import SharedState
 from .timing import TimingAssumptions
 
 _SILENT = "pytest_exception_interact", "pytest_enter_pdb"
+_NAME = 256  # bytes
 
 
 @dataclass
@@ -62,7 +64,8 @@ class TestProgram:
         factory = getattr(item.config, "_tmp_path_factory", None)
         self._temporary: Path | None = factory and factory.getbasetemp()
         self._process, self._kept = os.getpid(), list[object]()
-        self._changed = set[str]()
+        self.changed = multiprocessing.RawArray("c", _NAME)
+        """The name of a wider fixture that any run has changed. All processes share it."""
 
     def __call__(self) -> Awaitable[None]:
         """Run the test. Nothing is left to await."""
@@ -73,11 +76,10 @@ class TestProgram:
         self._error: BaseException | None = None
         self._is_cancelled, self._tasks = False, loop._made
         loop.unread, loop.scheduler.outcome = [], self._outcome
-        shared = None
         if self._process != os.getpid():
             self._process = os.getpid()
             self._take_over()
-            shared = SharedState(self._item)
+            self._shared, self._changed = SharedState(self._item), set[str]()
         self._timing = TimingAssumptions(loop, getattr(self._item, "obj", None))
         runner = self._config.pluginmanager.get_plugin("runner")
         with self._afresh(), self._recording_warnings():
@@ -86,7 +88,9 @@ class TestProgram:
             except pytest.exit.Exception as end:
                 self._outcome.exit = end.msg, end.returncode
                 loop.scheduler.escape("it ends the session")
-        self._outcome.changed = self._changed = shared.changed() if shared else self._changed
+        self._outcome.changed = self._changed = self._changed or self._shared.changed()
+        if self._changed:
+            self.changed.value = min(self._changed).encode()[:_NAME]
         self._outcome.virtual_seconds = loop.scheduler.now - loop.scheduler.began
         self._conclude(reports)
         return asyncio.sleep(0)
@@ -179,7 +183,8 @@ class TestProgram:
 
     def _reported(self, report: pytest.TestReport) -> None:
         loop, scheduler, error = self._loop, self._loop.scheduler, self._error
-        fails = report.failed or (report.skipped and hasattr(report, "wasxfail"))
+        is_subtest = hasattr(report, "context")  # one that is expected to fail ends nothing
+        fails = report.failed or (report.skipped and hasattr(report, "wasxfail") and not is_subtest)
         if fails and self._failure is None and scheduler.ending is None:
             if isinstance(error, asyncio.CancelledError) and _has_cancelled(loop):
                 self._is_cancelled = True

@@ -46,8 +46,10 @@ class InterleavedTest:
         self._doubts: list[Omission] = []
         self._finding: tuple[str, str, int] | None = None
         self._runs_plainly = False
+        self._has_changed = False
+        """True if the run without delays has changed a wider fixture."""
         self._is_only_for_fixtures = False
-        """True if that run only leaves the test's changes to the teardowns of wider fixtures."""
+        """True if the plain run serves only the teardowns of wider fixtures."""
         self._runner = item.config.pluginmanager.get_plugin("runner")
 
     def run(self, nextitem: pytest.Item | None) -> None:
@@ -144,8 +146,11 @@ class InterleavedTest:
         """Search. Fails with a message unless the reports of a run tell the result."""
         try:
             options = self._options()
-            found = interleave(TestProgram(self._item, is_marked=bool(self._mark)), **options)
-            text = self._judged(found, is_saved="saved" in options)
+            program = TestProgram(self._item, is_marked=bool(self._mark))
+            text = self._judged(interleave(program, **options), is_saved="saved" in options)
+            is_clean = self._finding is not None and self._finding[0] == kinds.NOTHING
+            if is_clean and not self._has_changed and (name := program.changed.value):
+                self._doubts.append(OmissionKind.UNSEEN_CHANGE.of(name.decode(errors="ignore")))
         except UsageError as error:
             text = str(error)
         if text:
@@ -196,6 +201,7 @@ class InterleavedTest:
 
     def _pass_on_changes(self, outcome: RunOutcome) -> None:
         """Have a test that changes wider fixtures run in pytest's process too, or name them."""
+        self._has_changed = bool(outcome.changed)
         needs_loop = kinds.is_async(self._item) and not has_driver(self._item)
         if self._mark and (needs_loop or outcome.virtual_seconds > _BRIEF):
             self._doubts += OmissionKind.UNSEEN_CHANGE.each(sorted(outcome.changed))

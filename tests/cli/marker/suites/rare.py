@@ -70,3 +70,9 @@ async def test_unclosed_socket_failed():
 @pytest.mark.filterwarnings("error")
 async def test_never_awaited_failed():
     asyncio.sleep(0)
+
+
+async def test_race_after_an_expected_failure_failed(subtests):
+    with subtests.test():
+        pytest.xfail("known")
+    await programs.sold_twice()
