@@ -158,8 +158,9 @@ class StepMoments:
                 with suppress(RuntimeError, ValueError):  # it has not got that one yet
                     lock.release()
         for real, holder in self._service.holders.items() if self._service else ():
-            with suppress(RuntimeError):  # it is free already
-                _ = holder is not None and holder.is_held and real.release()
+            if holder is not None and holder.is_held:
+                with suppress(RuntimeError):  # it is free already
+                    real.release()
         loop.killed += tasks
         loop._asyncgens.clear()  # some are theirs, and must not be wound up
 

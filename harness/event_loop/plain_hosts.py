@@ -19,6 +19,8 @@ from .frames import function_name, is_own
 from .schedule import mortal_functions
 from .scheduler import TASK_GROUP, Scheduler, TaskGroup, here
 
+__tracebackhide__ = True  # for pytest
+
 
 def named(function: object, faults: Sequence[str]) -> set[str]:
     """The names by which crashes were asked for a function."""

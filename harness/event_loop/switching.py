@@ -43,6 +43,7 @@ _OPERATIONS: dict[type, str] = {
     Future: "result exception done running cancel cancelled add_done_callback set_result"
     " set_exception set_running_or_notify_cancel",
 }
+_POOLS = Future, ThreadPoolExecutor
 _STORES = {
     f"{how}_{what}"
     for how in ("STORE", "DELETE")
@@ -71,9 +72,6 @@ def operations() -> Iterator[tuple[type, str, Any]]:
     for owner, names in _OPERATIONS.items():
         for name in names.split():
             yield owner, name, _with_points(getattr(owner, name), of_pool=owner in _POOLS)
-
-
-_POOLS = Future, ThreadPoolExecutor
 
 
 def _with_points(real: Any, *, of_pool: bool) -> Any:

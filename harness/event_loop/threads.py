@@ -466,7 +466,7 @@ async def in_thread(function: Callable[[], T]) -> T:
 
 
 def start(scheduler: Scheduler, real: threading.Thread) -> None:
-    """`ScheduledThread.start`."""
+    """`Thread.start`."""
     threads, name = local.threads, ""
     if not threads.pooling:
         target = getattr(real, "_target", None) or type(real)
@@ -492,7 +492,7 @@ def _begin(thread: ScheduledThread) -> None:
 
 
 def join(scheduler: Scheduler, real: threading.Thread, timeout: float | None = None) -> None:
-    """`ScheduledThread.join`."""
+    """`Thread.join`."""
     if real is threading.current_thread():
         _join(real)  # it raises
     elif real in (alive := local.threads.alive):

@@ -62,9 +62,8 @@ class Alarm:
         if (thread := loop.threads.running) is not None:
             frame = sys._current_frames().get(thread.real.ident or 0)
         stack = [(one, line or 0) for one, line in thread_stack(frame)]
-        places = [
-            ((id(one), one.f_code), line) for one, line in stack
-        ]  # a frame would keep objects
+        # Frames are known by their `id`, since a reference would keep their objects alive.
+        places = [((id(one), one.f_code), line) for one, line in stack]
         if (progress := (loop.turns, len(loop.scheduler.taken))) != self._progress:
             self._progress, self._places, self._since, self._rings = progress, places, used, 0
             self._values = None
