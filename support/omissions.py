@@ -84,6 +84,11 @@ class OmissionKind(Enum):
     UNJUDGED_PROPERTY = _DOUBT, "properties that this engine cannot judge: {}", _EXPLORE
     UNTRIED_VALUE = _DOUBT, "{}", "give the parameter a finite type"
     UNTRIED_ORDER = _DOUBT, "{}", "sort the set before the loop"
+    VALUE_IDENTITY = (
+        _DOUBT,
+        "{}: `is` compares equal immutable values, which have no identity from step to step",
+        "write `==`, or give the values a number that tells them apart",
+    )
     UNPROVED_SAFETY = _DOUBT, "{}", "add an invariant that excludes it"
     SHARED_OBJECT = (
         _DOUBT,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ...language.cpython.instrumented import PERMUTED
@@ -32,7 +33,7 @@ def untried_in(instance: Instance) -> Iterator[Omission]:
 
 
 def untried_by(machine: SpecMachine) -> Iterator[Omission]:
-    """The values and orders that CPython has left out so far."""
+    """The values, orders and identities that CPython has left out so far."""
     for name, rule in machine.rules.actions.items():
         arguments = machine.arguments(rule)
         for parameters, why in (arguments.guessed, _GUESSED), (arguments.narrowed, _NARROWED):
@@ -41,6 +42,8 @@ def untried_by(machine: SpecMachine) -> Iterator[Omission]:
     if machine.objects.trials.sampled:
         sets = f"every order of a set with more than {PERMUTED} elements"
         yield OmissionKind.UNTRIED_ORDER.of(sets, "some were tried")
+    for file, line in sorted(machine.objects.trials.identity_tests):
+        yield OmissionKind.VALUE_IDENTITY.of(f"{Path(file).name}:{line}")
 
 
 def untried_strings(instance: Instance) -> Iterator[Omission]:

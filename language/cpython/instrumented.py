@@ -1,8 +1,8 @@
-"""A second copy of the author's code, for the two questions that the code itself cannot answer.
+"""A second copy of the author's code, for the questions that the code itself cannot answer.
 
 Does a step depend on the order of a set? In the copy, sets have the order that a trial gives them.
 And which values can a parameter have? In the copy, `in` and `is` let a `ParameterProbe` see the
-other side.
+other side. Does `is` compare equal values, which a state keeps as one? The copy notes its line.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ import warnings
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import is_dataclass
+from enum import Enum
 from functools import cached_property, lru_cache, partial
 from itertools import pairwise, permutations
 from types import CellType, CodeType, FunctionType
@@ -23,7 +24,8 @@ from typing import Any
 
 from ..base.diagnostics import read_source
 from ..base.source_maps import original_line
-from .probes import caught, contains, getter, is_same, seen
+from .object_structure import are_equal_values
+from .probes import caught, contains, getter, is_same, probing, seen
 from .reachable_code import ReachableCode, nested
 
 _SELF = "the trials of this spec"  # a constant in the copy, until it is replaced by the object
@@ -42,7 +44,7 @@ _METHODS = {"union", "intersection", "difference", "symmetric_difference", "copy
 class SetIterationOrderRunner:
     """Runs code with its sets in a given order. `rank` is the canonical order of elements."""
 
-    contains, is_same, getter = staticmethod(contains), staticmethod(is_same), staticmethod(getter)
+    contains, getter = staticmethod(contains), staticmethod(getter)
 
     seen, caught = staticmethod(seen), staticmethod(caught)
 
@@ -62,6 +64,20 @@ class SetIterationOrderRunner:
         self.sets: dict[type, type] = {cls: self._stand_in(cls) for cls in (set, frozenset)}
         self.same: dict[Any, Any] = {made: cls for cls, made in self.sets.items()}
         """The originals of the classes and the code of trials."""
+        self.identity_tests: set[tuple[str, int]] = set()
+        """The files and lines in which `is` has compared equal immutable values."""
+
+    @cached_property
+    def tests_identity(self) -> bool:
+        """True if the code may compare immutable values with `is`."""
+        return any(map(_tests_identity, self._reach.functions))
+
+    def is_same(self, one: Any, other: Any) -> bool:
+        """`one is other`, with a note if Python's answer may depend on earlier steps."""
+        if probing.either is None and are_equal_values(one, other):
+            frame = sys._getframe(1)
+            self.identity_tests.add(original_line(frame.f_code.co_filename, frame.f_lineno))
+        return is_same(one, other)
 
     @cached_property
     def builds_sets(self) -> bool:
@@ -189,6 +205,19 @@ def _builds_set(code: CodeType) -> bool:
     if (constant and dis.opmap["GET_ITER"] in steps) or _NAMES & {*code.co_names}:
         return True
     return any(one != dis.opmap["CONTAINS_OP"] for one in made)
+
+
+def _tests_identity(function: FunctionType) -> bool:
+    """True if an `is` has a right side other than `None`, a bool or a member of an enumeration."""
+    for code in nested(function.__code__):
+        steps = [*dis.get_instructions(code)] if dis.opmap["IS_OP"] in code.co_code[::2] else []
+        for whole, last, test in zip(steps, steps[1:], steps[2:], strict=False):
+            is_constant = last.opname == "LOAD_CONST" and isinstance(last.argval, bool | None)
+            is_dotted = (whole.opname, last.opname) == ("LOAD_GLOBAL", "LOAD_ATTR")
+            owner = function.__globals__.get(whole.argval) if is_dotted else None
+            if test.opname == "IS_OP" and not (is_constant or isinstance(owner, type(Enum))):
+                return True
+    return False
 
 
 def _set_names(function: FunctionType) -> set[str]:

@@ -293,7 +293,7 @@ class SpecMachine(PropertyEvaluator):
             elif cuts is not None and isinstance(run.stopped, BeyondBound):
                 label = self._label(rule, state, binding)
                 cuts.append(PrunedStep(label, str(run.stopped), tuple(run.chosen)))
-            unordered = unordered or (self.ordering and self._has_sets(thawing, binding))
+            unordered = unordered or (self.ordering and self._needs_trial(thawing, binding))
             thawing.live = None  # Without this circle, the objects need no garbage collection.
             if not (run.sizes and run.advance()):
                 return found, unordered

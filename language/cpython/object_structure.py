@@ -21,6 +21,7 @@ from ..runtime.frozen import EmptyCollection, FrozenSeq, FrozenSet
 from ..values.core import FrozenMap, Node, Text
 from .library import is_frozen
 
+_SHARED_INTS = range(-5, 257)  # CPython has one object for each
 ATOMS = (
     int, str, bytes, type(None), Enum, Node, Nodes, range, type, types.ModuleType, EmptyCollection,
     FrozenSet, FrozenSeq, FrozenMap, re.Pattern, logging.Logger, logging.LoggerAdapter,
@@ -68,6 +69,21 @@ def is_value(cls: type) -> bool:
     if any(isinstance(one, cached_property) for base in cls.__mro__ for one in vars(base).values()):
         return False
     return is_frozen(cls) or cls in (types.MethodType, types.BuiltinFunctionType)
+
+
+def are_equal_values(one: Any, other: Any) -> bool:
+    """True for equal immutable values, which Python may keep as one object or as two."""
+    cls = one.__class__
+    if cls is not other.__class__ or isinstance(one, bool | Enum):
+        return False
+    if cls is int and one in _SHARED_INTS:
+        return False
+    if not (isinstance(one, (int, str, bytes, tuple, frozenset, *BY_TEXT)) or is_value(cls)):
+        return False
+    try:
+        return one is other or bool(one == other)
+    except Exception:  # noqa: BLE001 - the author's `__eq__`, which the step itself does not call
+        return True
 
 
 @lru_cache(maxsize=4096)

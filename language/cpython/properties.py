@@ -93,7 +93,7 @@ class PropertyEvaluator(SpecCodeRunner):
 
     def _in_any_order(self, call: Callable[..., _Outcome[R]]) -> R | Trap:
         found, thawings = call(None)
-        if self.ordering and any(map(self._has_sets, thawings)):
+        if self.ordering and any(map(self._needs_trial, thawings)):
             tried = self._in_other_orders(lambda sets: call(sets)[0])
             if any(_seen(one) != _seen(found) for one in tried):
                 return self._order_trap()

@@ -107,8 +107,9 @@ class SpecCodeRunner:
             owner = rule.owner if rule else self.program.spec
             raise GlobalMutationError(message, owner, rule.name if rule else None, advice)
 
-    def _has_sets(self, thawing: SnapshotReader, binding: Binding = ()) -> bool:
-        if self.objects.trials.builds_sets:
+    def _needs_trial(self, thawing: SnapshotReader, binding: Binding = ()) -> bool:
+        """True if a run may have seen the order of a set, or the identity of a value."""
+        if self.objects.trials.builds_sets or self.objects.trials.tests_identity:
             return True
         read = (thawing.snapshot[at] for at in thawing.values)
         return any(one.unordered for one in read) or any(one.unordered for one in binding)
