@@ -6,6 +6,7 @@ Whichever plugin drives the test makes an event loop, and gets a simulated one.
 from __future__ import annotations
 
 import asyncio
+import gc
 import inspect
 import multiprocessing
 import os
@@ -161,7 +162,8 @@ class TestProgram:
 
     @pytest.hookimpl(wrapper=True, tryfirst=True)
     def pytest_runtest_teardown(self) -> Generator[None]:
-        """Keep hold of the finalizers."""
+        """Keep hold of the finalizers, and let pytest hear of the errors in the test's garbage."""
+        gc.collect()
         self._finalizers = [left for left, _ in self._item.session._setupstate.stack.values()]
         return (yield)
 

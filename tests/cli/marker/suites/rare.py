@@ -76,3 +76,16 @@ async def test_race_after_an_expected_failure_failed(subtests):
     with subtests.test():
         pytest.xfail("known")
     await programs.sold_twice()
+
+
+class Cycle:
+    def __init__(self):
+        self.itself = self
+
+    def __del__(self):
+        raise KeyError
+
+
+@pytest.mark.filterwarnings("error")
+async def test_unraisable_of_a_cycle_error():
+    Cycle()
