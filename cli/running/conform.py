@@ -197,7 +197,8 @@ def _portable(search: Interleaving) -> Interleaving:
     failure, obstacle = search.failure, search.obstacle
     if failure is not None and failure.ending is not None:
         failure = replace(failure, ending=replace(failure.ending, data=None))
-    return replace(search, failure=failure, obstacle=obstacle and replace(obstacle, data=None))
+    obstacle = obstacle and replace(obstacle, data=None)
+    return replace(search, failure=failure, obstacle=obstacle, first=None)
 
 
 def resolved(
