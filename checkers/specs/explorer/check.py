@@ -139,11 +139,9 @@ class _Attempts:
         except SpecErrors as errors:
             if not self._may_narrow or errors.diagnostics[0].code is not Code.SIZE:
                 raise
-            from .width_choice import initial_widths
-
             self._may_narrow = False
             try:
-                return self._code(initial_widths(self._instance))
+                return self._code(Widths.least(self._instance.ir))
             except SpecErrors:
                 raise errors from None
 

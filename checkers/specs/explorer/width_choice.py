@@ -5,10 +5,8 @@ from __future__ import annotations
 import ctypes
 import random
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 from itertools import accumulate, takewhile
 
-from ....language.instance import Instance
 from ....language.ir.capacity import OutOfCapacity, StringFact
 from ....language.values.core import State
 from ....language.values.labels import Trap
@@ -61,21 +59,6 @@ def _walks(code: SpecEntryPoints, origins: list[bytes], chance: random.Random) -
             yield (successors := ctypes.string_at(out, count * size))
             at = chance.randrange(count) * size
             state = successors[at : at + size]
-
-
-def initial_widths(instance: Instance, walks: int = 4) -> Widths:
-    """Room for the initial states and a few random walks, without code. Raises OutOfCapacity."""
-    evaluator, chance = instance.evaluator(), random.Random(0)
-    starts = [one for one in evaluator.initial_states() if not isinstance(one, Trap)]
-    states = list(starts)
-    with suppress(OutOfCapacity):  # the search may never get that far
-        for _ in range(walks):
-            choices, left = starts, 2 * _STEPS
-            while choices and (left := left - 1) and len(states) < _SUCCESSORS:
-                targets = (step.target for step in evaluator.successors(chance.choice(choices)))
-                choices = [one for one in targets if not isinstance(one, Trap)]
-                states += choices
-    return Widths.of(instance.ir, instance.universe, states)
 
 
 def wider_widths(compiled: CompiledCheck, hit: SearchHit) -> Widths:

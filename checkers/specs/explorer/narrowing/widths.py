@@ -101,6 +101,11 @@ class Widths:
         fixed = {one.name for one in spec.variables if isinstance(one.type, IntType)} - changed
         return cls(spans | {name: span for name, span in seen.items() if name in fixed})
 
+    @classmethod
+    def least(cls, spec: SpecIR) -> Widths:
+        """A bit for each int, and one element for each collection."""
+        return cls({path: _roomy(kind, path, (0, 1)) for path, kind in _places(spec).items()})
+
     def covering(self, spec: SpecIR, universe: Universe, states: Iterable[State]) -> Widths:
         """These widths with room for more states."""
         spans, kinds = dict(self.spans), _places(spec)

@@ -12,7 +12,6 @@ import pytest
 from quorate.checkers.specs.explorer import check, explore
 from quorate.checkers.specs.explorer.bfs import search as bfs
 from quorate.checkers.specs.explorer.narrowing import widths
-from quorate.checkers.specs.explorer.width_choice import initial_widths
 from quorate.language import (
     Instance,
     Map,
@@ -66,7 +65,9 @@ def widenings(search, monkeypatch):
         attempt = check._Attempts._attempt
 
         def first(self):
-            return self._wider(initial_widths(self._instance, walks=0))
+            made = self._instance
+            starts = [one for one in made.evaluator().initial_states() if isinstance(one, tuple)]
+            return self._wider(widths.Widths.of(made.ir, made.universe, starts))
 
         def noted(self, compiled, **options):
             made.append(compiled)
