@@ -10,6 +10,7 @@ from itertools import accumulate
 from ....language.base.kinds import ASSERTIONS, PropertyKind, TrapKind
 from ....language.cpython.machine import SpecMachine
 from ....language.cpython.semantics import AliasedState
+from ....language.declare.processes import variables_of
 from ....support.errors import UsageError
 from ....support.limits import LimitReached
 from ....support.memory import peak_memory
@@ -115,6 +116,7 @@ class _CPythonModelCheck:
         self._verdicts |= dict.fromkeys(search.witnesses, PropertyVerdict.REACHED)
         if complete and search.generated:
             self._decide()
+            self._require_no_identities()
         stop = "" if self._violations else reason or NO_START * (not search.generated)
         verdict, why = conclusion(self._violations, stop, *remark_lines(self._open.items()))
         growing = self._growing() if reason and verdict is Verdict.INCONCLUSIVE else {}
@@ -175,6 +177,14 @@ class _CPythonModelCheck:
                 self._add(found.finding, found.loop)
             elif not found.open:
                 verdicts[claim.name] = PropertyVerdict.HOLDS
+
+    def _require_no_identities(self) -> None:
+        """A process means what its coroutine does, whose locals keep their identity at a point."""
+        if self._machine.objects.trials.identity_tests and variables_of(self._machine.program.spec):
+            for name, verdict in self._verdicts.items():
+                if verdict is PropertyVerdict.HOLDS:
+                    self._verdicts[name] = PropertyVerdict.INCONCLUSIVE
+                    self._open[name] = "a real coroutine may give another answer to an `is`"
 
     def _add(self, finding: EvidenceRun, repeated: int | None = None) -> None:
         """Note a violation. `repeated` counts the steps in the loop of a lasso."""
