@@ -29,7 +29,8 @@ Event = tuple[int, Mapping[str, Any]]
 _TYPES = {sign + name: name for name in ("invoke", "ok", "fail", "info") for sign in ("", ":")}
 _FRACTION = re.compile(r"[.,](\d+)")
 _NEEDED = "an event has process, type and f, and may have value, key and time"
-_KNOWN = frozenset({"process", "type", "f", "key", "time", "index", "error"})
+_STEPS = frozenset(sign + f for f in ("r", "read", "w", "write", "append") for sign in ("", ":"))
+_KNOWN = frozenset({"process", "type", "f", "key", "time", "index", "error", "node"})
 """Any other field may be a misnamed `value`. If it were ignored, all would agree on null."""
 
 
@@ -40,6 +41,7 @@ class Operation:
     1. `call` and `end` are positions in the order of events; `end` is NEVER without a second event.
     2. `outcome` is the type of that event: `ok`, `fail` or `info`; or else `open`.
     3. `answered` is `end` if the outcome is `ok`, and otherwise NEVER. Only then `result` counts.
+    4. `node` is the node that answered, or else the one that was asked; None if it is unknown.
     """
 
     process: Any
@@ -51,6 +53,7 @@ class Operation:
     answered: int = NEVER
     outcome: str = "open"
     result: Any = None
+    node: Any = None
 
     def __str__(self) -> str:
         asks = self.f in ASKING
@@ -77,6 +80,11 @@ class History:
     def notes(self) -> list[str]:
         """The omissions in words."""
         return list(map(str, self.omissions))
+
+    def where(self, at: int, end: int = NEVER) -> str:
+        """The place of the event at a position, or of two events: `line 5`, `lines 5-6`."""
+        first = self.lines[at]
+        return f"line {first}" if end == NEVER else f"lines {first}-{self.lines[end]}"
 
     def error(self, line: int, message: str) -> UsageError:
         """The error for a wrong line."""
@@ -111,12 +119,14 @@ class History:
             if not at & 4095:
                 budget.check()
             try:
-                process, kind, f = event["process"], _TYPES[event["type"]], event["f"]
+                process, kind, f = event["process"], _TYPES[event["type"]], event.get("f")
                 value, key = event.get("value"), event.get("key")
                 if type(value) not in SCALARS:
                     value = frozen(value)
                 if type(key) not in SCALARS or type(process) not in SCALARS:
                     key, process = frozen(key), frozen(process)
+                if f is None and (_is_transaction(value) or process in waiting):
+                    f = "txn"
                 f = names.get(f) or names.setdefault(f, f.removeprefix(":"))
             except (KeyError, TypeError, AttributeError, RecursionError) as error:
                 raise self.error(line, _malformed(event, error)) from None
@@ -141,6 +151,7 @@ class History:
                 one.end, one.outcome = at, kind
                 if kind == "ok":
                     one.answered, one.result = at, value
+            one.node = frozen(event.get("node", one.node), repr)
         return times
 
     def _unpaired(self, one: Operation | None, process: Any, kind: str, f: str, key: Any) -> str:
@@ -192,6 +203,12 @@ class History:
         self.lines, self.by_time = array("q", map(self.lines.__getitem__, order)), True
 
 
+def _is_transaction(value: Any) -> bool:
+    return type(value) is tuple and all(
+        type(step) is tuple and len(step) == 3 and step[0] in _STEPS for step in value
+    )
+
+
 def _malformed(event: Any, error: Exception) -> str:
     if not isinstance(event, Mapping):
         return f"not a map: {_NEEDED}"
@@ -211,7 +228,7 @@ def before(
     return [
         one
         if one.end < position or one.end == NEVER
-        else Operation(one.process, one.f, one.key, one.value, one.call)
+        else Operation(one.process, one.f, one.key, one.value, one.call, node=one.node)
         for one in budget.each(operations)
         if one.call < position and not (one.outcome == "fail" and one.end < position)
     ]

@@ -26,9 +26,10 @@ Errors = type[BaseException] | tuple[type[BaseException], ...]
 
 @dataclass
 class PendingCall:
-    """An operation that is under way. Set `result` to what the client was answered."""
+    """An operation that is under way. Set `result` to the answer, and `node` to who gave it."""
 
     result: Any = None
+    node: Any = None
 
 
 class Recorder:
@@ -51,51 +52,62 @@ class Recorder:
         with self._lock:
             return list(self._events)
 
-    def _add(self, process: int | str, kind: str, f: str, key: Any, value: Any) -> None:
+    def _add(
+        self, process: int | str, kind: str, f: str, key: Any, value: Any, node: Any = None
+    ) -> None:
         event = {"process": process, "type": kind, "f": f, "value": _data(value)}
         if key is not None:
             event["key"] = _data(key)
+        if node is not None:
+            event["node"] = _data(node)
         with self._lock:
             self._events.append(event | {"time": time.monotonic_ns()})
 
     @contextmanager
-    def call(self, f: str, value: Any = None, *, key: Any = None) -> Iterator[PendingCall]:
+    def call(
+        self, f: str, value: Any = None, *, key: Any = None, node: Any = None
+    ) -> Iterator[PendingCall]:
         """Record the operation that the block carries out. The block may `await`."""
-        owner, made = _owner(), PendingCall()
+        owner, made = _owner(), PendingCall(node=node)
         with self._lock:
             process = self._idle.pop(owner, self._processes)
             self._processes += process == self._processes
-        self._add(process, "invoke", f, key, value)
+        self._add(process, "invoke", f, key, value, node)
         try:
             yield made
         except self.fails:
-            self._add(process, "fail", f, key, value)
+            self._add(process, "fail", f, key, value, made.node)
             self._idle[owner] = process
             raise
         except BaseException:
-            self._add(process, "info", f, key, value)  # As in Jepsen, this process ends here.
+            # As in Jepsen, this process ends here.
+            self._add(process, "info", f, key, value, made.node)
             raise
-        self._add(process, "ok", f, key, made.result)
+        self._add(process, "ok", f, key, made.result, made.node)
         self._idle[owner] = process
 
-    def wrap(self, client: T, *, keyed: bool = False, **names: str) -> T:
+    def wrap(self, client: T, *, keyed: bool = False, on_node: Any = None, **names: str) -> T:
         """A stand-in for a client that records each call of a public method, `async` or not.
 
         The method's name is `f`, unless `names` gives another: `set="put"`. With `names`, only
         these methods are recorded. The positional arguments are the value, a list if there are
         several. With `keyed`, the first is the key. Keyword arguments count if they are required,
         or named `key` or `value`. A call that returns a future ends when the future does.
+        `on_node` names the node that the client talks to.
         """
         for name in names:
             if not callable(getattr(client, name, None)):
                 raise UsageError(f"{type(client).__name__} has no method {name} to record")
-        return cast(T, _RecordingProxy(client, functools.partial(self._recording, keyed), names))
+        recording = functools.partial(self._recording, keyed, on_node)
+        return cast(T, _RecordingProxy(client, recording, names))
 
-    def _recording(self, keyed: bool, f: str, method: Callable[..., Any]) -> Callable[..., Any]:
+    def _recording(
+        self, keyed: bool, node: Any, f: str, method: Callable[..., Any]
+    ) -> Callable[..., Any]:
         def recorded(*given: Any, **options: Any) -> Any:
             every = _positional(method, given, options)
             key, rest = (every[0], every[1:]) if keyed and every else (None, every)
-            block = self.call(f, rest[0] if len(rest) == 1 else rest or None, key=key)
+            block = self.call(f, rest[0] if len(rest) == 1 else rest or None, key=key, node=node)
             made = block.__enter__()
             try:
                 result = method(*given, **options)

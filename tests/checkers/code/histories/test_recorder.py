@@ -139,3 +139,12 @@ def test_the_fixtures(history_recorder, check_history, tmp_path):
     with pytest.raises(pytest.fail.Exception, match="could have answered 1"):
         check_history(history_recorder, "key-value")
     assert (tmp_path / "history.html").exists()
+
+
+def test_the_node_that_answered_is_kept():
+    recorder = Recorder()
+    recorder.wrap({}, keyed=True, on_node="n1").get("a")
+    with recorder.call("get", key="a", node="n1") as call:
+        call.node = "n2"
+    found = check_history(recorder, "key-value")
+    assert [one.node for one in found.history.operations] == ["n1", "n2"]
