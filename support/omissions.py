@@ -220,6 +220,7 @@ class OmissionKind(Enum):
     UNSTRUCK_FAULT = _DOUBT, "faults that never struck: {}", "run longer, or leave them out"
     UNJUDGED_RUN = _DOUBT, "{}", "raise the limits, or run `histories` or `validate` on its files"
     UNFINISHED_READS = _DOUBT, "{}", "raise --time-limit, or --set patience"
+    STRONGER_SERVICE = _DOUBT, "{}", "write each key once, or try the node in Maelstrom too"
     NODE_EXIT = _DOUBT, "{}", "read the node's log"
 
     # Of figures

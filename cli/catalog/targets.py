@@ -69,13 +69,18 @@ def with_settings(
         if name == "nodes":
             first = replace(target.groups[0], count=_number(name, value))
             target = replace(target, groups=[first, *target.groups[1:]])
+        elif name == "first_node" and not target.connect:
+            if value not in ("0", "1"):
+                raise UsageError(f"first_node={value}: allowed are 0 and 1")
+            target = replace(target, groups=[replace(target.groups[0], first=int(value))])
         elif name in (*_NUMBERS, *_REALS):
             target = replace(target, **{name: _number(name, value)})
         elif name in values or "{setting}" in text:
             require_loopback_text(value, f"--set {name}")
             values[name] = value
         else:
-            raise unknown("setting", name, [*_NUMBERS, *_REALS, *values])
+            own = values if target.connect else ["first_node"]
+            raise unknown("setting", name, [*_NUMBERS, *_REALS, *own])
     if flaws and "{flaw}" not in text:
         raise UsageError(f"{target.name} takes no --flaw: its command has no {{flaw}}")
     lists = {"flaw": flaws, "setting": [f"{name}={value}" for name, value in values.items()]}

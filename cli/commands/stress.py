@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import re
 import shlex
+import shutil
 import time
 from collections.abc import Iterator
+from dataclasses import replace
 from itertools import count
 from pathlib import Path
 from typing import Annotated, Any
@@ -13,6 +15,7 @@ from typing import Annotated, Any
 import typer
 
 from ...checkers.code.stress import summary
+from ...checkers.code.stress.maelstrom import NodesCountFromOne
 from ...checkers.code.stress.run import StressRunResult, StressSettings
 from ...checkers.code.stress.search import StressSearchResult, search
 from ...checkers.code.stress.target import StressTarget
@@ -92,11 +95,11 @@ def command(
         setup = StressSettings(
             chosen, seed, deadline, max_memory, lambda x: stages.shown(x, read=False)
         )
-        found = search(setup, folder, numbers)
+        found, chosen, set_ = _search(setup, folder, numbers, set_ or [])
     given = {"--maelstrom": maelstrom, "--workload": workload, "--faults": faults}
     words = ["quorate", "stress", *([target] if target else []), "--seed", str(seed)]
     words += [word for name, value in given.items() if value for word in (name, value)]
-    words += [word for one in set_ or () for word in ("--set", one)]
+    words += [word for one in set_ for word in ("--set", one)]
     words += [word for one in flaw or () for word in ("--flaw", one)]
     again = {"run again": [*words, *(["--only", only] if only else [])]}
     if found.shrunk:
@@ -107,7 +110,7 @@ def command(
         ]
     html = html or str(folder / "report.html")
     where = {label: shlex.join(one) for label, one in again.items()} | {"report": html}
-    title = " ".join([chosen.name, *(set_ or ()), *(f"+{x}" for x in flaw or ()), f"seed={seed}"])
+    title = " ".join([chosen.name, *set_, *(f"+{x}" for x in flaw or ()), f"seed={seed}"])
     result = _result(found, seed)
     (report if report.wanted else OutputTarget(html, "--html")).write_text(
         _page(result, chosen, title)
@@ -119,6 +122,21 @@ def command(
         known |= {"report": html, "commands": [shlex.join(one) for one in again.values()]}
         data.write(known | summary.document(found, chosen), result.omissions)
     return result
+
+
+def _search(
+    setup: StressSettings, folder: Path, only: set[int] | None, settings: list[str]
+) -> tuple[StressSearchResult, StressTarget, list[str]]:
+    """The result, with its target and settings: nodes that count from `n1` are started anew so."""
+    try:
+        return search(setup, folder, only), setup.target, settings
+    except NodesCountFromOne:
+        if any(one.startswith("first_node=") for one in settings):
+            raise
+    shutil.rmtree(folder)
+    folder.mkdir()
+    target = with_settings(setup.target, [added := "first_node=1"], ())
+    return search(replace(setup, target=target), folder, only), target, [*settings, added]
 
 
 def _result(found: StressSearchResult, seed: int) -> CommandResult[StressSearchResult]:

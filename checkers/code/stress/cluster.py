@@ -14,6 +14,7 @@ from shutil import chown
 from typing import Any
 
 from ....support.errors import UsageError
+from ....support.omissions import Omission
 from ....support.programs import scratch_folder
 from .calls import HOST, Endpoint
 from .loopback import require_loopback_text
@@ -68,8 +69,8 @@ class ProcessCluster:
         root.chmod(0o711)  # for nodes that run as another user
         values = {"here": str(target.folder), "target": target.name, **target.values}
         for group in target.groups:
-            for index in range(1, group.count + 1):
-                name, ports = f"{group.name}{index}", {one: self._port() for one in group.ports}
+            for index, name in enumerate(group.names, 1):
+                ports = {one: self._port() for one in group.ports}
                 (root / name).mkdir(0o700)
                 where = name, group.name, index, root / name
                 places.append(NodeClusterView(*where, ports, name, places, self._proxy, values))
@@ -79,6 +80,10 @@ class ProcessCluster:
     def connect(self, node: NodeProcess, client: int) -> NodeClient:
         """A new client of a node."""
         raise NotImplementedError
+
+    def doubts(self) -> list[Omission]:
+        """The ways in which the nodes had it easier than they will elsewhere."""
+        return []
 
     def _proxy(self, source: str | None, node: str, port: int) -> int:
         return port

@@ -11,7 +11,7 @@ import shutil
 import subprocess
 from collections import deque
 from collections.abc import Callable, Coroutine, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, nullcontext
 from functools import partial
 from itertools import count
 from pathlib import Path
@@ -19,22 +19,20 @@ from random import Random
 from typing import IO, Any
 
 from ....support.errors import UsageError
+from ....support.omissions import Omission
 from .calls import ClientCall, Refused, Workload
 from .cluster import NodeProcess, ProcessCluster
 from .loopback import require_loopback_text
+from .maelstrom_services import MISMATCH, NO_KEY, SERVICES, Body, MaelstromServices
 from .network import FaultyNetwork
 from .processes import Stream
 from .schedule import CLIENTS
 from .target import NodeClient, NodeGroup, StressTarget
 from .workloads import BroadcastWorkload
 
-Body = dict[str, Any]
-
 DEFINITE = (1, 10, 11, 12, 14, 20, 21, 22, 30)
 """The codes of errors after which an operation has not happened. All others say nothing."""
-SERVICES = ("lin-kv", "seq-kv", "lww-kv", "lin-tso")
 
-_NO_NODE, _UNSUPPORTED, _NO_KEY, _MISMATCH = 1, 10, 20, 22
 _ARGUMENTS = {
     "read": ("key",),
     "write": ("key", "value"),
@@ -67,7 +65,7 @@ def maelstrom_target(command: str, workload: type[Workload]) -> StressTarget:
     if not words or not (program := shutil.which(words[0])):
         raise UsageError(f"--maelstrom: {' '.join(words[:1])!r} is not a program that can be run")
     name = Path(next(filter(os.path.isfile, reversed(words)), program)).stem
-    nodes = NodeGroup("n", 3, lambda _: words, folder=Path.cwd())
+    nodes = NodeGroup("n", 3, lambda _: words, folder=Path.cwd(), first=0)
     operations = frozenset(_ARGUMENTS)
     return StressTarget(name, [nodes], workload, operations, None, _RATES, rate=100, lasts=3)
 
@@ -83,7 +81,9 @@ class MaelstromRouter(FaultyNetwork):
         self._early = {node: deque[bytes](maxlen=1000) for node in nodes}
         self.ready: set[str] = set()
         self._numbers = count(1)
-        self._stores: dict[tuple[str, str], Any] = {}
+        self.services = MaelstromServices(self._random, self.loop.time)
+        self.counts_from_one = False
+        """True once a node has written to the one that would be the last if `n1` were the first."""
 
     async def serve(
         self,
@@ -110,13 +110,16 @@ class MaelstromRouter(FaultyNetwork):
                 text = line[:200].decode(errors="replace").strip()
                 self._complain(f"{node} printed what is no message ({error}): {text}")
 
-    async def ask(self, client: str, node: str, body: Body, timeout: float | None) -> Body:
+    async def ask(
+        self, client: str, node: str, body: Body, timeout: float | None, *, is_last: bool = False
+    ) -> Body:
         """Send a request, and wait for the reply. Raises TimeoutError."""
         number = next(self._numbers)
         self._waiting[client, number] = reply = self.loop.create_future()
         try:
             self._send(CLIENTS, {"src": client, "dest": node, "body": {**body, "msg_id": number}})
-            return await asyncio.wait_for(reply, timeout)
+            with self.services.holding_back(node) if is_last else nullcontext():
+                return await asyncio.wait_for(reply, timeout)
         finally:
             del self._waiting[client, number]
 
@@ -142,11 +145,14 @@ class MaelstromRouter(FaultyNetwork):
                 self._early[to].append(line)
             else:
                 self._write(to, line)
+        elif to == f"n{len(self._nodes)}":
+            self.counts_from_one = True
         elif type(number := body.get("in_reply_to")) is int:
             if (reply := self._waiting.get((to, number))) and not reply.done():
                 reply.set_result(body)
-        elif "msg_id" in body and message["src"] in self._nodes:
-            answer = self._service(to, body) | {"in_reply_to": body["msg_id"]}
+        elif ("msg_id" in body or to in SERVICES) and message["src"] in self._nodes:
+            answer = self.services.answer(to, message["src"], body)
+            answer["in_reply_to"] = body.get("msg_id")
             self._send(CLIENTS, {"src": to, "dest": message["src"], "body": answer})
 
     def open(self, node: str) -> None:
@@ -160,29 +166,6 @@ class MaelstromRouter(FaultyNetwork):
         if not pipe.is_closing() and pipe.get_write_buffer_size() < _MOST_BYTES:
             pipe.write(line)
 
-    def _service(self, name: str, body: Body) -> Body:
-        """All stores are linearizable, which is among what the weaker ones may do."""
-        kind, key = body.get("type"), (name, json.dumps(body.get("key"), sort_keys=True))
-        if name not in SERVICES:
-            return _error(_NO_NODE, f"there is no node {name}")
-        if kind not in (("ts",) if name == "lin-tso" else ("read", "write", "cas")):
-            return _error(_UNSUPPORTED, f"{name} has no operation {kind}")
-        if kind == "ts":
-            return {"type": "ts_ok", "ts": next(self._numbers)}
-        if key not in self._stores:
-            if kind == "read" or (kind == "cas" and not body.get("create_if_not_exists")):
-                return _error(_NO_KEY, "key does not exist")
-        elif kind == "read":
-            return {"type": "read_ok", "value": self._stores[key]}
-        elif kind == "cas" and self._stores[key] != body.get("from"):
-            return _error(_MISMATCH, "the key has another value")
-        self._stores[key] = body.get("to" if kind == "cas" else "value")
-        return {"type": f"{kind}_ok"}
-
-
-def _error(code: int, text: str) -> Body:
-    return {"type": "error", "code": code, "text": text}
-
 
 def _message(line: bytes) -> Body:
     found = json.loads(line)
@@ -192,6 +175,10 @@ def _message(line: bytes) -> Body:
     return found
 
 
+class NodesCountFromOne(UsageError):
+    """The nodes' program has names written in it, and takes `n1` for the first."""
+
+
 class IndeterminateOutcome(Exception):
     """An error after which the operation may have happened."""
 
@@ -199,19 +186,25 @@ class IndeterminateOutcome(Exception):
 class _MaelstromClient:
     """A client of one node."""
 
-    def __init__(self, router: MaelstromRouter, name: str, node: str, target: StressTarget) -> None:
-        self._router, self._name, self._node, self._timeout = router, name, node, target.timeout
+    def __init__(
+        self, router: MaelstromRouter, number: int, node: str, target: StressTarget
+    ) -> None:
+        is_last = number >= target.clients
+        self._router = router
+        self._ask = partial(
+            router.ask, f"c{number + 1}", node, timeout=target.timeout, is_last=is_last
+        )
         read = "messages" if issubclass(target.workload, BroadcastWorkload) else "value"
         self._results = {"read": read, "echo": "echo"}
 
     def perform(self, call: ClientCall) -> Any:
         names = _ARGUMENTS[call.f]
         body = {"type": call.f, **dict(zip(names, call.arguments, strict=False))}
-        reply = self._router.run(self._router.ask(self._name, self._node, body, self._timeout))
+        reply = self._router.run(self._ask(body))
         if reply.get("type") == "error":
-            if reply.get("code") == _NO_KEY and call.f == "read" and call.key is not None:
+            if reply.get("code") == NO_KEY and call.f == "read" and call.key is not None:
                 return None
-            if reply.get("code") in (_NO_KEY, _MISMATCH) and call.f == "cas":
+            if reply.get("code") in (NO_KEY, MISMATCH) and call.f == "cas":
                 return False
             definite = type(reply.get("code")) is int and reply["code"] in DEFINITE
             said = f"error {reply.get('code')} {reply.get('text') or ''}".strip()
@@ -239,7 +232,18 @@ class MaelstromCluster(ProcessCluster):
 
     def connect(self, node: NodeProcess, client: int) -> NodeClient:
         """A client whose messages the router carries."""
-        return _MaelstromClient(self.network, f"c{client + 1}", node.place.name, self.target)
+        return _MaelstromClient(self.network, client, node.place.name, self.target)
+
+    def poll(self) -> list[tuple[NodeProcess, int]]:
+        """Also raises NodesCountFromOne."""
+        if self.network.counts_from_one:
+            names = self.target.nodes
+            raise NodesCountFromOne(f"there is no n{len(names)}: the last node is {names[-1]}")
+        return super().poll()
+
+    def doubts(self) -> list[Omission]:
+        """Those of the services."""
+        return self.network.services.doubts()
 
     def _serves(self, node: NodeProcess) -> bool:
         return node.place.name in self.network.ready

@@ -75,6 +75,8 @@ class StressRunResult:
     """The reason why the run has shown nothing."""
     unread: list[Omission] = field(default_factory=list)
     """The checks at the end that could not be made."""
+    eased: Sequence[Omission] = ()
+    """The ways in which the nodes had it easier than they will elsewhere."""
     never_injected: Sequence[str] = ()
     """The kinds of fault that were drawn from, but did not come up."""
     interrupted: bool = False
@@ -132,7 +134,7 @@ class StressRunResult:
             words = next(words for _, one, words in self.exits if one == name)
             text = f"{name} ended by itself {counted(number, 'time')}, first {words}"
             found.append(OmissionKind.NODE_EXIT.of(text))
-        found += [*self.unread, *(logs.doubts if logs else ())]
+        found += [*self.unread, *self.eased, *(logs.doubts if logs else ())]
         if logs and logs.verdict is events.EventLogOutcome.NOT_DECIDED:
             text = "the event logs are not decided"
             found.append(OmissionKind.UNJUDGED_RUN.of(text, logs.detail))
@@ -342,6 +344,7 @@ class _StressRun:
         found, nemesis = self._found, self._nemesis
         found.outcomes, found.errors = self._journal.outcomes, self._journal.errors
         found.injected, found.exits, found.usage = nemesis.injected, nemesis.exits, nemesis.usage
+        found.eased = self._cluster.doubts()
         for one in found.injected:
             one.end = min(one.end, self._journal.now())
         if self._eventual and not found.is_wrong:

@@ -41,7 +41,7 @@ class NodeClient(Protocol):
 
 @dataclass(frozen=True)
 class NodeGroup:
-    """Nodes that are started alike. They are called `name` and a number from 1."""
+    """Nodes that are started alike. They are called `name` and a number from `first`."""
 
     name: str
     count: int
@@ -59,6 +59,12 @@ class NodeGroup:
     """The working directory, if it is not the node's folder."""
     more: Callable[[NodeClusterView], Sequence[str]] | None = None
     """Gives further arguments, which differ from node to node."""
+    first: int = 1
+
+    @property
+    def names(self) -> list[str]:
+        """The names of the nodes."""
+        return [f"{self.name}{self.first + at}" for at in range(self.count)]
 
 
 @dataclass(frozen=True)
@@ -93,7 +99,7 @@ class StressTarget:
     @property
     def nodes(self) -> list[str]:
         """The names of all nodes."""
-        return [f"{one.name}{at + 1}" for one in self.groups for at in range(one.count)]
+        return [name for one in self.groups for name in one.names]
 
     @property
     def parameters(self) -> dict[str, str]:
@@ -209,7 +215,7 @@ def _code(table: TomlTable, key: str, load: Loader) -> Any:
 
 
 def _group(entry: TomlEntry, load: Loader) -> NodeGroup:
-    table = entry.table([one.name for one in fields(NodeGroup) if one.name != "folder"])
+    table = entry.table([x.name for x in fields(NodeGroup) if x.name not in ("folder", "first")])
     command = table.take("command", list[str] | str)
     if isinstance(command, str):
         if " " in command or ":" not in command:

@@ -22,7 +22,7 @@ def answer(body):
     """Each read spreads what the node knows, so that it needs no timer."""
     kind = body["type"]
     if kind == "echo":
-        return {"echo": body["echo"][: 9 if MISTAKE == "short" else None]}
+        return {"echo": body["echo"][: 9 if MISTAKE in ("short", "n3") else None]}
     if kind == "broadcast":
         messages.add(body["message"])
     if kind == "add":
@@ -40,6 +40,8 @@ for line in sys.stdin:
         me = body["node_id"]
         others = [one for one in body["node_ids"] if one != me]
         counts = {me: 0} if "counter" in sys.argv else {}
+        if MISTAKE == "n3":
+            send("n3", {"type": "gossip", "messages": [], "counts": {}})
         if MISTAKE == "chatty":
             sys.stdout.write("starting\n")
     if source == "lin-kv":

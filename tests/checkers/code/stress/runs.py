@@ -19,8 +19,8 @@ def crash(node: str, at: float, lasts: float = 0.2, *, torn: bool = False) -> Sc
     return ScheduledFault(round(at * 100), "crash", at, lasts, (node,), torn=torn)
 
 
-def isolate(node: str, at: float, lasts: float) -> ScheduledFault:
-    links = [(a, b) for a in NODES for b in NODES if (a == node) != (b == node)]
+def isolate(node: str, at: float, lasts: float, nodes=NODES) -> ScheduledFault:
+    links = [(a, b) for a in nodes for b in nodes if (a == node) != (b == node)]
     return ScheduledFault(round(at * 100), "partition", at, lasts, (node,), tuple(links))
 
 

@@ -25,6 +25,7 @@ pytestmark = pytest.mark.usefixtures("quorate")
 NODE = shlex.join([sys.executable, "-IS", str(Path(__file__).with_name("node.py"))])
 CLONE = Path(os.environ.get("QUORATE_MAELSTROM", "none")).absolute()
 needs_clone = pytest.mark.skipif(not CLONE.exists(), reason="QUORATE_MAELSTROM names no clone")
+NAMES = "n0", "n1", "n2"
 LOSS = ScheduledFault(1, "loss", 0, math.inf, amount=0.3)
 
 
@@ -38,7 +39,7 @@ def struck(words, workload, faults=(LOSS,), patience=60):
     [("", "lin-kv"), ("", "broadcast"), ("- counter", "g-counter"), *when_deep(("", "echo"))],
 )
 def test_a_correct_node(words, workload):
-    found = struck(words, workload, [LOSS, isolate("n1", 0.1, 9)])
+    found = struck(words, workload, [LOSS, isolate("n1", 0.1, 9, NAMES)])
     assert not troubles(found)
 
 
@@ -64,7 +65,7 @@ def test_only_a_definite_error_says_that_nothing_happened(code, wrong):
 def test_a_system_that_never_comes_back_has_shown_nothing():
     once = shlex.join(["sh", "-c", f"mkdir ran && exec {NODE}; sleep 600"])
     settings = "nodes=1", "rate=1000", "patience=0.1", "timeout=0.2"
-    found = once_only(once, "echo", [crash("n1", 0.2, 0.01)], 2, settings)
+    found = once_only(once, "echo", [crash("n0", 0.2, 0.01)], 2, settings)
     assert found.nothing
 
 
@@ -144,5 +145,6 @@ def test_maelstroms_own_nodes(demo, workload):
     if not shutil.which(program):
         pytest.skip(f"{program} is not installed")
     command = shlex.join([program, str(CLONE / "demo" / demo)])
-    found = strike(None, [LOSS, isolate("n1", 0.3, 0.6)], 1.5, maelstrom=command, workload=workload)
+    faults = [LOSS, isolate("n1", 0.3, 0.6, NAMES)]
+    found = strike(None, faults, 1.5, maelstrom=command, workload=workload)
     assert not troubles(found)
