@@ -189,6 +189,11 @@ class OmissionKind(Enum):
     CUT_LOG = _DOUBT, "a log ends early, so only the first {} lines count", "use the whole logs"
     CUT_LINE = _DOUBT, "the file is cut off in line {}: only whole events count", "complete it"
     GUESSED_ORDER = _DOUBT, "events are ordered by time", "choose --order time or --order lines"
+    UNREAD_ARGUMENT = (
+        _DOUBT,
+        "the model does not read {}",
+        "if it names an object, give it as the key; else leave it out, or use a spec as the model",
+    )
     NO_ANSWER = _DOUBT, "no operation was answered, so nothing could be wrong", "record answers"
 
     # Of schedules

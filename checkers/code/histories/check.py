@@ -147,6 +147,7 @@ class _LinearizabilityCheck:
                 except BadOperation as error:
                     at = one.end if error.answer and one.end != NEVER else one.call
                     raise history.error(history.lines[at], str(error)) from None
+        self._note(unread=next(self._model.unread(self._budget.each(self._operations)), None))
 
     def _first_refuted(
         self, judge: Linearizer, parts: Sequence[Part]
@@ -242,6 +243,12 @@ class _LinearizabilityCheck:
                 minimal=told.minimal,
                 why=[*told.reasons, *self._model.remarks(self._operations)],
             )
+        history = self.found.history
+        for one in self.found.conflict:
+            try:
+                self._model.require_type(one)
+            except BadOperation as error:
+                raise history.error(history.lines[one.end], str(error)) from None
 
 
 def _overlaps_itself(operations: Part) -> bool:

@@ -14,6 +14,24 @@ from . import queues, unique_writes
 from .history import NEVER, Operation
 from .kernel import ADD, ANY, APPEND, IS, IS_NOT, KEEP, SET
 from .limits import HistoryBudget
+from .signatures import (
+    ADDED,
+    AMOUNT,
+    ANY_VALUE,
+    COUNT,
+    DONE,
+    DONE_OR_FALSE,
+    ELEMENTS,
+    ITEM,
+    NO_VALUE,
+    PAIR,
+    TRUTH,
+    Allowed,
+    Signature,
+    answers_otherwise,
+    is_acknowledged,
+)
+from .signatures import BadOperation as BadOperation
 from .unique_writes import Cell as Cell
 from .unique_writes import ConflictingOps
 from .values import FALSE, TRUE, frozen, named, shown, truth
@@ -30,14 +48,6 @@ SWAPS = ("cas", "compare-and-set", "compare_and_set")
 _IDLE = ANY, None, KEEP, None
 
 
-class BadOperation(ValueError):
-    """An operation that a model does not have. `answer` is True if its answer is to blame."""
-
-    def __init__(self, message: str, *, answer: bool = False) -> None:
-        super().__init__(message)
-        self.answer = answer
-
-
 class SequentialModel:
     """An object that takes one operation at a time. Each key of a history is an object of its own.
 
@@ -45,14 +55,19 @@ class SequentialModel:
     """
 
     name = ""
-    names: Sequence[str] = ()
-    """The operations."""
+    signatures: Mapping[str, Signature] = {}
+    """The arguments and answers of each operation."""
     initial: Hashable = None
     cell_initial: Hashable = None
     failure = ""
     """The first error of the model itself. An order may have been missed there."""
     copies = False
     """True if every value that is observed is the argument of some operation."""
+
+    @property
+    def names(self) -> Sequence[str]:
+        """The operations."""
+        return tuple(self.signatures)
 
     def running(self, budget: HistoryBudget) -> AbstractContextManager[object]:
         """The context in which the other methods work."""
@@ -63,10 +78,24 @@ class SequentialModel:
         return nullcontext()
 
     def admit(self, one: Operation) -> None:
-        """Raise BadOperation unless this is an operation of the model."""
-        if one.f not in self.names:
+        """Raise BadOperation unless the model has this operation, argument and answer."""
+        if (signature := self.signatures.get(one.f)) is None:
             allowed = ", ".join(self.names)
             raise BadOperation(f"{self.name} has no operation {named(one.f)} (allowed: {allowed})")
+        signature.require(one)
+
+    def require_type(self, one: Operation) -> None:
+        """Raise BadOperation if an answer in a conflict is of a type that no order can give."""
+
+    def unread(self, operations: Iterable[Operation]) -> Iterator[tuple[str, Operation]]:
+        """The fields of calls that the model does not read, though they may name an object."""
+        bare = {f: one.answers for f, one in self.signatures.items() if one.takes is NO_VALUE}
+        for one in operations:
+            if one.value is not None and one.f in bare and one.value != one.key:
+                # Knossos copies the answer of a read into its call.
+                is_copy = one.value == one.result or one.answered == NEVER
+                if not is_copy or bare[one.f] in (DONE, DONE_OR_FALSE):
+                    yield "value", one
 
     def outcomes(self, state: Any, one: Operation) -> Iterable[Outcome]:
         """The ways in which an operation may take effect."""
@@ -122,19 +151,6 @@ class SequentialModel:
         raise UsageError(f"{self.name} takes no initial value: only registers and counters do")
 
 
-def _require_taken(one: Operation) -> None:
-    if one.result is FALSE and one.value is not FALSE:
-        problem = f"{named(one.f)} is answered false: if it did not happen, its type is fail"
-        raise BadOperation(problem, answer=True)
-
-
-def _require_plain_failure(one: Operation) -> None:
-    """Some stores answer 0 for a failure and others for a success, so a guess could be wrong."""
-    if one.result == 0 != one.value:
-        problem = f"{named(one.f)} is answered 0: write false if it failed, and true if it did not"
-        raise BadOperation(problem, answer=True)
-
-
 class RegisterModel(SequentialModel):
     """One value. A compare-and-set that is answered `false` has found another than it expected."""
 
@@ -142,8 +158,8 @@ class RegisterModel(SequentialModel):
     _unwritten: ClassVar[tuple[Any, ...]] = ()
     """Answers that also stand for null."""
 
-    def __init__(self, name: str, names: Sequence[str]) -> None:
-        self.name, self.names = name, names
+    def __init__(self, name: str, signatures: Mapping[str, Signature]) -> None:
+        self.name, self.signatures = name, signatures
 
     def starting(self, value: Any) -> SequentialModel:
         """The model with another initial value."""
@@ -152,21 +168,15 @@ class RegisterModel(SequentialModel):
         return other
 
     def admit(self, one: Operation) -> None:
-        """Also check the shape of the value."""
-        if one.f not in self.names:
-            super().admit(one)
-        if one.f in _READS:
+        """Also refuse a key in the place of a value."""
+        SequentialModel.admit(self, one)
+        if one.value is not None and (one.f in _READS or one.f == "delete"):
             if type(one.value) is tuple and len(one.value) == 2 and one.value[1] is None:
-                raise BadOperation("a read is given [key, null]: --independent reads such pairs")
-            if one.value is not None and one.key is None and self._unwritten:
+                problem = f"a {one.f} is given [key, null]: --independent reads such pairs"
+                raise BadOperation(problem)
+            if one.key is None and self._unwritten:
                 advice = "give the key under `key`, or wrap the client with keyed=True"
                 raise BadOperation(f"{one} has a value and no key: {advice}")
-        elif one.f not in SWAPS:
-            _require_taken(one)
-        elif type(one.value) is not tuple or len(one.value) != 2:
-            raise BadOperation(f"the value of {one.f} is [old, new], not {shown(one.value)}")
-        else:
-            _require_plain_failure(one)
 
     def outcomes(self, state: Any, one: Operation) -> Iterable[Outcome]:
         """Exactly one."""
@@ -180,7 +190,7 @@ class RegisterModel(SequentialModel):
         return bool(state == seen) or (state is None and seen in self._unwritten)
 
     def fits(self, one: Operation, result: Any) -> bool:
-        """Any answer but `false` says that a compare-and-set has succeeded."""
+        """Each answer but `false` says that a compare-and-set has succeeded."""
         if one.f in SWAPS:
             return (one.result is FALSE) == (result is FALSE)
         return result is NOTHING or self._is(result, one.result)
@@ -208,32 +218,44 @@ class RegisterModel(SequentialModel):
 
 
 class KeyValueModel(RegisterModel):
-    """A register for each key, with append and transactions. A missing key is null, "" or []."""
+    """A register for each key, with append and transactions. A missing key is null, "" or [].
+
+    A delete that is answered `true` or `false` says if the key was there.
+    """
 
     _unwritten = ("", ())
 
     def admit(self, one: Operation) -> None:
-        """Also check the steps of a transaction."""
-        if one.f in ("put", "append") and one.result is not FALSE:  # most are
-            return None
-        if one.f != "txn":
-            return None if one.f == "delete" else super().admit(one)
-        form = "a list of [read, write or append, key, value]"
-        for steps in (one.value, one.result) if one.answered != NEVER else (one.value,):
-            if type(steps) is not tuple or not all(
-                type(step) is tuple and len(step) == 3 and step[0] in (*_READS, *_WRITES, "append")
-                for step in steps
-            ):
-                problem = f"a txn is {form}, not {shown(steps)}"
-                raise BadOperation(problem, answer=steps is not one.value)
-            if [step[:2] for step in steps] != [step[:2] for step in one.value]:
-                raise BadOperation("the answer to a txn has the steps of its call", answer=True)
-        return None
+        """Also compare the answer to a transaction with its call."""
+        RegisterModel.admit(self, one)
+        if one.f != "txn" or one.answered == NEVER:
+            return
+        if [step[:2] for step in one.result] != [step[:2] for step in one.value]:
+            raise BadOperation("the answer to a txn has the steps of its call", answer=True)
+        for (f, key, value), (_, _, answer) in zip(one.value, one.result, strict=True):
+            if f not in _READS and answer != value:
+                step = Operation(one.process, f, key, value, 0, result=answer)
+                if not is_acknowledged(step):
+                    raise answers_otherwise(step, DONE.words)
+
+    def unread(self, operations: Iterable[Operation]) -> Iterator[tuple[str, Operation]]:
+        """Also the key of a transaction whose steps have others."""
+        given = [one for one in operations if one.value is not None]
+        yield from super().unread(given)
+        for one in given:
+            if one.f == "txn" and one.key is not None and any(x[1] != one.key for x in one.value):
+                yield "key", one
+
+    def fits(self, one: Operation, result: Any) -> bool:
+        """A delete may leave open whether the key was there."""
+        if one.f == "delete":
+            return not _tells(one) or one.result is result
+        return super().fits(one, result)
 
     def outcomes(self, state: Any, one: Operation) -> Iterable[Outcome]:
         """Append joins texts, and otherwise adds an item to a list."""
         if one.f == "delete":
-            return [(NOTHING, None)]
+            return [(truth(state is not None), None)]
         if one.f != "append":
             return super().outcomes(state, one)
         if isinstance(one.value, str) and isinstance(state, str | None):
@@ -251,7 +273,7 @@ class KeyValueModel(RegisterModel):
         kinds, appends = {type(self.initial)}, False
         for at, (test, expected, effect, value) in enumerate(budget.each(found)):
             if effect == APPEND and operations[at].f == "delete":
-                found[at] = ANY, None, SET, None
+                found[at] = _deletion(operations[at])
                 continue
             if value in self._unwritten or (effect == APPEND and value is None):
                 return None
@@ -265,6 +287,17 @@ class KeyValueModel(RegisterModel):
         if self.initial in self._unwritten or (appends and kinds - {str, type(None)}):
             return None
         return found
+
+
+def _tells(one: Operation) -> bool:
+    """True if an answer says whether the operation has changed something."""
+    return one.result in (TRUE, FALSE) and (one.f == "contains" or one.result != one.value)
+
+
+def _deletion(one: Operation) -> Cell:
+    if not _tells(one):
+        return ANY, None, SET, None
+    return (IS_NOT, None, SET, None) if one.result is TRUE else (IS, None, KEEP, None)
 
 
 class _MultiKeyModel(SequentialModel):
@@ -319,20 +352,13 @@ class _MultiKeyModel(SequentialModel):
 class SetModel(SequentialModel):
     """A set. An add or remove that is answered `true` or `false` says if it has changed the set."""
 
-    name, names, initial = "set", ("add", "remove", "contains", "read"), frozenset[Any]()
-    cell_initial = FALSE
-
-    def admit(self, one: Operation) -> None:
-        """Also check the shape of the answer."""
-        super().admit(one)
-        if one.f == "read" and not isinstance(one.result, tuple | frozenset | None):
-            raise BadOperation(f"read answers a list or set, not {shown(one.result)}", answer=True)
-        if one.f == "contains" and one.answered != NEVER and one.result not in (TRUE, FALSE):
-            problem = f"contains answers true or false, not {shown(one.result)}"
-            raise BadOperation(problem, answer=True)
-
-    def _tells(self, one: Operation) -> bool:
-        return one.result in (TRUE, FALSE) and (one.f == "contains" or one.result != one.value)
+    name, initial, cell_initial = "set", frozenset[Any](), FALSE
+    signatures: Mapping[str, Signature] = {
+        "add": Signature(ANY_VALUE, DONE_OR_FALSE),
+        "remove": Signature(ANY_VALUE, DONE_OR_FALSE),
+        "contains": Signature(ANY_VALUE, TRUTH),
+        "read": Signature(NO_VALUE, ELEMENTS),
+    }
 
     def outcomes(self, state: Any, one: Operation) -> Iterable[Outcome]:
         """Exactly one."""
@@ -345,7 +371,7 @@ class SetModel(SequentialModel):
         """The order of the elements of a read does not matter."""
         if one.f == "read":
             return bool(frozenset(one.result or ()) == result)
-        return not self._tells(one) or one.result is result
+        return not _tells(one) or one.result is result
 
     def reads(self, one: Operation) -> bool:
         """True for read and contains."""
@@ -369,7 +395,7 @@ class SetModel(SequentialModel):
                 return None
             elif one.f == "contains":
                 found.append((IS, one.result, KEEP, None))
-            elif not self._tells(one):
+            elif not _tells(one):
                 found.append((ANY, None, SET, truth(one.f == "add")))
             elif one.result is FALSE:
                 found.append((IS, truth(one.f == "add"), KEEP, None))
@@ -381,22 +407,18 @@ class SetModel(SequentialModel):
         self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: HistoryBudget
     ) -> ConflictingOps | None:
         """The verdict, if distinct elements are only added and read."""
-        plain = all(one.f in ("add", "read") and not self._tells(one) for one in operations)
+        plain = all(one.f in ("add", "read") and not _tells(one) for one in operations)
         return unique_writes.growing_set(operations, budget) if plain else None
 
 
 class QueueModel(SequentialModel):
     """First in, first out. A dequeue answers null if the queue is empty."""
 
-    name, names, initial, copies = "queue", ("enqueue", "dequeue"), (), True
-
-    def admit(self, one: Operation) -> None:
-        """Null is no item."""
-        super().admit(one)
-        if one.f == "enqueue":
-            _require_taken(one)
-            if one.value is None:
-                raise BadOperation("enqueue needs a value: null stands for an empty queue")
+    name, initial, copies = "queue", (), True
+    signatures: Mapping[str, Signature] = {
+        "enqueue": Signature(ITEM, DONE),
+        "dequeue": Signature(NO_VALUE, ANY_VALUE),
+    }
 
     def outcomes(self, state: Any, one: Operation) -> Iterable[Outcome]:
         """Exactly one."""
@@ -426,7 +448,13 @@ class QueueModel(SequentialModel):
 class CounterModel(SequentialModel):
     """A whole number. Without a value, 1 is added."""
 
-    name, names = "counter", ("add", "read", "add-and-get", "get-and-add")
+    name = "counter"
+    signatures: Mapping[str, Signature] = {
+        "add": Signature(AMOUNT, ADDED),
+        "read": Signature(NO_VALUE, COUNT),
+        "add-and-get": Signature(AMOUNT, COUNT),
+        "get-and-add": Signature(AMOUNT, COUNT),
+    }
     initial = cell_initial = 0
 
     def starting(self, value: Any) -> SequentialModel:
@@ -436,20 +464,6 @@ class CounterModel(SequentialModel):
         other = copy.copy(self)
         other.initial = other.cell_initial = value
         return other
-
-    def admit(self, one: Operation) -> None:
-        """Also check that the values are whole numbers."""
-        super().admit(one)
-        if one.f != "read" and not isinstance(one.value, int | None):
-            raise BadOperation(f"{one.f} takes a whole number, not {shown(one.value)}")
-        if one.f == "add":
-            _require_taken(one)
-            if isinstance(one.result, int) and one.result != self._amount(one):
-                problem = "add answers its own value or null: add-and-get answers the new count"
-                raise BadOperation(problem, answer=True)
-        elif one.answered != NEVER and not isinstance(one.result, int):
-            problem = f"{one.f} answers a whole number, not {shown(one.result)}"
-            raise BadOperation(problem, answer=True)
 
     def _amount(self, one: Operation) -> int:
         return 0 if one.f == "read" else 1 if one.value is None else int(one.value)
@@ -479,13 +493,12 @@ class CounterModel(SequentialModel):
 class LockModel(SequentialModel):
     """A lock that anyone may release. An acquire that is answered `false` has found it held."""
 
-    name, names = "lock", ("acquire", "release")
+    name = "lock"
+    signatures: Mapping[str, Signature] = {
+        "acquire": Signature(NO_VALUE, DONE_OR_FALSE),
+        "release": Signature(NO_VALUE, DONE),
+    }
     initial = cell_initial = "free"
-
-    def admit(self, one: Operation) -> None:
-        """Also check the answer."""
-        super().admit(one)
-        (_require_taken if one.f == "release" else _require_plain_failure)(one)
 
     def outcomes(self, state: Any, one: Operation) -> Iterable[Outcome]:
         """None for the release of a free lock."""
@@ -494,7 +507,7 @@ class LockModel(SequentialModel):
         return [(TRUE, "free")] if state == "held" else []
 
     def fits(self, one: Operation, result: Any) -> bool:
-        """Any answer but `false` says that it has succeeded."""
+        """Each answer but `false` says that it has succeeded."""
         return one.f == "release" or (one.result is FALSE) == (result is FALSE)
 
     def describe(self, state: Any) -> str:
@@ -513,13 +526,30 @@ class LockModel(SequentialModel):
         ]
 
 
-_PLAIN = ("read", "write", "get", "put")
+def _are_steps(steps: Any) -> bool:
+    return type(steps) is tuple and all(
+        type(step) is tuple and len(step) == 3 and step[0] in (*_READS, *_WRITES, "append")
+        for step in steps
+    )
+
+
+_STEPS = "a list of [read, write or append, key, value]"
+_READ, _WRITE = Signature(NO_VALUE, ANY_VALUE), Signature(ANY_VALUE, DONE)
+_PLAIN = {"read": _READ, "write": _WRITE, "get": _READ, "put": _WRITE}
+_SWAPPING = dict.fromkeys(SWAPS, Signature(PAIR, DONE_OR_FALSE))
+_KEYED = {
+    "delete": Signature(NO_VALUE, DONE_OR_FALSE),
+    "txn": Signature(
+        Allowed(_STEPS, lambda one: _are_steps(one.value)),
+        Allowed(_STEPS, lambda one: _are_steps(one.result)),
+    ),
+}
 MODELS: Mapping[str, SequentialModel] = {
     one.name: one
     for one in (
         RegisterModel("register", _PLAIN),
-        RegisterModel("cas-register", (*_PLAIN, *SWAPS)),
-        KeyValueModel("key-value", (*_PLAIN, "append", *SWAPS, "delete", "txn")),
+        RegisterModel("cas-register", _PLAIN | _SWAPPING),
+        KeyValueModel("key-value", _PLAIN | {"append": _WRITE} | _SWAPPING | _KEYED),
         SetModel(),
         QueueModel(),
         CounterModel(),

@@ -38,6 +38,8 @@ class HistoryResult:
     why: Sequence[str] = ()
     configurations: int = 0
     seconds: float = 0.0
+    unread: tuple[str, Operation] | None = field(default=None, repr=False)
+    """A field of a call that the model does not read, with the first such call."""
 
     def __bool__(self) -> bool:
         return self.verdict is Verdict.HOLDS
@@ -65,7 +67,15 @@ class HistoryResult:
 
     @property
     def omissions(self) -> tuple[Omission, ...]:
-        """The limits and doubts. Of the doubts, only another order could undo a violation."""
+        """The limits and doubts. An argument that was not read could turn either verdict."""
+        if self.unread is None:
+            return self._omissions()
+        name, one = self.unread
+        subject = f"the {name} of {named(one.f)}, as in {self.history.where(one.call)}"
+        return OmissionKind.UNREAD_ARGUMENT.of(subject), *self._omissions()
+
+    def _omissions(self) -> tuple[Omission, ...]:
+        """Of the history's own doubts, only another order could undo a violation."""
         found = self.history.omissions
         if self.verdict is Verdict.VIOLATED:
             order = [one for one in found if one.kind is OmissionKind.GUESSED_ORDER]

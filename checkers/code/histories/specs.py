@@ -42,6 +42,7 @@ from ....support.errors import UsageError
 from .history import NEVER, Operation
 from .limits import HistoryBudget
 from .models import NOTHING, BadOperation, Outcome, SequentialModel
+from .signatures import ANY_VALUE, Signature, answers_otherwise, is_acknowledged
 from .values import FALSE, TRUE, HashableMap, StrictEqualityValue, frozen, named, shown, thawed
 
 Pairs = Collection[tuple[Any, Any]]
@@ -49,7 +50,6 @@ Pairs = Collection[tuple[Any, Any]]
 _START = "any initial state"
 _COST = 600
 """The time of an action, in steps of the kernel."""
-_DONE = (None, TRUE, "ok", "OK")
 
 
 class SpecModel(SequentialModel):
@@ -67,7 +67,10 @@ class SpecModel(SequentialModel):
         """Raises UsageError, SpecErrors."""
         self._machine: SpecMachine = machine_of(spec, parameters or {}, tuple(flaws))
         self._rules = self._machine.rules.actions
-        self.name, self.names = spec.__name__, tuple(self._rules)
+        self.name = spec.__name__
+        self.signatures = dict.fromkeys(
+            self._rules, Signature(ANY_VALUE, ANY_VALUE)
+        )  # See `admit`.
         for name in set(unlogged) - set(self.names):
             raise UsageError(f"{self.name} has no action {name} (allowed: {', '.join(self.names)})")
         self.unlogged = tuple(unlogged)
@@ -124,7 +127,7 @@ class SpecModel(SequentialModel):
         name = self._action(one)
         if name not in self._rules:
             super().admit(one)
-        if name in self._silent and one.result not in (*_DONE, one.value):
+        if name in self._silent and not is_acknowledged(one):
             problem = f"the answer is {shown(one.result)}, but {self.name}.{name} returns nothing"
             raise BadOperation(f"{problem}: let it return what clients see", answer=True)
         if self.identity(one) not in self._calls:
@@ -138,6 +141,24 @@ class SpecModel(SequentialModel):
                     raise BadOperation(problem + _allowed(kind))
             (binding,) = self._machine.arguments(rule).binding_of(values)
             self._calls[self.identity(one)] = self._telling[name], binding
+
+    def require_type(self, one: Operation) -> None:
+        """Only a conflict is held to the declared type: the language does not enforce it."""
+        name = self._action(one)
+        if one.answered == NEVER or name in self._silent or self.fits(one, True):
+            return
+        if not _has_form(self._returns[name], one.result):
+            raise answers_otherwise(one, f"the return type of {self.name}.{name}")
+
+    def unread(self, operations: Iterable[Operation]) -> Iterator[tuple[str, Operation]]:
+        """The values and keys for which an action has no parameter."""
+        for one in operations:
+            parameters = self._rules[self._action(one)].parameters
+            if self._keyed and one.key is not None and "key" not in parameters:
+                yield "key", one
+            taken = {self._caller(one), "key" if one.key is not None else None}
+            if one.value not in (None, one.key, one.result) and parameters.keys() <= taken:
+                yield "value", one
 
     def _caller(self, one: Operation) -> str | None:
         """The parameter that takes the process: `process`, or a first node that the value lacks."""
@@ -390,6 +411,21 @@ def _texts(values: Iterable[Any]) -> Iterator[str]:
             yield one
         elif isinstance(one, tuple | frozenset | HashableMap):
             yield from _texts(one.pairs if isinstance(one, HashableMap) else one)
+
+
+def _has_form(kind: DeclaredType, value: Any) -> bool:
+    """False if a value is a number, text, truth value, null or collection, and the type has none.
+
+    A value beyond a bound has the form: it is a wrong answer, and not wrong input.
+    """
+    if isinstance(kind, DeclaredUnion):
+        return any(_has_form(one, value) for one in kind.variants)
+    if isinstance(kind, DeclaredRecord | DeclaredCollection | DeclaredMap):
+        return isinstance(value, tuple | frozenset | HashableMap)
+    if isinstance(kind, DeclaredEnum):
+        forms = {type(one) for one in kind.members}
+        return type(_python(value)) in forms or not forms <= {bool, type(None), int, str}
+    return type(value) is int if isinstance(kind, DeclaredInt) else kind.has(_python(value))
 
 
 def _is_node(kind: DeclaredType) -> bool:

@@ -32,6 +32,8 @@ def step(model, state, f, value, answered, answer):
     blank = model == "key-value" and state is None
     if f == "read":
         return state if not answered or answer == state or (blank and answer == "") else NO
+    if f == "delete" and answered and isinstance(answer, bool) and answer == (state is None):
+        return NO
     if f == "cas":
         matches = state == value[0] or (blank and value[0] == "")
         if answered and matches == (answer is False):

@@ -109,7 +109,7 @@ def mutated(chance: Random, events: list[Event]) -> list[Event]:
             events[at] = one | {"value": answer}
     elif roll < 0.5 and one["f"] in ("cas", "acquire"):
         events[at] = one | {"type": "ok", "value": False}
-    elif roll < 0.5 and one["f"] == "remove":
+    elif roll < 0.5 and one["f"] in ("remove", "delete"):
         events[at] = one | {"type": "ok", "value": roll < 0.35}
     else:
         events[at] = events[call] | {"type": chance.choice(["ok", "fail", "info"])}

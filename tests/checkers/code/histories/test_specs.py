@@ -140,7 +140,7 @@ def test_any_choice_may_explain_a_history_but_it_is_made_once():
     found = check_history(run(write, (0, "read", None, 0), (1, "read", None, 3)), Flaky)
     assert found.word == "not linearizable"
     assert "read() → 3 of process 1 could have answered 0" in found.why
-    assert not check_history(run((0, "read", None, False)), Flaky)
+    assert not check_history(run((0, "read", None, 9)), Flaky)
 
 
 def test_the_explorer_compiles_actions_that_return():
@@ -176,6 +176,7 @@ def test_keys_records_enums_and_sets():
     [
         ((0, "erase", None, None), r":1: Flaky has no operation erase \(allowed: write, bump"),
         ((0, "write", 9, 9), r":1: new of Flaky.write cannot be 9 \(allowed: 1 to 3"),
+        ((0, "read", None, False), r":2: read is answered false \(allowed: the return type of"),
         ((0, "write", 1, 2), ":2: the answer is 2, but Flaky.write returns nothing"),
     ],
 )
