@@ -223,6 +223,12 @@ class OmissionKind(Enum):
 
     # Of runs under faults
     UNSTRUCK_FAULT = _DOUBT, "faults that never struck: {}", "run longer, or leave them out"
+    HARMLESS_FAULT = _DOUBT, "faults that met nothing to strike: {}", "run longer, or drop them"
+    BYPASSED_LINK = _DOUBT, "{}", "give nodes their peers' ports by placeholders, such as {n1.peer}"
+    UNUSED_LINK = _DOUBT, "{}", "if these nodes never talk, leave the faults of links out"
+    UNMATCHED_PATTERN = _DOUBT, "{}", "write it relative to the node's folder"
+    RARE_OPERATION = _DOUBT, "{}", "read the errors, and try --faults none or a longer run"
+    SUSPECT_CLIENT = _DOUBT, "{}", "check that the client returns the system's answer"
     UNJUDGED_RUN = _DOUBT, "{}", "raise the limits, or run `histories` or `validate` on its files"
     UNFINISHED_READS = _DOUBT, "{}", "raise --time-limit, or --set patience"
     STRONGER_SERVICE = _DOUBT, "{}", "write each key once, or try the node in Maelstrom too"

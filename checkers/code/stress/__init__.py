@@ -6,7 +6,7 @@ injects them into a `cluster`, whose links are `proxies` or the router of `maels
 """
 
 from ..histories.history import Operation
-from .calls import Calls, ClientCall, Endpoint, Refused, Workload
+from .calls import Calls, ClientCall, Endpoint, Refused, Workload, WrongAnswer
 from .http_client import JsonClient
 from .templates import NodeClusterView
 
@@ -19,4 +19,5 @@ __all__ = [
     "NodeClusterView",
     "Refused",
     "Workload",
+    "WrongAnswer",
 ]

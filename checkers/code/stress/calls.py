@@ -19,6 +19,13 @@ class Refused(Exception):
     """
 
 
+class WrongAnswer(ValueError):
+    """Raised by a workload, with the form that it expects: the client's result has another.
+
+    That is an error in the client, which ends the run without a verdict on the system.
+    """
+
+
 @dataclass(frozen=True)
 class Endpoint:
     """The node that a client is made for. `ports` and `others` lead through proxies."""
@@ -83,7 +90,7 @@ class Workload:
         raise NotImplementedError
 
     def answer(self, call: ClientCall, result: Any) -> Any:
-        """The result for the history. Raises Refused if it says that nothing has happened."""
+        """The result for the history. Raises Refused if nothing has happened, and WrongAnswer."""
         return result
 
     def last(self) -> Iterable[ClientCall]:

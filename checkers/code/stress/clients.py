@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import json
+import reprlib
 import threading
 import time
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator, Sequence
+from concurrent.futures import Future
 from contextlib import suppress
+from dataclasses import dataclass
 from itertools import count
 from pathlib import Path
 from random import Random
@@ -16,7 +19,7 @@ from typing import Any
 from ....support.errors import UsageError
 from ....support.lifeline import tied_forks
 from ....support.limits import Deadline
-from .calls import ClientCall, Refused, Workload
+from .calls import ClientCall, Refused, Workload, WrongAnswer
 from .cluster import NodeProcess, ProcessCluster
 from .loopback import NonLoopbackAddress, confined
 from .target import NodeClient
@@ -24,6 +27,16 @@ from .target import NodeClient
 _MOST_ERRORS = 50
 _BREATH = 0.02  # seconds after a failure, so that an outage does not fill the history
 _WANDER = 0.02  # the chance that a client moves on without a reason
+
+
+@dataclass
+class CallTally:
+    """The calls of one operation that clients have made under faults, and the latest times."""
+
+    made: int = 0
+    succeeded: int = 0
+    last_call: float = 0.0
+    last_success: float = 0.0
 
 
 class HistoryWriter:
@@ -115,17 +128,18 @@ class _ClientSession:
     def perform(self, call: ClientCall) -> int:
         """Make a call, and note its outcome in it. Returns its position in the history."""
         assert self._client
-        journal, workload = self._clients.journal, self._clients.workload
+        journal = self._clients.journal
         known = {"key": call.key, "value": call.value, "node": self._node.place.name}
         position = journal.write(self.number, "invoke", call.f, **known)
         result = None
         try:
             result = self._client.perform(call)
-            with journal.lock:
-                result = workload.answer(call, result)
-            result = json.loads(json.dumps(result, default=_plain, allow_nan=False))
+            result = self._understood(call, result)
         except NonLoopbackAddress:
             raise
+        except WrongAnswer as expected:
+            shown = f"`{call.f}` returned {reprlib.repr(result)} at {known['node']}"
+            raise UsageError(f"an error in the client: {shown}; expected is {expected}") from None
         except Exception as error:  # noqa: BLE001 - as above
             call.outcome = "fail" if isinstance(error, Refused) else "info"
             is_usual = call.f == "cas" and result is False
@@ -139,6 +153,21 @@ class _ClientSession:
             time.sleep(_BREATH)
         return position
 
+    def _understood(self, call: ClientCall, result: Any) -> Any:
+        """The result for the history. Raises WrongAnswer, and whatever the workload raises."""
+        if isinstance(result, Awaitable | Generator | Future):
+            getattr(result, "close", bool)()  # or Python warns of a coroutine that never ran
+            raise WrongAnswer("the result of a call that has ended")
+        if isinstance(result, BaseException):
+            raise WrongAnswer("a result, as errors must be raised")
+        try:
+            with self._clients.journal.lock:
+                result = self._clients.workload.answer(call, result)
+        except WrongAnswer:
+            if self._clients.cluster.target.connect:  # Maelstrom's nodes answer for themselves.
+                raise
+        return json.loads(json.dumps(result, default=_plain, allow_nan=False))
+
     def move(self) -> None:
         """Close the connection. The next one goes to the next node."""
         client, self._client, self._at = self._client, None, self._at + 1
@@ -150,7 +179,7 @@ class _ClientSession:
 def _plain(value: Any) -> Any:
     if isinstance(value, set | frozenset):
         return sorted(value)
-    raise TypeError(f"a result is JSON data, not {type(value).__name__}")
+    raise WrongAnswer(f"JSON data, not {type(value).__name__}")
 
 
 class ClientPool:
@@ -161,6 +190,8 @@ class ClientPool:
     ) -> None:
         self.cluster, self.workload, self.journal = cluster, workload, journal
         self.failure: BaseException | None = None
+        self.tallies: dict[str, CallTally] = {}
+        """By operation, without the first and last calls. The journal's lock guards it."""
         self._going, self._over = threading.Event(), threading.Event()
         self._busy: set[int] = set()
         self._numbers = count(cluster.target.clients)
@@ -224,7 +255,12 @@ class ClientPool:
                 if call is None:
                     return
                 self._busy.add(session.number)
+                tally = self.tallies.setdefault(call.f, CallTally())
+                tally.made, tally.last_call = tally.made + 1, self.journal.now()
             session.perform(call)
+            if call.outcome == "ok" and call.result is not False:
+                with self.journal.lock:
+                    tally.succeeded, tally.last_success = tally.succeeded + 1, self.journal.now()
             self._busy.discard(session.number)
             if random.random() < _WANDER:
                 session.move()

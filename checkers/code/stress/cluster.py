@@ -19,7 +19,7 @@ from ....support.programs import scratch_folder
 from .calls import HOST, Endpoint
 from .loopback import require_loopback_text
 from .network import FaultyNetwork
-from .processes import RUN_VARIABLE, ProcessTree, Stream, socket_between
+from .processes import RUN_VARIABLE, ProcessTree, Stream, socket_between, tcp_sockets
 from .proxies import FaultProxyNetwork
 from .schedule import CLIENTS, ScheduledFault
 from .target import NodeClient, NodeGroup, StressTarget
@@ -63,6 +63,8 @@ class ProcessCluster:
         self.nodes: dict[str, NodeProcess] = {}
         self.problem = ""
         """A breach of the rules by a node, after which the run cannot go on."""
+        self.bypasses: set[tuple[str, str]] = set()
+        """The pairs of nodes that were seen with a connection that no fault can cut."""
         self._holds = Counter[tuple[str, str]]()
         root = stack.enter_context(scratch_folder("quorate-stress-", variable=RUN_VARIABLE))
         places = list[NodeClusterView]()
@@ -132,9 +134,19 @@ class ProcessCluster:
         disk = sum(size for _, size, _ in stamps(node.place.data).values())
         return node.tree.memory() if node.tree and node.up else None, disk
 
+    def find_bypasses(self) -> None:
+        """Note the nodes that hold the two ends of one TCP connection now."""
+        trees = {name: one.tree for name, one in self.nodes.items() if one.tree}
+        owners = {inode: name for name, tree in trees.items() for inode in tree.sockets()}
+        ends = {(own, far): owners[x] for own, far, x in tcp_sockets() if x in owners}
+        pairs = ((name, ends.get((far, own), name)) for (own, far), name in ends.items())
+        self.bypasses.update((one, other) for one, other in pairs if one < other)
+
     def begin(self, fault: ScheduledFault) -> bool:
         """Inject a fault. True if it has torn a write."""
         nodes = [self.nodes[name] for name in fault.nodes]
+        if fault.kind in ("crash", "outage", "pause") and any(one.tree for one in nodes):
+            self.network.struck.add(fault)
         if fault.kind in ("crash", "outage"):
             self._holds.update(("crash", name) for name in fault.nodes)
             self._kill(nodes)
@@ -237,8 +249,8 @@ class TcpCluster(ProcessCluster):
 
     def begin(self, fault: ScheduledFault) -> bool:
         """Also reset connections, and tear writes."""
-        if fault.kind == "reset":
-            self.network.run(self.network.reset(fault.nodes[0]))
+        if fault.kind == "reset" and self.network.run(self.network.reset(fault.nodes[0])):
+            self.network.struck.add(fault)
         node, random = self.nodes[fault.nodes[0]], Random(fault.number)
         tree, group, data = node.tree, node.group, node.place.data
         if not (fault.torn and group.torn and tree and node.up):

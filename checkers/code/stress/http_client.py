@@ -111,7 +111,11 @@ class HttpTemplateClient:
         if status in request.missing:
             return None if values.get("value") is None else False
         if 200 <= status < 300 and status not in request.refused:
-            return _result(data.decode(), request.result)
+            found = _result(data.decode(), request.result)
+            if request is self._requests.get("cas") and not request.result:
+                by_status = not data or any(one < 500 for one in request.refused)
+                return True if by_status and found != 0 and b"false" not in data.lower() else found
+            return found
         problem = f"HTTP {status} {data[:80].decode(errors='replace')}"
         raise Refused(problem) if status in request.refused else HTTPException(problem)
 

@@ -129,7 +129,8 @@ class MaelstromRouter(FaultyNetwork):
         injected = {x.kind for x in self.faults if not x.nodes and self._random.random() < x.amount}
         if CLIENTS in link:
             injected &= {"slow"}
-        if "loss" in injected or self.is_cut(link):
+        self.struck.update(x for x in self.faults if x.kind in injected)
+        if self.is_cut(link) or "loss" in injected:
             return
         for _ in range(1 + ("duplicate" in injected)):
             if delay := self.delay(link) + ("slow" in injected) * self._random.uniform(0, _SLOWEST):
@@ -212,7 +213,7 @@ class _MaelstromClient:
         field = self._results.get(call.f)
         if reply.get("type") != f"{call.f}_ok" or (field and field not in reply):
             raise ValueError(f"not a reply to {call.f}: it has the type {reply.get('type')}")
-        return reply[field] if field else None
+        return reply[field] if field else call.f == "cas" or None
 
     def close(self) -> None:
         pass

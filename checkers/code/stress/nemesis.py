@@ -25,6 +25,8 @@ class InjectedFault:
     start: float
     end: float = math.inf
     torn: bool = False
+    struck: bool = True
+    """False if, when the run has ended, it has met no process, connection or message."""
 
     def __str__(self) -> str:
         return str(replace(self.fault, torn=self.torn))

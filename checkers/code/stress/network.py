@@ -18,6 +18,10 @@ class FaultyNetwork:
     def __init__(self) -> None:
         self.loop = asyncio.new_event_loop()
         self.faults: list[ScheduledFault] = []
+        self.struck: set[ScheduledFault] = set()
+        """The faults that have really done something to a process, a connection or a message."""
+        self.used: set[Link] = set()
+        """The links that something has tried to pass."""
         self.changed = asyncio.Event()
         """Set and replaced whenever a fault begins or ends."""
         self._thread = threading.Thread(target=self.loop.run_forever, daemon=True)
@@ -34,12 +38,17 @@ class FaultyNetwork:
         self.changed = asyncio.Event()
 
     def is_cut(self, link: Link) -> bool:
-        """True if nothing passes."""
-        return any(link in one.links and one.kind != "delay" for one in self.faults)
+        """True if something that is about to pass the link cannot."""
+        return any(one.kind != "delay" for one in self._meet(link))
 
     def delay(self, link: Link) -> float:
-        """The seconds by which all is late."""
-        return sum(one.amount for one in self.faults if link in one.links)
+        """The seconds by which something that is about to pass the link is late."""
+        return sum(one.amount for one in self._meet(link))
+
+    def _meet(self, link: Link) -> list[ScheduledFault]:
+        self.used.add(link)
+        self.struck.update(met := [one for one in self.faults if link in one.links])
+        return met
 
     def close(self) -> None:
         """End all tasks, and the thread."""

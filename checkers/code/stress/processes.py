@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import signal
 import subprocess
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import IO
@@ -64,23 +64,31 @@ class ProcessTree(SupervisedProcess):
                 pages += int(Path(f"/proc/{one}/statm").read_bytes().split()[1])
         return pages * os.sysconf("SC_PAGE_SIZE")
 
-    def holds(self, socket: int) -> bool:
-        """True if one of the processes has the socket with this inode open."""
+    def sockets(self) -> set[int]:
+        """The inodes of the sockets that the processes have open."""
+        found = set()
         for one in self.members():
             with suppress(OSError), os.scandir(f"/proc/{one}/fd") as entries:
                 for entry in entries:
                     with suppress(OSError):
-                        if os.readlink(entry) == f"socket:[{socket}]":
-                            return True
-        return False
+                        if (name := os.readlink(entry)).startswith("socket:["):
+                            found.add(int(name.removeprefix("socket:[")[:-1]))
+        return found
+
+    def holds(self, socket: int) -> bool:
+        """True if one of the processes has the socket with this inode open."""
+        return socket in self.sockets()
+
+
+def tcp_sockets(containing: str = "") -> Iterator[tuple[int, int, int]]:
+    """The own port, the remote port and the inode of each open TCP socket of this machine."""
+    for table in ("tcp", "tcp6"):
+        with suppress(OSError), open(f"/proc/net/{table}", encoding="ascii") as lines:
+            for words in (line.split() for line in lines if containing in line):
+                if words[9].isdecimal() and words[9] != "0":
+                    yield int(words[1][-4:], 16), int(words[2][-4:], 16), int(words[9])
 
 
 def socket_between(port: int, remote: int) -> int:
     """The inode of the local TCP socket from one port to another; 0 if there is none."""
-    ends = f":{port:04X}", f":{remote:04X}"
-    for table in ("tcp", "tcp6"):
-        with suppress(OSError), open(f"/proc/net/{table}", encoding="ascii") as lines:
-            for words in (line.split() for line in lines if ends[0] in line):
-                if (words[1][-5:], words[2][-5:]) == ends and words[9] != "0":
-                    return int(words[9])
-    return 0
+    return next((x for *ends, x in tcp_sockets(f":{port:04X}") if ends == [port, remote]), 0)

@@ -53,12 +53,13 @@ class FaultProxyNetwork(FaultyNetwork):
         await self.reset(node)
         self._silenced.discard(node)
 
-    async def reset(self, node: str) -> None:
-        """Reset the connections of a node at both ends."""
+    async def reset(self, node: str) -> bool:
+        """Reset the connections of a node at both ends. False if it has none."""
         tasks = [task for task, ends in self._tasks.items() if node in ends]
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
+        return bool(tasks)
 
     async def _cancel(self) -> None:
         for listener in self._ports.values():

@@ -6,7 +6,7 @@ import errno
 import math
 import sys
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -24,9 +24,9 @@ from ..histories.check import judge_history, model_of
 from ..histories.history import History, Operation
 from ..histories.limits import HistoryBudget
 from ..histories.reading import read_history
-from . import events
+from . import coverage, events
 from .calls import Workload
-from .clients import ClientPool, HistoryWriter, timings
+from .clients import CallTally, ClientPool, HistoryWriter, timings
 from .cluster import ProcessCluster, TcpCluster
 from .maelstrom import MaelstromCluster
 from .nemesis import InjectedFault, Nemesis
@@ -36,7 +36,6 @@ from .target import StressTarget
 FIRST_CHECK = 3.0
 """The seconds after which a history is first judged. Each further look comes twice as late."""
 
-_FEWEST, _LEAST_SHARE = 20, 0.05  # of successes, below which a run has shown nothing
 _MOST_COMPLAINTS = 10
 _LINE = 60e-6  # seconds to judge and report one line of a history, on a busy machine
 
@@ -79,6 +78,11 @@ class StressRunResult:
     """The ways in which the nodes had it easier than they will elsewhere."""
     never_injected: Sequence[str] = ()
     """The kinds of fault that were drawn from, but did not come up."""
+    gaps: list[Omission] = field(default_factory=list)
+    """The links, files, operations and faults that the run should have exercised, and has not."""
+    guesses: list[Omission] = field(default_factory=list)
+    """The doubts about a violation."""
+    calls: Mapping[str, CallTally] = field(default_factory=dict)
     interrupted: bool = False
     window: tuple[float, float] = (0.0, 0.0)
     """The times at which the clients began and stopped."""
@@ -110,14 +114,20 @@ class StressRunResult:
         """`violated`, `showed nothing` or `no violation found`."""
         if self.violated:
             return StressVerdict.VIOLATED
-        return StressVerdict.SHOWED_NOTHING if self.nothing else StressVerdict.NO_VIOLATION
+        return StressVerdict.SHOWED_NOTHING if self.reason else StressVerdict.NO_VIOLATION
 
     @property
     def reason(self) -> str:
         """The reason for the verdict."""
         if self.is_wrong:
             return self.complaints[0] if self.complaints else "the history is not linearizable"
-        return "the event logs do not fit the spec" if self.violated else self.nothing
+        if self.violated:
+            return "the event logs do not fit the spec"
+        if self.nothing or not self.injected or any(one.struck for one in self.injected):
+            return self.nothing
+        links = OmissionKind.BYPASSED_LINK, OmissionKind.UNUSED_LINK
+        causes = (str(one) for one in self.gaps if one.kind in links)
+        return next(causes, "no fault met a process, a connection or a message")
 
     @property
     def notes(self) -> list[str]:
@@ -140,8 +150,8 @@ class StressRunResult:
             found.append(OmissionKind.UNJUDGED_RUN.of(text, logs.detail))
         found += [INTERRUPTION] * self.interrupted
         if self.violated:
-            return as_limits(found)
-        return *found, *OmissionKind.UNSTRUCK_FAULT.each(self.never_injected)
+            return *as_limits(found), *self.guesses
+        return *found, *self.gaps, *OmissionKind.UNSTRUCK_FAULT.each(self.never_injected)
 
     @property
     def fault_counts(self) -> Counter[str]:
@@ -192,7 +202,6 @@ class _StressRun:
         self._last: dict[str, list[int]] = {}
         self._judged = -1
         self._has_settled, self._untested = False, ""
-        self._under_faults = Counter[tuple[str, str]]()
 
     def run(self, faults: Iterable[ScheduledFault], seconds: float) -> StressRunResult:
         found, setup, target = self._found, self._setup, self._target
@@ -214,6 +223,7 @@ class _StressRun:
             self._journal.close()
             self._clients.close()
             self._cluster.stop()
+            found.gaps += coverage.unmatched_patterns(self._cluster) if found.window[1] else ()
             if target.events:
                 events.collect(self._cluster, target.events, found.folder / "events.ndjson")
         self._judge(setup.deadline.within(5 if found.interrupted else math.inf))
@@ -243,9 +253,10 @@ class _StressRun:
                 nemesis.strike(min(check_at, nemesis.clock + 1), end())
                 found.window = began, self._journal.now()
                 with self._journal.lock:
-                    self._under_faults = self._journal.outcomes.copy()
+                    made = sum(one.made for one in self._clients.tallies.values())
                 faults = counted(len(nemesis.injected), "fault")
-                self._setup.progress(f"{faults}, {self._under_faults.total() // 2:,} operations")
+                self._setup.progress(f"{faults}, {made:,} operations")
+            self._cluster.find_bypasses()
             over, check_at = check_at >= seconds or end().is_over, 2 * check_at
             if not (over or self._eventual):
                 self._judge(end().within(max(1, check_at / 20)))
@@ -347,6 +358,7 @@ class _StressRun:
         found.eased = self._cluster.doubts()
         for one in found.injected:
             one.end = min(one.end, self._journal.now())
+            one.struck = one.fault in self._cluster.network.struck
         if self._eventual and not found.is_wrong:
             found.lost = None if found.lost else found.lost  # They may yet have arrived.
         elif found.lost and not found.is_wrong:
@@ -358,16 +370,19 @@ class _StressRun:
         if silent and found.window[1] and not found.is_wrong:
             text = f"the last reads did not succeed in time at {', '.join(silent)}"
             found.unread.append(OmissionKind.UNFINISHED_READS.of(text))
+        found.calls = self._clients.tallies.copy()
         found.nothing = found.nothing or self._why_nothing()
+        found.gaps += coverage.bypassed_links(self._cluster, found.injected)
+        if not found.nothing:
+            found.gaps += coverage.rare_operations(found.calls, *found.window)
+            found.gaps += coverage.harmless_faults(self._target, found.injected)
+        if found.is_wrong and self._untested and self._target.connect:
+            found.guesses.append(OmissionKind.SUSPECT_CLIENT.of(self._untested))
 
     def _why_nothing(self) -> str:
-        seen, found, last = self._under_faults, self._found, self._journal.last_success
-        good, every = (sum(n for (_, x), n in seen.items() if x == k) for k in ("ok", "invoke"))
-        never = [f for f in self._workload.needs if not seen[f, "ok"]]
-        if never and good:
-            return f"no {never[0]} succeeded"
-        if good < max(_FEWEST, _LEAST_SHARE * every):
-            return f"{good:,} of {counted(every, 'operation')} succeeded"
+        found, last = self._found, self._journal.last_success
+        if reason := coverage.too_few_successes(found.calls, self._workload.needs):
+            return reason
         began, ended = found.window
         if last < (began + ended) / 2:  # Clients of a dead system make few calls, or none.
             return f"no operation succeeded after {last - began:.1f} of {ended - began:.1f} s"

@@ -13,6 +13,7 @@ from ....support.errors import UsageError
 from ....support.limits import LimitReached
 from ....support.plurals import counted
 from ....support.shrinking import shrink
+from .coverage import expected_faults
 from .run import FIRST_CHECK, StressRunResult, StressSettings, run
 from .schedule import ScheduledFault, draw, packed
 
@@ -45,7 +46,7 @@ def search(
         return _repeat(setup, folder, only)
     found = StressSearchResult(run(setup, _schedule(setup), folder))
     if not found.first.nothing:
-        wanted = (kind for kind, rate in setup.target.rates.items() if rate)
+        wanted = expected_faults(setup.target)
         struck = found.first.fault_counts
         found.first.never_injected = [kind for kind in wanted if kind not in struck]
     if found.first.violated:

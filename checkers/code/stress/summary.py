@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import asdict
 from statistics import median
 from typing import Any
 
@@ -10,6 +11,7 @@ from ....support.omissions import sentences
 from ....support.plurals import counted
 from ...result import Verdict
 from .clients import timings
+from .coverage import fault_tallies
 from .events import EventLogOutcome
 from .nemesis import InjectedFault
 from .run import StressRunResult
@@ -32,12 +34,20 @@ def facts(outcome: StressRunResult, target: StressTarget) -> Iterator[tuple[str,
     ends = ", ".join(f"{outcome.count(kind):,} {word}" for kind, word in _OUTCOMES.items())
     seconds = outcome.window[1] - outcome.window[0]
     yield "operations", f"{outcome.count('invoke'):,} in {seconds:.1f} s: {ends}"
+    calls = (f"{f} {x.succeeded:,} of {x.made:,}" for f, x in sorted(outcome.calls.items()))
+    if outcome.calls:
+        yield "succeeded", ", ".join(calls)
     if latency := outcome.latency:
         yield "latency", ", ".join(f"{name} {x * 1000:,.1f} ms" for name, x in latency.items())
     shares = {one.fault.kind: one.fault.amount for one in outcome.injected if not one.fault.nodes}
     counts = sorted(outcome.fault_counts.items())
-    injected = [f"{n} {kind}" for kind, n in counts if kind not in shares]
-    injected += [f"{100 * share:g}% {kind}" for kind, share in sorted(shares.items())]
+    idle = {
+        kind: f" ({one.struck or 'none'} struck)"
+        for kind, one in fault_tallies(outcome.injected).items()
+        if one.struck < one.injected
+    }
+    injected = [f"{n} {kind}{idle.get(kind, '')}" for kind, n in counts if kind not in shares]
+    injected += [f"{100 * x:g}% {kind}{idle.get(kind, '')}" for kind, x in sorted(shares.items())]
     yield "faults", ", ".join(injected) or "none"
     judged = outcome.judgement
     if judged is not None and judged.model and judged.verdict is not Verdict.INCONCLUSIVE:
@@ -75,6 +85,7 @@ def fault_document(one: InjectedFault) -> dict[str, Any]:
         "kind": fault.kind,
         "text": str(one),
         "torn": one.torn,
+        "struck": one.struck,
         "nodes": fault.nodes,
         "links": fault.links,
         "start": one.start,
@@ -106,6 +117,7 @@ def run_document(outcome: StressRunResult, target: StressTarget) -> dict[str, An
         "start": outcome.window[0],
         "end": outcome.window[1],
         "operations": {kind: outcome.count(kind) for kind in ("invoke", *_OUTCOMES)},
+        "calls": {f: asdict(one) for f, one in sorted(outcome.calls.items())},
         "latency": outcome.latency,
         "errors": dict(outcome.errors.most_common()),
         "notes": outcome.notes,

@@ -11,7 +11,7 @@ from typing import Any
 from ....support.plurals import counted
 from ..histories.history import NEVER, Operation
 from ..histories.values import shown
-from .calls import Calls, ClientCall, Refused, Workload
+from .calls import Calls, ClientCall, Refused, Workload, WrongAnswer
 
 Last = Mapping[str, Sequence[Operation]]
 
@@ -29,10 +29,11 @@ class RegisterWorkload(Workload):
     def __init__(self) -> None:
         self._numbers = count(1)
         self._seen: dict[int, Any] = {}
+        self._first, self._has_read = ClientCall("read", 0), False
 
     def first(self) -> Iterable[ClientCall]:
         """Wait until the store serves."""
-        return [ClientCall("read", 0)]
+        return [self._first]
 
     def calls(self, client: int, random: Random) -> Calls:
         """Every other client only reads: a write would drive it away from a deposed leader.
@@ -56,15 +57,27 @@ class RegisterWorkload(Workload):
         """Take `false` for a failure, and an answer that is in doubt for no success."""
         result = _normalized(result)
         if call.f == "read":
-            return result
-        if result is False:
-            raise Refused("answered false")
+            return self._value(call, result)
+        _acknowledged(result)
         parts = [*result.values()] if isinstance(result, dict) else result
-        if call.f == "cas" and isinstance(parts, list | tuple) and any(x is False for x in parts):
+        parts = parts if isinstance(parts, list | tuple) else ()
+        if call.f == "cas" and any(x is False for x in parts):
             raise ValueError(f"the result must be true or false alone, not {result}")
         if result == 0:
             raise ValueError("answered 0, which some stores mean as success and others as failure")
+        if call.f == "cas" and not (result in (True, "OK", "ok") or any(x is True for x in parts)):
+            raise WrongAnswer("true or false")
         return call.value
+
+    def _value(self, call: ClientCall, result: Any) -> Any:
+        """Once a client has read numbers, any other text is data that the store has damaged."""
+        if call is self._first and result is not None:
+            raise WrongAnswer("null, as the key has never been written")
+        if _is_number(result):
+            self._has_read = True
+        elif result is not None and not (self._has_read and isinstance(result, str)):
+            raise WrongAnswer("a number, or null for a missing key")
+        return result
 
     def last(self) -> Iterable[ClientCall]:
         """Read every key that was used."""
@@ -93,12 +106,24 @@ class RegisterWorkload(Workload):
 
 
 def _normalized(result: Any) -> Any:
-    """A result, with the number or `false` that a store has given as text."""
+    """A result, with the number or truth value that a store has given as text."""
     text = result.decode(errors="replace") if isinstance(result, bytes) else result
     if not isinstance(text, str):
         return text
     word = text.strip().lower()
-    return int(word) if word.isdecimal() else False if word == "false" else text
+    if word.removeprefix("-").isdecimal():
+        return int(word)
+    return {"false": False, "true": True}.get(word, text)
+
+
+def _acknowledged(result: Any) -> Any:
+    if (result := _normalized(result)) is False:
+        raise Refused("answered false")
+    return result
+
+
+def _is_number(result: Any) -> bool:
+    return type(result) in (int, float)
 
 
 def _written(one: Operation) -> Any:
@@ -114,6 +139,12 @@ class EchoWorkload(Workload):
         """Texts that differ."""
         for number in count():
             yield ClientCall("echo", value=f"Please echo {client}.{number}")
+
+    def answer(self, call: ClientCall, result: Any) -> Any:
+        """Any text."""
+        if not isinstance(result, str | bytes):
+            raise WrongAnswer("a text")
+        return result.decode(errors="replace") if isinstance(result, bytes) else result
 
     def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
         """Answers that differ from the call."""
@@ -138,9 +169,13 @@ class BroadcastWorkload(Workload):
 
     def answer(self, call: ClientCall, result: Any) -> Any:
         """A node without messages may answer null."""
-        if call.f == "read" and isinstance(result, list | tuple | set | frozenset | None):
-            return [*map(_normalized, result or ())]
-        return _normalized(result)
+        if call.f != "read":
+            return _acknowledged(result)
+        if isinstance(result, list | tuple | set | frozenset | None):
+            messages = [*map(_normalized, result or ())]
+            if all(map(_is_number, messages)):
+                return messages
+        raise WrongAnswer("a list of numbers")
 
     def last(self) -> Iterable[ClientCall]:
         """One read."""
@@ -188,7 +223,11 @@ class CounterWorkload(Workload):
 
     def answer(self, call: ClientCall, result: Any) -> Any:
         """A counter may be missing until something is added."""
-        return 0 if call.f == "read" and result is None else _normalized(result)
+        if call.f != "read":
+            return _acknowledged(result)
+        if not _is_number(value := _normalized(0 if result is None else result)):
+            raise WrongAnswer("a number")
+        return value
 
     def last(self) -> Iterable[ClientCall]:
         """One read."""

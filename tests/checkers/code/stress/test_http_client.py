@@ -83,3 +83,20 @@ def test_a_client_that_is_its_own_session_uses_no_number_twice():
     asked, requests = [], {"read": HttpRequestTemplate("/{client}/{sequence}", missing=[410])}
     perform(ClientCall("read", 1), said(410), said(410), asked=asked, requests=requests, times=2)
     assert asked == ["/0/1", "/0/2"]
+
+
+@pytest.mark.parametrize(
+    ("template", "body", "result"),
+    [
+        ({}, "", True),
+        ({"refused": [409]}, '{"version": 3}', True),
+        ({"refused": [409]}, "false", False),
+        ({"refused": [503]}, "mismatch", "mismatch"),
+        ({"result": "ok"}, '{"ok": null}', None),
+    ],
+)
+def test_a_status_alone_says_that_a_cas_has_happened_only_if_nothing_else_can(
+    template, body, result
+):
+    requests = {"cas": HttpRequestTemplate("/{key}", **template)}
+    assert perform(ClientCall("cas", 1, (2, 3)), said(200, body), requests=requests) == result

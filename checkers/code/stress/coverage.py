@@ -1,0 +1,99 @@
+"""Compares what a run tried with what really happened, and makes a doubt of each difference."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from ....support.omissions import Omission, OmissionKind
+from ....support.plurals import counted
+from .clients import CallTally
+from .cluster import ProcessCluster
+from .nemesis import InjectedFault
+from .schedule import CLIENTS
+from .target import StressTarget
+
+_BETWEEN_NODES = ("partition", "one_way", "loss", "duplicate")
+_FEWEST, _FEWEST_OF_A_KIND, _LEAST_SHARE = 20, 5, 0.05  # of successes
+
+
+@dataclass(frozen=True)
+class FaultTally:
+    """The faults of one kind: all that were injected, and those that met a process or a message."""
+
+    injected: int
+    struck: int
+
+
+def fault_tallies(injected: Sequence[InjectedFault]) -> dict[str, FaultTally]:
+    """The tally of each kind that was injected."""
+    kinds: dict[str, dict[object, bool]] = {}
+    for one in injected:  # A fault without an end is injected anew after each calm.
+        kinds.setdefault(one.fault.kind, {})[one.fault] = one.struck
+    return {kind: FaultTally(len(x), sum(x.values())) for kind, x in sorted(kinds.items())}
+
+
+def expected_faults(target: StressTarget) -> list[str]:
+    """The kinds that should strike. A single node has no links, unless nothing else is asked."""
+    kinds = [kind for kind, rate in target.rates.items() if rate]
+    return [x for x in kinds if len(target.nodes) > 1 or x not in _BETWEEN_NODES] or kinds
+
+
+def harmless_faults(target: StressTarget, injected: Sequence[InjectedFault]) -> list[Omission]:
+    """The kinds of fault that were injected, and changed nothing."""
+    idle = (kind for kind, one in fault_tallies(injected).items() if not one.struck)
+    return OmissionKind.HARMLESS_FAULT.each(x for x in idle if x in expected_faults(target))
+
+
+def bypassed_links(cluster: ProcessCluster, injected: Sequence[InjectedFault]) -> list[Omission]:
+    """The traffic that was out of the reach of faults, if any were aimed at links between nodes."""
+    if len(cluster.nodes) < 2 or not any(one.fault.kind in _BETWEEN_NODES for one in injected):
+        return []
+    linked = {end for link in cluster.network.used if CLIENTS not in link for end in link}
+    found = [f"{a} and {b} talk past the proxies" for a, b in sorted(cluster.bypasses)]
+    if not linked:
+        found.insert(0, "no byte passed a link between nodes")
+    elif alone := [name for name in cluster.nodes if name not in linked]:
+        found.append(f"no byte passed a link between {', '.join(alone)} and the other nodes")
+    kind = OmissionKind.BYPASSED_LINK if cluster.target.connect else OmissionKind.UNUSED_LINK
+    return [kind.of("; ".join(found))] if found else []
+
+
+def unmatched_patterns(cluster: ProcessCluster) -> Iterator[Omission]:
+    """The target's patterns that match no file in the folder of a node."""
+    target, lacking = cluster.target, dict[str, list[str]]()
+    for name, node in cluster.nodes.items():
+        patterns = {
+            "torn": node.group.torn if target.rates.get("torn") else "",
+            "files": target.events.files if target.events and node in cluster.served else "",
+        }
+        for key, pattern in patterns.items():
+            if pattern and not any(one.is_file() for one in node.place.data.glob(pattern)):
+                lacking.setdefault(f'`{key} = "{pattern}"`', []).append(name)
+    for setting, names in lacking.items():
+        yield OmissionKind.UNMATCHED_PATTERN.of(f"{setting} matches no file of {', '.join(names)}")
+
+
+def too_few_successes(calls: Mapping[str, CallTally], needs: Collection[str]) -> str:
+    """The reason why the calls under faults have shown nothing, if there is one."""
+    good, every = sum(x.succeeded for x in calls.values()), sum(x.made for x in calls.values())
+    never = [f for f in needs if f not in calls or not calls[f].succeeded]
+    if never and good:
+        return f"no {never[0]} succeeded"
+    if good < max(_FEWEST, _LEAST_SHARE * every):
+        return f"{good:,} of {counted(every, 'operation')} succeeded"
+    return ""
+
+
+def rare_operations(calls: Mapping[str, CallTally], began: float, ended: float) -> list[Omission]:
+    """The kinds of operation that never succeeded, hardly ever, or only in the first half."""
+    found = []
+    for f, one in sorted(calls.items()):
+        if not one.succeeded:
+            found.append(f"no {f} succeeded in {counted(one.made, 'call')}")
+        elif one.succeeded < max(_FEWEST_OF_A_KIND, _LEAST_SHARE * one.made):
+            found.append(f"{f} succeeded in only {one.succeeded:,} of {counted(one.made, 'call')}")
+        elif one.last_success < (began + ended) / 2 < one.last_call:
+            since = f"{one.last_success - began:.1f} of {ended - began:.1f} s"
+            found.append(f"no {f} succeeded after {since}")
+    return OmissionKind.RARE_OPERATION.each(found)

@@ -1,0 +1,203 @@
+"""A run says what it did not test, and never holds a client's mistake against the system."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import socket
+from importlib.util import find_spec
+from pathlib import Path
+
+import pytest
+
+from quorate.checkers.code.stress import ClientCall, Refused, WrongAnswer, summary
+from quorate.checkers.code.stress.clients import CallTally
+from quorate.checkers.code.stress.coverage import rare_operations, too_few_successes
+from quorate.checkers.code.stress.schedule import ScheduledFault
+from quorate.checkers.code.stress.workloads import WORKLOADS
+from quorate.tests.checkers.code.stress.runs import crash, isolate, strike
+from quorate.tests.depth import when_deep
+
+pytestmark = pytest.mark.usefixtures("quorate")
+
+CLIENT = """
+data = {}
+
+class Client:
+    def __init__(self, node): pass
+    def read(self, key): return data.get(key)
+    def write(self, key, value): data[key] = value
+
+class NoCas(Client):
+    def cas(self, key, old, new): return False
+
+class Mute(Client):
+    def read(self, key): data.get(key)
+
+class Unsure(Client):
+    def cas(self, key, old, new): return None
+
+class Later(Client):
+    async def write(self, key, value): data[key] = value
+
+class Returns(Client):
+    def write(self, key, value): return OSError("down")
+
+class Zero(Client):
+    def read(self, key): return data.get(key, 0)
+"""
+# The data is in the client. n2 only connects to some ports, and keeps sending to the last.
+PEER = """
+import socket, sys, threading, time
+name, own, side, *ports = sys.argv[1:]
+held = []
+def accept(port):
+    server = socket.create_server(("127.0.0.1", int(port)))
+    while True:
+        held.append(server.accept())
+for port in [own] + [side] * (name == "n1"):
+    threading.Thread(target=accept, args=[port]).start()
+while name == "n2" and ports:
+    try:
+        held.append(link := socket.create_connection(("127.0.0.1", int(ports[0]))))
+        ports.pop(0)
+    except OSError:
+        time.sleep(0.02)
+while name == "n2":
+    time.sleep(0.01)
+    link.send(b".")
+"""
+
+
+def target(client="Client", ports=(), count=1, more="", side=0):
+    Path("node.py").write_text(PEER)
+    Path("client.py").write_text(CLIENT)
+    words = ["{python}", "-IS", "{here}/node.py", "{node}", "{port.p}", str(side), *ports]
+    Path("t.toml").write_text(
+        f'rate = 400\nclient = {{ python = "client.py:{client}" }}\n{more}\n[nodes]\n'
+        f'count = {count}\ncommand = {json.dumps(words)}\nports = ["p"]\ntorn = "no.*"\n'
+    )
+    return "t.toml"
+
+
+def doubts(found):
+    return [str(one) for one in found.omissions if one.is_doubt]
+
+
+@pytest.fixture
+def side():
+    """A port that is not the run's, and that nobody else gets meanwhile."""
+    with socket.socket() as held:
+        held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        held.bind(("127.0.0.1", 0))
+        yield str(held.getsockname()[1])
+
+
+def test_partitions_of_nodes_that_meet_at_a_fixed_port_show_nothing(side):
+    found = strike(target(ports=[side], count=2, side=side), [isolate("n2", 0, 9)], 0.5)
+    assert summary.headline(found).startswith("showed nothing: no byte passed a link between nodes")
+    assert "faults that met nothing to strike: partition" in doubts(found)
+    assert not summary.fault_document(found.injected[0])["struck"]
+
+
+def test_a_second_connection_past_the_proxies_and_a_node_without_links_are_doubts(side):
+    name = target(ports=[side, "{n1.p}"], count=3, side=side)
+    found = strike(name, [isolate("n2", 0, 9)], 0.7)
+    assert (found.verdict, found.injected[0].struck) == ("no violation found", True)
+    alone = "no byte passed a link between n3 and the other nodes"
+    assert f"n1 and n2 talk past the proxies; {alone}" in doubts(found)
+
+
+def test_operations_faults_and_patterns_that_came_to_nothing_are_doubts():
+    name = target("NoCas", more='events = { files = "*.log", validate = ["--model=raft"] }')
+    reset = ScheduledFault(1, "reset", 0.05, 0, ("n1",))
+    found = strike(name, [reset, crash("n1", 0.1, 0.01, torn=True)], 0.6)
+    said = "\n".join(doubts(found))
+    assert "no cas succeeded in" in said
+    assert '`torn = "no.*"` matches no file of n1' in said
+    assert '`files = "*.log"` matches no file of n1' in said
+    assert [one.struck for one in found.injected] == [False, True]
+
+
+@pytest.mark.parametrize(
+    ("tally", "doubt"),
+    [
+        (CallTally(100, 90, 9.9, 9.9), None),
+        (CallTally(9, 9, 1, 1), None),
+        (CallTally(100, 0, 9.9), "no write succeeded in 100 calls"),
+        (CallTally(3, 3, 9.9, 9.9), "write succeeded in only 3 of 3 calls"),
+        (CallTally(900, 40, 9.9, 9.9), "write succeeded in only 40 of 900 calls"),
+        (CallTally(100, 50, 9.9, 2), "no write succeeded after 2.0 of 10.0 s"),
+    ],
+)
+def test_hardly_a_write(tally, doubt):
+    calls = {"read": CallTally(500, 500, 9.9, 9.9), "write": tally}
+    assert [*map(str, rare_operations(calls, 0, 10))] == [doubt] * bool(doubt)
+    assert bool(too_few_successes(calls, ["read", "write"])) == (not tally.succeeded)
+
+
+@pytest.mark.parametrize(
+    ("client", "said"),
+    [
+        ("Unsure", "`cas` returned None at n1; expected is true or false"),
+        ("Later", "`write` returned <coroutine"),
+        ("Zero", "`read` returned 0 at n1; expected is null"),
+        *when_deep(("Returns", "errors must be raised")),
+    ],
+)
+def test_a_wrong_answer_is_an_error_in_the_client(quorate, client, said):
+    ran = quorate("stress", target(client), "--faults=none", "--time-limit=600")
+    assert (ran.status, said in " ".join(ran.err.split())) == (2, True), ran.err
+
+
+def test_a_client_that_never_reads_a_value_is_suspected():
+    found = strike(target("Mute"), [], 0.3)
+    assert found.violated
+    assert doubts(found) == ["no read has returned a value"]
+
+
+@pytest.mark.parametrize(
+    ("workload", "f", "wrong"),
+    [
+        ("lin-kv", "cas", [None, "FAIL", 7, {"swapped": 0}, [], object()]),
+        ("lin-kv", "read", ["", "b'5'", [5], {"value": 5}, True]),
+        ("echo", "echo", [None, {"echo": "x"}]),
+        ("broadcast", "read", [{"messages": []}, "1,2", [[1], [2]]]),
+        ("g-counter", "read", ["many", [3], {"value": 3}]),
+    ],
+)
+def test_the_forms_of_answers(workload, f, wrong):
+    for one in wrong:
+        with pytest.raises(WrongAnswer):
+            WORKLOADS[workload]().answer(ClientCall(f), one)
+
+
+@pytest.mark.parametrize(("workload", "f"), [("broadcast", "broadcast"), ("g-counter", "add")])
+def test_false_acknowledges_nothing(workload, f):
+    with pytest.raises(Refused):
+        WORKLOADS[workload]().answer(ClientCall(f), False)
+
+
+REDIS = """
+import redis
+
+SWAP = "if redis.call('GET', KEYS[1]) ~= ARGV[1] then return false end " \\
+       "redis.call('SET', KEYS[1], ARGV[2]) return true"
+
+class Client:
+    def __init__(self, node): self.link = redis.Redis(node.host, node.ports["redis"], retry=None)
+    def read(self, key): return self.link.get(key)
+    def write(self, key, value): self.link.set(key, value)
+    def cas(self, key, old, new): return self.link.eval(SWAP, 1, key, old, new)
+"""
+
+
+@pytest.mark.skipif(not (shutil.which("redis-server") and find_spec("redis")), reason="no Redis")
+def test_a_healthy_redis_is_not_blamed_for_the_none_of_a_script(quorate):
+    Path("client.py").write_text(REDIS)
+    Path("t.toml").write_text(
+        'client = { python = "client.py:Client" }\n[nodes]\ncount = 1\nports = ["redis"]\n'
+        'command = ["redis-server", "--bind", "{host}", "--port", "{port.redis}"]\n'
+    )
+    ran = quorate("stress", "t.toml", "--faults=none", "--time-limit=600")
+    assert (ran.status, "`cas` returned None" in ran.err) == (2, True)
