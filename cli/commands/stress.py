@@ -17,7 +17,7 @@ import typer
 from ...checkers.code.stress import summary
 from ...checkers.code.stress.maelstrom import NodesCountFromOne
 from ...checkers.code.stress.run import StressRunResult, StressSettings
-from ...checkers.code.stress.search import StressSearchResult, search
+from ...checkers.code.stress.search import FaultName, StressSearchResult, search
 from ...checkers.code.stress.target import StressTarget
 from ...checkers.code.stress.workloads import WORKLOADS
 from ...reports.timeline import page, timeline
@@ -45,7 +45,7 @@ EPILOG = "Exit status: 1 violated, 2 wrong input, 3 no violation found or nothin
 _TARGET = "A built-in name, such as raft, etcd or zookeeper, or a TOML file."
 _WORKLOAD = f"{', '.join(WORKLOADS)}, or file.py:Class. Default: the target's, or lin-kv."
 _FAULTS = "Only these faults, such as crash=0.1,partition; or none. Default: the target's."
-_ONLY = "Repeat only the seed's faults with these numbers, such as 3,7; or none."
+_ONLY = "Repeat only the seed's faults with these numbers, such as 3,7,2@Vote; or none."
 _SET = "Set nodes, clients, rate, timeout, lasts, patience, or a parameter of the target."
 _MOST_FAULTS = 12
 
@@ -106,7 +106,7 @@ def command(
         again["only these"] = [
             *words,
             "--only",
-            ",".join(str(x.number) for x in found.faults) or "none",
+            ",".join(x.label for x in found.faults) or "none",
         ]
     html = html or str(folder / "report.html")
     where = {label: shlex.join(one) for label, one in again.items()} | {"report": html}
@@ -125,7 +125,7 @@ def command(
 
 
 def _search(
-    setup: StressSettings, folder: Path, only: set[int] | None, settings: list[str]
+    setup: StressSettings, folder: Path, only: set[FaultName] | None, settings: list[str]
 ) -> tuple[StressSearchResult, StressTarget, list[str]]:
     """The result, with its target and settings: nodes that count from `n1` are started anew so."""
     try:
@@ -146,12 +146,13 @@ def _result(found: StressSearchResult, seed: int) -> CommandResult[StressSearchR
     return CommandResult(word.status, word.value, run.reason, found, covered, omissions)
 
 
-def _numbers(text: str | None) -> set[int] | None:
+def _numbers(text: str | None) -> set[FaultName] | None:
     if text is None or text == "none":
         return None if text is None else set()
-    if not re.fullmatch(r"[1-9][0-9]{0,4}(,[1-9][0-9]{0,4})*", text):
+    if not all(re.fullmatch(r"[1-9][0-9]{0,4}(@[\w.:-]+)?", one) for one in text.split(",")):
         raise UsageError(f"--only {text}: write numbers of faults, such as 3,7; or none")
-    return set(map(int, text.split(",")))
+    items = [one.partition("@") for one in text.split(",")]
+    return {(int(number), event) if event else int(number) for number, _, event in items}
 
 
 def _new_folder(parent: Path | None, names: list[str], seed: int) -> Path:
@@ -215,7 +216,7 @@ def _faults(found: StressSearchResult) -> Iterator[str]:
         yield f"\n{counted(size, 'fault')} to show it; fewer may do"
     for one in found.faults[-_MOST_FAULTS:]:
         lasts = f", for {one.lasts:.1f} s" if one.nodes and one.lasts else ""
-        yield f"  {one.number:>3}  {one}{lasts}"
+        yield f"  {one.number:>3}{'@' * bool(one.origin) or ' '} {one}{lasts}"
 
 
 def _violation(outcome: StressRunResult) -> Iterator[str]:

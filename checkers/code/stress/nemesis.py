@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 
@@ -11,6 +10,7 @@ from ....support.errors import UsageError
 from ....support.limits import Deadline
 from .clients import ClientPool
 from .schedule import ScheduledFault
+from .triggers import FaultTriggers
 
 _TICK = 0.02
 _RESTART = 1.0  # seconds after which a node that has ended by itself is started again
@@ -27,6 +27,8 @@ class InjectedFault:
     torn: bool = False
     struck: bool = True
     """False if, when the run has ended, it has met no process, connection or message."""
+    waited: float = 0.0
+    """The seconds on the schedule's clock for which it has waited for its event."""
 
     def __str__(self) -> str:
         return str(replace(self.fault, torn=self.torn))
@@ -39,6 +41,7 @@ class Nemesis:
         self._clients, self._cluster, self._journal = clients, clients.cluster, clients.journal
         self._faults = iter(faults)
         self._next = next(self._faults, None)
+        self._triggers = FaultTriggers(self._cluster)
         self._on: list[InjectedFault] = []
         self._suspended: list[ScheduledFault] = []
         self._restart, self._sample, self._every = math.inf, 0.0, 0.5
@@ -57,26 +60,46 @@ class Nemesis:
                 return True
             if (left := until.remaining) <= 0:
                 return False
-            time.sleep(min(_TICK, left))
+            self._triggers.alarm.wait(min(_TICK, left))
 
     def strike(self, clock: float, until: Deadline) -> None:
         """Follow the schedule up to a time of its own, or the deadline."""
-        watch = Deadline(spent=self.clock)
+        watch, network = Deadline(spent=self.clock), self._cluster.network
         while self._suspended:
             self._begin(self._suspended.pop(0))
+        network.run(self._triggers.switch(on=True))
+        self._follow(watch, clock, until)
+        network.run(self._triggers.switch(on=False))
+        self._begin_aimed()
+
+    def _follow(self, watch: Deadline, clock: float, until: Deadline) -> None:
         while True:
             first = min(self._on, key=_due, default=None)
             end = _due(first) if first else math.inf
             begin = self._next.at if self._next else math.inf
-            self.wait(bool, until.within(min(begin, end, clock) - watch.elapsed))
+            soonest = until.within(min(begin, end, clock) - watch.elapsed)
+            has_event = self.wait(self._triggers.alarm.is_set, soonest)
             self.clock = min(watch.elapsed, clock)
-            if min(begin, end) > clock or until.is_over:
+            if has_event:
+                self._begin_aimed()
+            elif min(begin, end) > clock or until.is_over:
                 return
-            if first and end <= begin:
+            elif first and end <= begin:
                 self._end(first)
             elif self._next:
-                self._begin(self._next)
+                if self._next.origin:
+                    self._cluster.network.run(self._triggers.arm(self._next))
+                else:
+                    self._begin(self._next)
                 self._next = next(self._faults, None)
+
+    def _begin_aimed(self) -> None:
+        self._triggers.alarm.clear()
+        while self._triggers.due:
+            fault = self._triggers.due.popleft()
+            self._begin(fault)
+            self.injected[-1].waited = self.clock - fault.at
+            self._cluster.network.run(self._triggers.release(fault.origin))
 
     def heal(self) -> None:
         """End all faults. Those that last for ever come back with `strike`."""
@@ -125,7 +148,7 @@ class Nemesis:
 
 
 def _due(one: InjectedFault) -> float:
-    return one.fault.at + one.fault.lasts
+    return one.fault.at + one.waited + one.fault.lasts
 
 
 def _detail(fault: ScheduledFault) -> str:

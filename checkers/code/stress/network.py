@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import threading
-from collections.abc import Coroutine
+from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
 
 from .schedule import Link, ScheduledFault
@@ -24,6 +24,8 @@ class FaultyNetwork:
         """The links that something has tried to pass."""
         self.changed = asyncio.Event()
         """Set and replaced whenever a fault begins or ends."""
+        self.holds: Callable[[Link], bool] = lambda _: False
+        """Says if what is about to pass a link must wait for a fault that is about to begin."""
         self._thread = threading.Thread(target=self.loop.run_forever, daemon=True)
         self._thread.start()
 
@@ -34,12 +36,16 @@ class FaultyNetwork:
     async def switch(self, fault: ScheduledFault, *, on: bool) -> None:
         """Begin or end a fault."""
         (self.faults.append if on else self.faults.remove)(fault)
+        self.announce()
+
+    def announce(self) -> None:
+        """Wake all that waits for a link."""
         self.changed.set()
         self.changed = asyncio.Event()
 
     def is_cut(self, link: Link) -> bool:
         """True if something that is about to pass the link cannot."""
-        return any(one.kind != "delay" for one in self._meet(link))
+        return any(one.kind != "delay" for one in self._meet(link)) or self.holds(link)
 
     def delay(self, link: Link) -> float:
         """The seconds by which something that is about to pass the link is late."""

@@ -157,6 +157,7 @@ class StressRunResult:
     def fault_counts(self) -> Counter[str]:
         """The number of faults of each kind."""
         kinds = Counter(one.kind for one in {one.fault for one in self.injected})
+        kinds["aimed"] = sum(bool(one.fault.origin) for one in self.injected)
         return kinds + Counter(torn=sum(one.torn for one in self.injected))
 
     @cached_property
@@ -228,8 +229,9 @@ class _StressRun:
                 events.collect(self._cluster, target.events, found.folder / "events.ndjson")
         self._judge(setup.deadline.within(5 if found.interrupted else math.inf))
         self._sum_up()
-        if target.events and self._nemesis.usage and not (found.interrupted or found.is_wrong):
-            found.validated = self._validate(target.events.validate)
+        arguments = target.events.validate if target.events else ()
+        if arguments and self._nemesis.usage and not (found.interrupted or found.is_wrong):
+            found.validated = self._validate(arguments)
         return found
 
     def _work(self, seconds: float) -> None:

@@ -18,6 +18,8 @@ OF_MESSAGES = ("loss", "slow", "duplicate")
 Link = tuple[str, str]
 """One direction: from, to."""
 
+_AIMABLE = ("partition", "one_way", "crash", "outage", "pause", "delay", "reset")
+_AT_THE_NODE = 0.7  # the share of aimed faults that strike the node which has logged the event
 _GAP = 1.0  # seconds without a fault that `packed` leaves
 
 
@@ -25,7 +27,7 @@ _GAP = 1.0  # seconds without a fault that `packed` leaves
 class ProcessFaultRates(Faults):
     """The simulator's faults, and those that need processes. Rates are for each second."""
 
-    RATES: ClassVar[tuple[str, ...]] = (*Faults.RATES, "outage", "pause", "delay", "reset")
+    RATES: ClassVar[tuple[str, ...]] = (*Faults.RATES, "outage", "pause", "delay", "reset", "aimed")
 
     outage: float = 0.0
     """All nodes crash at once."""
@@ -35,6 +37,8 @@ class ProcessFaultRates(Faults):
     """All that a node sends and gets is late, for a while."""
     reset: float = 0.0
     """A node's connections are reset."""
+    aimed: float = 0.0
+    """A further fault of one of these kinds waits for an event in the nodes' logs."""
 
 
 USUAL: Mapping[str, float] = {
@@ -49,6 +53,7 @@ USUAL: Mapping[str, float] = {
     "loss": 0.02,
     "slow": 0.05,
     "duplicate": 0.02,
+    "aimed": 0.4,
 }
 """The rate or chance of each fault that is named without one."""
 
@@ -60,7 +65,10 @@ def only(rates: Mapping[str, float]) -> ProcessFaultRates:
 
 @dataclass(frozen=True)
 class ScheduledFault:
-    """One fault. `number` is its place in the seed's schedule, and times are seconds."""
+    """One fault. `number` is its place in the seed's schedule, and times are seconds.
+
+    Aimed faults have numbers of their own, and wait from `at` on for an event.
+    """
 
     number: int
     kind: str
@@ -71,8 +79,22 @@ class ScheduledFault:
     amount: float = 0.0
     """The seconds of a delay, or the chance for each message."""
     torn: bool = False
+    origin: str = ""
+    """For an aimed fault, the node that logs the event. If another does, all nodes move along."""
+    event: str = ""
+    """The kind of that event. The run chooses it, unless the fault is repeated."""
+    spares: int = 0
+    """The pieces of data that the node may send between the event and the fault."""
+
+    @property
+    def label(self) -> str:
+        """The fault as `--only` names it."""
+        return f"{self.number}@{self.event}" if self.origin else str(self.number)
 
     def __str__(self) -> str:
+        return self._effect() + (f" after {self.event} at {self.origin}" if self.event else "")
+
+    def _effect(self) -> str:
         nodes = " ".join(self.nodes)
         if self.kind in ("partition", "one_way"):
             others = " ".join(sorted({end for link in self.links for end in link} - {*self.nodes}))
@@ -98,14 +120,14 @@ def draw(
     for kind in OF_MESSAGES:
         if chance := getattr(faults, kind):
             yield ScheduledFault(next(numbers), kind, 0.0, math.inf, amount=chance)
-    rates = {kind: getattr(faults, kind) for kind in faults.RATES}
+    rates = {kind: getattr(faults, kind) for kind in faults.RATES if kind != "aimed"}
     if len(nodes) < 2:
         rates.update(partition=0, one_way=0)
     at, back = 0.0, dict.fromkeys(nodes, 0.0)
     while total := sum(rates.values()):
         at += random.expovariate(total)
         kind = random.choices([*rates], [*rates.values()])[0]
-        fault = _aimed(ScheduledFault(0, kind, at, random.expovariate(1 / lasts)), nodes, random)
+        fault = _placed(ScheduledFault(0, kind, at, random.expovariate(1 / lasts)), nodes, random)
         if kind in ("crash", "outage", "pause"):
             if kind != "outage" and back[fault.nodes[0]] > at:
                 continue
@@ -114,7 +136,38 @@ def draw(
         yield replace(fault, number=next(numbers), torn=torn)
 
 
-def _aimed(fault: ScheduledFault, nodes: Sequence[str], random: Random) -> ScheduledFault:
+def draw_aimed(
+    faults: ProcessFaultRates, nodes: Sequence[str], lasts: float, seed: int
+) -> Iterator[ScheduledFault]:
+    """The aimed faults, which leave those of `draw` as they are.
+
+    Their kinds are as frequent as those of the others, or as usual if there are none.
+    """
+    random, numbers, at = Random(f"aimed {seed}"), count(1), 0.0
+    kinds = [one for one in _AIMABLE if len(nodes) > 1 or one not in ("partition", "one_way")]
+    weights = [getattr(faults, one) for one in kinds]
+    weights = weights if any(weights) else [USUAL[one] for one in kinds]
+    while faults.aimed:
+        at += random.expovariate(faults.aimed)
+        kind, seconds = random.choices(kinds, weights)[0], random.expovariate(1 / lasts)
+        fault = _placed(ScheduledFault(next(numbers), kind, at, seconds), nodes, random)
+        peers = [one for one in nodes if one not in fault.nodes]
+        origin = random.choice(peers if peers and random.random() > _AT_THE_NODE else fault.nodes)
+        yield replace(fault, origin=origin, spares=random.randrange(len(nodes)))
+
+
+def moved_to(fault: ScheduledFault, origin: str, nodes: Sequence[str]) -> ScheduledFault:
+    """An aimed fault whose event another node has logged: all nodes move round by as much."""
+    shift = nodes.index(origin) - nodes.index(fault.origin)
+    new = {CLIENTS: CLIENTS} | {
+        one: nodes[(at + shift) % len(nodes)] for at, one in enumerate(nodes)
+    }
+    struck = tuple(sorted(new[one] for one in fault.nodes))
+    links = tuple((new[source], new[sink]) for source, sink in fault.links)
+    return replace(fault, origin=origin, nodes=struck, links=links)
+
+
+def _placed(fault: ScheduledFault, nodes: Sequence[str], random: Random) -> ScheduledFault:
     """The fault with the nodes and links that it strikes."""
     if fault.kind == "outage":
         return replace(fault, nodes=tuple(nodes))
@@ -137,9 +190,11 @@ def _aimed(fault: ScheduledFault, nodes: Sequence[str], random: Random) -> Sched
 def packed(faults: Iterable[ScheduledFault]) -> tuple[list[ScheduledFault], float]:
     """The faults without long waits between them, and the time at which the last one ends."""
     moved, end, saved = [], 0.0, 0.0
-    for fault in faults:
+    for fault in sorted(faults, key=lambda one: one.at):
         saved += max(0.0, fault.at - saved - end - _GAP)
         moved.append(replace(fault, at=fault.at - saved))
-        if fault.lasts < math.inf:
+        if fault.origin:  # Its event may be a consequence of all before it.
+            end = max(end, moved[-1].at) + fault.lasts
+        elif fault.lasts < math.inf:
             end = max(end, moved[-1].at + fault.lasts)
     return moved, end

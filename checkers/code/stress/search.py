@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import heapq
 import shutil
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
@@ -15,10 +16,13 @@ from ....support.plurals import counted
 from ....support.shrinking import shrink
 from .coverage import expected_faults
 from .run import FIRST_CHECK, StressRunResult, StressSettings, run
-from .schedule import ScheduledFault, draw, packed
+from .schedule import ScheduledFault, draw, draw_aimed, packed
 
 _AFTER = 1.0  # seconds for which clients go on after the last fault of a repetition
 _TRIES = 2  # A run of real processes may miss what it could show.
+
+FaultName = int | tuple[int, str]
+"""The number of a timed fault, or that of an aimed one with its kind of event."""
 
 
 @dataclass
@@ -36,15 +40,15 @@ class StressSearchResult:
 
 
 def search(
-    setup: StressSettings, folder: Path, only: Collection[int] | None = None
+    setup: StressSettings, folder: Path, only: Collection[FaultName] | None = None
 ) -> StressSearchResult:
     """Run until a violation or the deadline, and shrink. Raises UsageError.
 
     With `only`, short runs repeat just the faults of those numbers, and nothing is shrunk.
     """
     if only is not None:
-        return _repeat(setup, folder, only)
-    found = StressSearchResult(run(setup, _schedule(setup), folder))
+        return _repeat(setup, folder, _named(setup, only))
+    found = StressSearchResult(run(setup, schedule_of(setup), folder))
     if not found.first.nothing:
         wanted = expected_faults(setup.target)
         struck = found.first.fault_counts
@@ -57,8 +61,34 @@ def search(
     return found
 
 
-def _schedule(setup: StressSettings) -> Iterator[ScheduledFault]:
-    return draw(setup.target.faults, setup.target.nodes, setup.target.lasts, setup.seed)
+def schedule_of(setup: StressSettings) -> Iterator[ScheduledFault]:
+    """All faults of the seed, in the order of their times."""
+    return heapq.merge(*_drawn(setup), key=lambda one: one.at)
+
+
+def _drawn(setup: StressSettings) -> tuple[Iterator[ScheduledFault], Iterator[ScheduledFault]]:
+    target, given = setup.target, (setup.target.lasts, setup.seed)
+    peers = target.groups[0].names
+    return draw(target.faults, target.nodes, *given), draw_aimed(target.faults, peers, *given)
+
+
+def _named(setup: StressSettings, only: Collection[FaultName]) -> list[ScheduledFault]:
+    timed, aimed = _drawn(setup)
+    events = dict(one for one in only if isinstance(one, tuple))
+    return [
+        *_numbered(timed, {one for one in only if isinstance(one, int)}, "fault"),
+        *(replace(x, event=events[x.number]) for x in _numbered(aimed, events, "aimed fault")),
+    ]
+
+
+def _numbered(
+    faults: Iterator[ScheduledFault], numbers: Collection[int], noun: str
+) -> list[ScheduledFault]:
+    most = max(numbers, default=0)
+    found = [x for x in takewhile(lambda x: x.number <= most, faults) if x.number in numbers]
+    if len(found) < len(numbers):
+        raise UsageError(f"the seed has no {noun} {most}")
+    return found
 
 
 def _briefly(
@@ -68,12 +98,9 @@ def _briefly(
     return run(setup, moved, folder, max(end + _AFTER, FIRST_CHECK))
 
 
-def _repeat(setup: StressSettings, folder: Path, only: Collection[int]) -> StressSearchResult:
-    most = max(only, default=0)
-    drawn = takewhile(lambda one: one.number <= most, _schedule(setup))
-    faults = [one for one in drawn if one.number in only]
-    if len(faults) < len(only):
-        raise UsageError(f"the seed has no fault {most}")
+def _repeat(
+    setup: StressSettings, folder: Path, faults: Sequence[ScheduledFault]
+) -> StressSearchResult:
     for runs in count(1):
         before = setup.deadline.elapsed
         outcome = _briefly(setup, faults, folder)
@@ -98,8 +125,10 @@ def _shrink(setup: StressSettings, found: StressSearchResult) -> None:
     first = found.first
     if first.interrupted:
         return
-    if first.is_wrong:  # Validating takes long, and would find another violation.
-        setup = replace(setup, target=replace(setup.target, events=None))
+    if first.is_wrong and setup.target.events:
+        # Validating takes long, and would find another violation.
+        unjudged = replace(setup.target.events, validate=())
+        setup = replace(setup, target=replace(setup.target, events=unjudged))
     trial, kept, passed = first.folder / "trial", first.folder / "shrunk", dict[object, int]()
 
     def tried(
@@ -120,9 +149,11 @@ def _shrink(setup: StressSettings, found: StressSearchResult) -> None:
                 outcome.folder = trial.rename(kept)
                 if outcome.judgement is not None:
                     outcome.judgement.history.name = str(outcome.history)
-                found.faults, found.shrunk = _before_failure(outcome), outcome
-                numbers = {one.number for one in found.faults}
-                found.faults = tuple(one for one in faults if one.number in numbers)
+                struck = {one.label: one for one in _before_failure(outcome)}
+                found.faults = tuple(
+                    replace(struck[one.label], at=one.at) for one in faults if one.label in struck
+                )
+                found.shrunk = outcome
                 return found.faults
             if outcome.interrupted or setup.deadline.remaining < 1:
                 raise LimitReached

@@ -86,6 +86,7 @@ def fault_document(one: InjectedFault) -> dict[str, Any]:
         "text": str(one),
         "torn": one.torn,
         "struck": one.struck,
+        "event": fault.event or None,
         "nodes": fault.nodes,
         "links": fault.links,
         "start": one.start,
@@ -130,7 +131,7 @@ def run_document(outcome: StressRunResult, target: StressTarget) -> dict[str, An
 def document(found: StressSearchResult, target: StressTarget) -> dict[str, Any]:
     """A search as JSON data."""
     fewest = {
-        "faults": [{"number": one.number, "text": str(one)} for one in found.faults],
+        "faults": [{"number": x.number, "label": x.label, "text": str(x)} for x in found.faults],
         "minimal": found.minimal,
         "run": found.shrunk and run_document(found.shrunk, target),
     }

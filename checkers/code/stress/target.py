@@ -69,10 +69,13 @@ class NodeGroup:
 
 @dataclass(frozen=True)
 class EventLogSettings:
-    """The event logs of the first group, and the arguments of `quorate validate` for them."""
+    """The event logs of the first group, and the arguments of `quorate validate` for them.
+
+    Without arguments, the logs only serve to aim faults.
+    """
 
     files: str
-    validate: Sequence[str]
+    validate: Sequence[str] = ()
 
 
 @dataclass(frozen=True)
@@ -117,12 +120,15 @@ class StressTarget:
         absent = set(OF_MESSAGES) if self.connect else {"reset"}
         if not any(one.torn for one in self.groups):
             absent.add("torn")
+        if not self.events:
+            absent.add("aimed")
         return [kind for kind in USUAL if kind not in absent]
 
     def with_faults(self, rates: Mapping[str, float | None]) -> StressTarget:
         """The target with only these faults; None is the usual rate. Raises UsageError."""
         for kind in rates.keys() - self.possible:
-            why = f"no fault {kind!r}" + (" without a file to tear" if kind == "torn" else "")
+            lacks = {"torn": " without a file to tear", "aimed": " without [events]"}
+            why = f"no fault {kind!r}{lacks.get(kind, '')}"
             raise UsageError(f"{self.name}: {why} (allowed: {', '.join(self.possible)})")
         usual = {**USUAL, **self.rates}
         chosen = {kind: usual[kind] if rate is None else rate for kind, rate in rates.items()}

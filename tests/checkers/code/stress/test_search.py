@@ -24,7 +24,7 @@ def some(seed, count=300, rates=USUAL):
 
 def test_a_seed_repeats_the_faults():
     assert some(1) == some(1) != some(2)
-    assert {one.kind for one in some(1)} == USUAL.keys() - {"torn"}
+    assert {one.kind for one in some(1)} == USUAL.keys() - {"torn", "aimed"}
     assert any(one.torn for one in some(1))
     assert isinstance(only(USUAL), Faults)
     assert some(1, rates={}) == []
@@ -55,7 +55,7 @@ def test_shrinking(needed, misses, tmp_path, monkeypatch):
     seen = []
 
     def run(_, faults, folder, seconds=math.inf):
-        faults = [*takewhile(lambda one: one.number <= 12, faults)]
+        faults = [*takewhile(lambda one: one.number <= 12, (x for x in faults if not x.origin))]
         seen.append(numbers := {one.number for one in faults})
         fails = needed <= numbers and (len(seen) == 1 or seen.count(numbers) > misses)
         return StressRunResult(
