@@ -8,13 +8,16 @@ import ssl
 from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
+from email.utils import formatdate
+from functools import lru_cache
 from http import HTTPStatus
-from time import monotonic
+from time import monotonic, time
 from typing import cast
 
 import httptools
 
 from .config import ConfigError, HostPort, NodeSettings, TlsFiles
+from .http_head import RequestHead, unparsed
 from .metrics import NodeMetrics
 from .request import HttpError, HttpRequest, error_body
 
@@ -25,6 +28,7 @@ _LINGER = 1.0  # seconds for a refused client to stop sending; a reset would des
 _HEADS = {one.value: f"HTTP/1.1 {one.value} {one.phrase}\r\n".encode() for one in HTTPStatus}
 _JSON = b"Content-Type: application/json\r\n"
 _TEXT = b"Content-Type: text/plain; version=0.0.4; charset=utf-8\r\n"
+_CLOSE, _KEEP = b"Connection: close\r\n", b"Connection: keep-alive\r\n"
 
 
 class HttpServer:
@@ -85,7 +89,7 @@ class HttpServer:
         if len(self.connections) >= self.settings.max_connections and not self._evict():
             with accepted, suppress(OSError):
                 if self._context is None:
-                    accepted.send(_response(503, error_body("too many connections"), True))
+                    accepted.send(_response(503, error_body("too many connections"), _CLOSE))
             return
         self.connections.add(_HttpConnection(self, accepted, self._context))
 
@@ -113,9 +117,11 @@ class _HttpConnection(asyncio.Protocol):
         self._server = server
         self._transport: asyncio.Transport | None = None
         self._parser = httptools.HttpRequestParser(self)
-        self._queue: deque[tuple[HttpRequest, bool] | HttpError] = deque()
-        self._url, self._body, self._head = b"", bytearray(), 0
-        self._receiving = self._served = self._last = self._refused = False
+        self._queue: deque[tuple[HttpRequest, bytes] | HttpError] = deque()
+        """Each request has the `Connection` field of its answer."""
+        self._head, self._path, self._body, self._head_size = RequestHead(), "", bytearray(), 0
+        self._start, self._connection = b"", b""
+        self._receiving = self._served = self._refused = self._expects = self._ended = False
         self._blocked = self._paused = self._serving = False
         self._opening = asyncio.ensure_future(self._open(accepted, context))
         self._opening.add_done_callback(lambda _: None if self._transport else accepted.close())
@@ -165,7 +171,7 @@ class _HttpConnection(asyncio.Protocol):
 
     def eof_received(self) -> bool:
         waits = self.request is not None and not self._queue
-        self._last = self._last or waits
+        self._connection, self._ended = _CLOSE, True
         return waits and self._transport is not None and self._transport.can_write_eof()
 
     def pause_writing(self) -> None:
@@ -178,50 +184,69 @@ class _HttpConnection(asyncio.Protocol):
     def data_received(self, data: bytes) -> None:
         try:
             for at in range(0, 0 if self._refused else len(data), _STEP):
-                part = data[at : at + _STEP]
-                self._head += len(part)
-                self._parser.feed_data(part)
-                if self._head > _MAX_HEAD:
-                    raise HttpError(431, f"the headers have more than {_MAX_HEAD} bytes")
+                self._parse(data[at : at + _STEP])
         except HttpError as error:
             self._refuse(error)
-        except (httptools.HttpParserError, httptools.HttpParserUpgrade) as error:
-            cause = error.__context__
-            self._refuse(cause if isinstance(cause, HttpError) else HttpError(400, "not HTTP/1.1"))
+        except httptools.HttpParserError as error:
+            is_method = isinstance(error, httptools.HttpParserInvalidMethodError)
+            if not isinstance(cause := error.__context__, HttpError):
+                cause = unparsed(self._start, unknown_method=is_method)
+            self._refuse(cause)
         self._serve()
+
+    def _parse(self, part: bytes) -> None:
+        self._head_size += len(part)
+        self._start = self._start if self._receiving else part
+        while part:
+            try:
+                self._parser.feed_data(part)
+                break
+            except httptools.HttpParserUpgrade as offer:
+                # The parser has skipped the body, so a new one reads the request without the offer.
+                part = self._head.without_upgrade() + part[offer.args[0] :]
+                self._parser = httptools.HttpRequestParser(self)
+        if self._head_size > _MAX_HEAD:
+            if len(self._head.target) > _MAX_HEAD // 2:
+                raise HttpError(414, "the path is too long")
+            raise HttpError(431, f"the headers have more than {_MAX_HEAD} bytes")
 
     # Called by the parser
 
     def on_message_begin(self) -> None:
-        self._receiving = True
+        self._receiving, self._head = True, RequestHead()
         self.deadline = monotonic() + self._server.settings.request_seconds
 
     def on_url(self, url: bytes) -> None:
-        self._url += url
+        self._head.method = self._parser.get_method().decode()
+        self._head.target += url
 
     def on_header(self, name: bytes, value: bytes) -> None:
-        name = name.lower()
-        if name == b"content-length":
-            self._check_size(int(value))
-        elif name == b"origin":  # Any page that a browser shows could write to loopback.
-            raise HttpError(403, "requests from web pages are not served")
-        elif name == b"expect" and self._transport and not (self.request or self._queue):
-            self._transport.write(b"HTTP/1.1 100 Continue\r\n\r\n")
+        if not self._head.version:  # Trailers are dropped.
+            self._head.add(name, value)
+
+    def on_headers_complete(self) -> None:
+        head = self._head
+        head.version = self._parser.get_http_version()
+        head.check()
+        self._check_size(int(head.fields.get(b"content-length", 0)))
+        self._path = head.path()
+        self._expects = head.version == "1.1" and bool(head.fields.get(b"expect"))
 
     def on_body(self, body: bytes) -> None:
-        self._head = 0
+        self._check_size(len(self._body) + len(body))
+        self._head_size = 0
         self._body += body
-        self._check_size(len(self._body))
 
     def on_message_complete(self) -> None:
-        if self._parser.should_upgrade():  # The parser has skipped the body.
-            raise HttpError(400, "only HTTP/1.1 is served")
+        if self._parser.should_upgrade():
+            return
         if len(self._queue) >= _MAX_PIPELINED:
             raise HttpError(429, f"more than {_MAX_PIPELINED} requests in a pipeline")
-        method, path = self._parser.get_method().decode(), self._url.decode("ascii")
-        request = HttpRequest(method, path, bytes(self._body), self._respond)
-        self._queue.append((request, not self._parser.should_keep_alive()))
-        self._url, self._head, self._receiving = b"", 0, False
+        request = HttpRequest(self._head.method, self._path, bytes(self._body), self._respond)
+        kept = _KEEP if self._head.version == "1.0" else b""
+        self._queue.append((request, kept if self._parser.should_keep_alive() else _CLOSE))
+        self._head, self._start, self._head_size = RequestHead(), b"", 0
+        self._receiving = self._expects = False
         self._body.clear()
 
     def _check_size(self, size: int) -> None:
@@ -232,7 +257,7 @@ class _HttpConnection(asyncio.Protocol):
 
     def _refuse(self, error: HttpError) -> None:
         """Answer after the requests before, and ignore whatever else arrives."""
-        self._refused = True
+        self._refused, self._expects = True, False
         self._queue.append(error)
         self._serve()
 
@@ -245,13 +270,16 @@ class _HttpConnection(asyncio.Protocol):
             head = self._queue.popleft()
             if isinstance(head, HttpError):
                 self._server.metrics.answered(head.status, 0)
-                transport.write(_response(head.status, error_body(str(head)), True))
+                body, method = error_body(str(head)), self._head.method
+                transport.write(_response(head.status, body, _CLOSE, method))
                 self.deadline = monotonic() + _LINGER
-                if transport.can_write_eof():
-                    transport.write_eof()
+                self._linger(transport)
             else:
-                self.request, self._last = head
+                self.request, self._connection = head
                 self._server.dispatch(head[0])
+        if self._expects and not (self.request or self._queue or transport.is_closing()):
+            self._expects = False
+            transport.write(b"HTTP/1.1 100 Continue\r\n\r\n")
         self._serving = False
         if self._paused != bool(self._queue) and not transport.is_closing():
             self._paused = not self._paused
@@ -263,20 +291,43 @@ class _HttpConnection(asyncio.Protocol):
         self.request, self._served = None, True
         if self._transport is None or self._transport.is_closing():
             return
-        response = _response(status, body, self._last)
-        self._transport.write(response[: -len(body)] if request.method == "HEAD" else response)
-        hurried = self._receiving or self._blocked or self._last
+        fields = self._connection + request.answer_fields
+        self._transport.write(_response(status, body, fields, request.method))
+        hurried = self._receiving or self._blocked or self._connection == _CLOSE
         self.deadline = now + (settings.request_seconds if hurried else settings.idle_seconds)
-        if self._last:
-            self._transport.close()
-        elif self._queue:
+        if self._connection == _CLOSE:
+            self._linger(self._transport)
+            if self._ended or not self._transport.can_write_eof():
+                self._transport.close()
+        if self._queue or self._expects or self._paused:
             asyncio.get_running_loop().call_soon(self._serve)
 
+    def _linger(self, transport: asyncio.Transport) -> None:
+        """End the answers, and drop what else arrives until the client closes too."""
+        self._refused, self._expects = True, False
+        self._queue.clear()
+        if transport.can_write_eof() and not transport.is_closing():
+            transport.write_eof()
 
-def _response(status: int, body: bytes, last: bool) -> bytes:
+
+@lru_cache(1)
+def _date(second: int) -> bytes:
+    return f"Date: {formatdate(second, usegmt=True)}\r\n".encode()
+
+
+def _response(status: int, body: bytes, fields: bytes, method: str = "") -> bytes:
+    start = _HEADS.get(status) or b"HTTP/1.1 %d \r\n" % status
+    if status in (204, 304):  # Clients read no body after these.
+        return b"%b%b%b\r\n" % (start, _date(int(time())), fields)
     kind = _TEXT if body.startswith(b"#") else _JSON  # Metrics begin with a comment.
-    end = b"Connection: close\r\n" if last else b""
-    return b"%b%b%bContent-Length: %d\r\n\r\n%b" % (_HEADS[status], kind, end, len(body), body)
+    head = b"%b%b%b%bContent-Length: %d\r\n\r\n" % (
+        start,
+        _date(int(time())),
+        kind,
+        fields,
+        len(body),
+    )
+    return head if method == "HEAD" else head + body
 
 
 def bound(address: HostPort) -> socket.socket:

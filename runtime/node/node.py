@@ -201,9 +201,14 @@ class NodeRuntime:
                     return handler, [unquote(one, errors="strict") for one in found.groups()]
                 except UnicodeError:
                     raise HttpError(400, "the path is not UTF-8") from None
-        if methods := [method for method, pattern, _ in self._routes if pattern.fullmatch(path)]:
-            raise HttpError(405, f"use {' or '.join(methods)} here")
-        raise HttpError(404, "no such route; GET / lists them")
+        methods = [x for x, pattern, _ in self._routes if path == "*" or pattern.fullmatch(path)]
+        if not methods:
+            raise HttpError(404, "no such route; GET / lists them")
+        allowed = sorted({*methods, *["HEAD"] * ("GET" in methods), "OPTIONS"})
+        request.answer_fields = f"Allow: {', '.join(allowed)}\r\n".encode()
+        if request.method == "OPTIONS":
+            return lambda _: {"methods": allowed}, []
+        raise HttpError(405, f"use {' or '.join(methods)} here")
 
     async def _finish(self, request: HttpRequest, work: Coroutine[Any, Any, object]) -> None:
         try:

@@ -30,7 +30,17 @@ class ForwardRequest(HttpError):
 class HttpRequest:
     """A request that gets one answer. Later answers are ignored."""
 
-    __slots__ = ("began", "body", "done", "forwarded", "method", "path", "respond", "waiting_in")
+    __slots__ = (
+        "answer_fields",
+        "began",
+        "body",
+        "done",
+        "forwarded",
+        "method",
+        "path",
+        "respond",
+        "waiting_in",
+    )
 
     def __init__(
         self,
@@ -43,6 +53,8 @@ class HttpRequest:
         self.path = path
         self.body = body
         self.respond = respond
+        self.answer_fields = b""
+        """Further lines for the head of the answer."""
         self.began = monotonic()
         self.done = False
         self.forwarded = False

@@ -1,0 +1,87 @@
+"""The head of an HTTP request, and the reasons of RFC 9110 and 9112 to refuse one."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field
+
+from .request import HttpError
+
+_HOST = re.compile(rb"(\[[\w:.%-]+\]|[\w.~%!$&'()*+,;=-]*)(:\d*)?")
+_ABSOLUTE = re.compile(rb"https?://[^/?#@]+(?=[/?]|$)/?", re.IGNORECASE)
+_REQUEST_LINE = re.compile(rb"[\r\n]*[\w!#$%&'*+.^`|~-]+ \S+ HTTP/(\d\.\d)\r\n")
+_CONDITIONS = b"if-match", b"if-none-match"
+_VERSIONS = "1.0", "1.1"
+
+
+@dataclass(slots=True)
+class RequestHead:
+    """A request line with its fields. The parser has checked their syntax."""
+
+    method: str = ""
+    target: bytes = b""
+    version: str = ""
+    """Empty until the head is complete."""
+    fields: dict[bytes, bytes] = field(default_factory=dict)
+    """By name, in lower case. The values of a repeated field are joined, as in a list."""
+
+    def add(self, name: bytes, value: bytes) -> None:
+        """Note a field."""
+        name, value = name.lower(), value.strip().lower()
+        self.fields[name] = b"%b, %b" % (self.fields[name], value) if name in self.fields else value
+
+    def path(self) -> str:
+        """The target without scheme and host, or `*` for the whole server. Raises HttpError."""
+        target = self.target
+        if not target.startswith(b"/") and (absolute := _ABSOLUTE.match(target)):
+            target = b"/" + target[absolute.end() :]
+        is_path = target.startswith(b"/") and b"#" not in target and target.isascii()
+        if not is_path and (self.method, target) != ("OPTIONS", b"*"):
+            raise HttpError(400, "the target is neither a path nor an HTTP URL")
+        return target.decode()
+
+    def check(self) -> None:
+        """Raise HttpError if the request asks for something that would be ignored at a cost."""
+        fields = self.fields
+        if self.version not in _VERSIONS:
+            raise _wrong_version()
+        if self.method == "CONNECT":
+            raise HttpError(501, "a node is no proxy")
+        if not _HOST.fullmatch(fields.get(b"host", b"")):
+            raise HttpError(400, "Host must name one host")
+        if b"origin" in fields:  # Any page that a browser shows could write to loopback.
+            raise HttpError(403, "requests from web pages are not served")
+        if (coding := fields.get(b"transfer-encoding")) is not None:
+            if self.version == "1.0" or not coding.endswith(b"chunked"):
+                raise HttpError(400, "the length of the body is unknown")
+            if coding != b"chunked":
+                raise HttpError(501, "the only transfer coding is chunked")
+        if fields.get(b"expect", b"") not in (b"", b"100-continue"):
+            raise HttpError(417, "the only expectation is 100-continue")
+        if self.method not in ("GET", "HEAD", "OPTIONS"):
+            if fields.get(b"content-encoding", b"") not in (b"", b"identity"):
+                raise HttpError(415, "the body must not be compressed")
+            if b"content-range" in fields:
+                raise HttpError(400, "a body cannot be written in parts")
+            if not fields.keys().isdisjoint(_CONDITIONS):
+                raise HttpError(412, "a write cannot depend on If-Match or If-None-Match")
+
+    def without_upgrade(self) -> bytes:
+        """The head as it would have been sent without the offer of another protocol."""
+        lines = [b"%b %b HTTP/%b" % (self.method.encode(), self.target, self.version.encode())]
+        lines += [b"%b: %b" % one for one in self.fields.items() if one[0] != b"upgrade"]
+        return b"\r\n".join([*lines, b"", b""])
+
+
+def unparsed(start: bytes, *, unknown_method: bool) -> HttpError:
+    """The error for a request that the parser has refused, given its first bytes if known."""
+    line = _REQUEST_LINE.match(start)
+    if line and line[1].decode() not in _VERSIONS:
+        return _wrong_version()
+    if line and unknown_method:
+        return HttpError(501, "no such method")
+    return HttpError(400, "not HTTP/1.1")
+
+
+def _wrong_version() -> HttpError:
+    return HttpError(505, "only HTTP/1.1 and HTTP/1.0 are served")
