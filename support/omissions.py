@@ -194,6 +194,12 @@ class OmissionKind(Enum):
         "the model does not read {}",
         "if it names an object, give it as the key; else leave it out, or use a spec as the model",
     )
+    NO_WRITE_READ = _DOUBT, "no read saw a write of another transaction", "read what is written"
+    UNSEEN_VERSIONS = (
+        _LIMIT,
+        "no read shows which versions were replaced by {}: the level holds for some order of them",
+        "append to lists and read them at the end, or read each register before writing it",
+    )
     NO_ANSWER = _DOUBT, "no operation was answered, so nothing could be wrong", "record answers"
 
     # Of schedules

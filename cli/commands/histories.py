@@ -14,6 +14,8 @@ import typer
 from ...checkers.code.histories import HistoryResult
 from ...checkers.code.histories.check import judge_history, model_of
 from ...checkers.code.histories.history import ORDERS
+from ...checkers.code.histories.isolation.choice import TRANSACTIONS, level_for
+from ...checkers.code.histories.isolation.levels import LEVELS
 from ...checkers.code.histories.limits import HistoryBudget
 from ...checkers.code.histories.models import MODELS, SequentialModel
 from ...support.errors import UsageError
@@ -33,7 +35,8 @@ EPILOG = (
 )
 
 _FILES = "JSON lines, EDN or Jepsen's log; - for stdin."
-_MODEL = f"{', '.join(MODELS)}; or a spec, as path/to/file.py[:Class]."
+_MODEL = f"{', '.join(MODELS)}; or a spec, as path/to/file.py[:Class]. Transactions need none."
+_ISOLATION = f"Judge transactions at a level: {', '.join(LEVELS)}."
 _ORDER = "lines or time. Default: time, if every event has one and the lines are not in that order."
 
 
@@ -62,7 +65,8 @@ def _on_interrupt(json: str | None = None, **_: Any) -> None:
 @guarded(interrupted=_on_interrupt, doing="checking the histories")
 def command(
     files: Annotated[list[str], typer.Argument(metavar="FILE...", help=_FILES)],
-    model: Annotated[str, options.text_option("MODEL", _MODEL, "--model")],
+    model: Annotated[str | None, options.text_option("MODEL", _MODEL, "--model")] = None,
+    isolation: Annotated[str | None, options.text_option("LEVEL", _ISOLATION)] = None,
     sequential: Annotated[bool, _flag("--sequential", "Check sequential consistency.")] = False,
     initial: Annotated[
         str | None, options.text_option("JSON", "First value of a register, key or counter.")
@@ -88,11 +92,12 @@ def command(
     ] = None,
     json: options.JsonOption = None,
 ) -> CommandResult[Sequence[JudgedHistory]]:
-    """Check that the histories of a system's clients are linearizable."""
+    """Check that what clients saw is linearizable, or that transactions are isolated."""
     data, page = JsonOutput(json), OutputTarget(html, "--html")
     _require_options(files, order, html, json)
     with stdout_is_ours():
-        chosen = _model(model, _initial(initial), instance, set_, flaw, unlogged)
+        chosen = _model(model or TRANSACTIONS[0], _initial(initial), instance, set_, flaw, unlogged)
+    level_for(chosen, isolation, is_plain=not (sequential or independent))
     judged, drawn = list[JudgedHistory](), list[Any]()
     for file in files:
         try:
@@ -100,6 +105,7 @@ def command(
                 file,
                 chosen,
                 HistoryBudget(time_limit, max_memory, in_all=True),
+                isolation=isolation,
                 sequential=sequential,
                 independent=independent,
                 order=order,
@@ -160,7 +166,7 @@ def _model(
     flaws: list[str] | None,
     unlogged: list[str] | None,
 ) -> SequentialModel:
-    if name in MODELS:
+    if name in MODELS or name in TRANSACTIONS:
         if instance or set_ or flaws or unlogged:
             raise UsageError(f"--instance, --set, --flaw and --unlogged are for specs, not {name}")
         return model_of(name, initial)

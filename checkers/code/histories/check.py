@@ -17,6 +17,7 @@ from ...result import Verdict
 from .deciding import FailingPrefixSearch, Linearizer, NoLinearization
 from .explaining import NonLinearizableExplainer
 from .history import NEVER, History, Operation, before
+from .isolation.choice import TRANSACTIONS, TransactionModel, judge_transactions, level_for
 from .limits import HistoryBudget
 from .models import MODELS, BadOperation, SequentialModel
 from .reading import read_history
@@ -33,8 +34,9 @@ _PREFIX_EFFORT = 50_000_000
 
 def check_history(
     history: History | Recorder | str | PathLike[str] | Iterable[Mapping[str, Any]],
-    model: str | type | SequentialModel,
+    model: str | type | SequentialModel | None = None,
     *,
+    isolation: str | None = None,
     sequential: bool = False,
     initial: Any = None,
     independent: bool = False,
@@ -50,14 +52,18 @@ def check_history(
     counter. With `independent`, each value is a pair of key and value. `order` and `drop_cut_line`
     are the command's options. The limits are seconds, and bytes beyond those that the process has
     already. Raises UsageError for a wrong history.
+
+    Transactions need no model. `isolation` names their level, such as `"serializable"`, and the
+    result then also has `anomalies` and `satisfied`.
     """
-    chosen = model_of(model, initial)
+    chosen = model_of(model or TRANSACTIONS[0], initial)
     source = history.events if isinstance(history, Recorder) else history
     budget = HistoryBudget(time_limit, max_memory)
     return judge_history(
         source,
         chosen,
         budget,
+        isolation=isolation,
         sequential=sequential,
         independent=independent,
         order=order,
@@ -72,10 +78,13 @@ def model_of(model: str | type | SequentialModel, initial: Any = None) -> Sequen
 
         model = SpecModel(model)
     if not isinstance(model, SequentialModel):
-        if model not in MODELS:
-            allowed = ", ".join(MODELS)
+        if model in TRANSACTIONS:
+            model = TransactionModel()
+        elif model in MODELS:
+            model = MODELS[model]
+        else:
+            allowed = ", ".join([*MODELS, *TRANSACTIONS])
             raise UsageError(f"unknown model {model!r} (allowed: {allowed}, a spec class)")
-        model = MODELS[model]
     return model if initial is None else model.starting(initial)
 
 
@@ -84,6 +93,7 @@ def judge_history(
     model: SequentialModel,
     budget: HistoryBudget,
     *,
+    isolation: str | None = None,
     sequential: bool = False,
     independent: bool = False,
     order: str | None = None,
@@ -91,6 +101,7 @@ def judge_history(
 ) -> HistoryResult:
     """Read and check a history within one budget. Raises UsageError."""
     began = time.perf_counter()
+    level = level_for(model, isolation, is_plain=not (sequential or independent))
     history = source if isinstance(source, History) else History("history")
     found = HistoryResult(history, model.name, Verdict.INCONCLUSIVE, sequential)
     with model.running(budget):
@@ -104,7 +115,13 @@ def judge_history(
         except LimitReached as stop:
             found = replace(found, reason=f"{stop} while reading")
         else:
-            found = _LinearizabilityCheck(found, model, budget).run(independent=independent)
+            by_graph = level is not None and judge_transactions(
+                history, model, level, budget, is_asked=isolation is not None
+            )
+            if isinstance(by_graph, HistoryResult):
+                found = by_graph
+            else:
+                found = _LinearizabilityCheck(found, model, budget).run(independent=independent)
     return replace(found, configurations=budget.configurations, seconds=time.perf_counter() - began)
 
 

@@ -1,0 +1,148 @@
+"""Anomalies as people read them: their transactions, and a sentence for each fact."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from ..history import Operation
+from ..values import named, shown
+from .dependencies import REAL_TIME, WR, WW, Cycle, Dependency, gravity, kind_of, level_of
+from .inference import WrongRead
+from .levels import AnomalyKind, IsolationLevel
+from .transactions import READS, Transactions
+
+_ITEMS = 4
+_MOST_CYCLES = 50
+
+
+@dataclass(frozen=True)
+class CycleEdge:
+    """A dependency. Its ends are places among the transactions of an anomaly."""
+
+    source: int
+    target: int
+    kind: str
+    sentence: str
+
+
+@dataclass(frozen=True)
+class AnomalyCycle:
+    """A cycle, which is there if the writes had the `assumed` orders."""
+
+    edges: Sequence[CycleEdge]
+    assumed: Sequence[str] = ()
+
+
+@dataclass(frozen=True)
+class Anomaly:
+    """One example of a kind of anomaly. `level` is the weakest level that forbids it.
+
+    Sentences call the transactions T1, T2 and so on. There is either a `sentence` or some cycles:
+    several if no read shows the order of some writes, and each order gives one of them.
+    """
+
+    kind: AnomalyKind
+    level: IsolationLevel
+    transactions: Sequence[Operation]
+    sentence: str = ""
+    cycles: Sequence[AnomalyCycle] = ()
+    count: int = 1
+    """The number of such reads, or of the cycles, of which only the first are kept."""
+
+    @property
+    def name(self) -> str:
+        """Its name, as in `G-single` or `G-single-realtime`."""
+        return self.kind.label + "-realtime" * (self.level is IsolationLevel.STRICT_SERIALIZABLE)
+
+    @property
+    def meaning(self) -> str:
+        """Its name in plain words."""
+        in_time = self.level is IsolationLevel.STRICT_SERIALIZABLE
+        return self.kind.meaning + ", where the order in real time counts too" * in_time
+
+
+def of_read(kind: AnomalyKind, read: WrongRead, count: int, among: Transactions) -> Anomaly:
+    """The anomaly of a wrong read."""
+    numbers = list(dict.fromkeys(read.transactions))
+    names = {f"T{at}": f"T{numbers.index(one) + 1}" for at, one in enumerate(read.transactions)}
+    values = (excerpt(one, read.at) for one in read.values)
+    sentence = read.text.format(*values, key=named(read.key), **names)
+    return Anomaly(
+        kind, kind.level, [among.operations[one] for one in numbers], sentence, (), count
+    )
+
+
+def of_cycles(cycles: Iterable[Cycle], among: Transactions) -> Anomaly:
+    """The anomaly of cycles of which one must be there. It is named after the mildest."""
+    every = sorted(cycles, key=len)
+    mildest = max(every, key=lambda cycle: (gravity(cycle)[::-1], -len(cycle)))
+    kept = [mildest, *(one for one in every if one is not mildest)][:_MOST_CYCLES]
+    kept = [_from_first_call(cycle, among) for cycle in kept]
+    numbers = [one.source for cycle in kept for one in cycle]
+    numbers += [one.witness for cycle in kept for one in cycle if one.witness is not None]
+    places = {number: at for at, number in enumerate(dict.fromkeys(numbers))}
+    told = [
+        AnomalyCycle(
+            [
+                CycleEdge(
+                    places[one.source], places[one.target], one.kind, _said(one, places, among)
+                )
+                for one in cycle
+            ],
+            list(dict.fromkeys(_assumed(one) for one in cycle if one.assumed)),
+        )
+        for cycle in kept
+    ]
+    operations = [among.operations[number] for number in places]
+    return Anomaly(kind_of(mildest), max(map(level_of, every)), operations, "", told, len(every))
+
+
+def _from_first_call(cycle: Cycle, among: Transactions) -> Cycle:
+    first = min(range(len(cycle)), key=lambda at: among.operations[cycle[at].source].call)
+    return [*cycle[first:], *cycle[:first]]
+
+
+def _assumed(one: Dependency) -> str:
+    assert one.assumed is not None
+    return f"key {named(one.key)} got {shown(one.assumed[0])} before {shown(one.assumed[1])}"
+
+
+def _said(one: Dependency, places: dict[int, int], among: Transactions) -> str:
+    source, target = f"T{places[one.source] + 1}", f"T{places[one.target] + 1}"
+    if one.kind == REAL_TIME:
+        return f"{source} was answered before {target} was called"
+    key, is_list = f"key {named(one.key)}", among.keys[one.key].is_list
+    wrote = "appended" if is_list else "wrote"
+    if one.kind == WR:
+        read = f"{target} read {key} as {excerpt(one.later)}"
+        return f"{read}, and so saw the {shown(one.earlier)} that {source} {wrote}"
+    if one.kind == WW:
+        seen = "" if one.witness is None else f", as the read of T{places[one.witness] + 1} shows"
+        later = f"{target} {wrote} {shown(one.later)} to {key}"
+        return f"{later} after {source} {wrote} {shown(one.earlier)}{seen}"
+    read = f"{source} read {key} as {excerpt(one.earlier)}"
+    return f"{read}, and so missed the {shown(one.later)} that {target} {wrote}"
+
+
+def excerpt(value: Any, at: int = -1) -> str:
+    """A value; of a long list, only the items around a place."""
+    if type(value) is not tuple or len(value) <= _ITEMS + 2:
+        return shown(value, 120)
+    start = len(value) - _ITEMS if at < 0 else max(0, min(at - 1, len(value) - _ITEMS))
+    items = [shown(one) for one in value[start : start + _ITEMS]]
+    return f"[{', '.join([*['…'] * (start > 0), *items, *['…'] * (start + _ITEMS < len(value))])}]"
+
+
+def steps_of(one: Operation) -> list[str]:
+    """Each step of a transaction in words, and its outcome unless that is `ok`."""
+    if one.f != "txn":
+        return [str(one)]
+    if one.outcome != "ok":
+        writes = (f"{f} {named(key)} {shown(x)}" for f, key, x in one.value if f not in READS)
+        return [*writes, "failed" if one.outcome == "fail" else "outcome unknown"]
+    return [
+        f"{f} {named(key)} {f'→ {excerpt(value)}' if f in READS else shown(value)}"
+        for f, key, value in one.result
+    ]

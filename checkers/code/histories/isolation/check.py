@@ -1,0 +1,154 @@
+"""Decides every level of isolation for a history, and finds the anomalies."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from operator import attrgetter
+from typing import Any
+
+from .....support.limits import LimitReached
+from .....support.omissions import Omission, OmissionKind
+from .....support.plurals import counted
+from ....result import Verdict
+from ..history import Operation
+from ..limits import HistoryBudget
+from ..values import named
+from .anomalies import Anomaly, of_cycles, of_read
+from .cycles import CycleSearch
+from .inference import InferredDependencies
+from .levels import AnomalyKind, IsolationLevel
+from .result import IsolationResult
+from .transactions import Transactions
+from .version_orders import OrderOfVersions, VersionOrderSearch
+
+_UNCOMMITTED, _COMMITTED, _SNAPSHOT, _REPEATABLE, _SERIALIZABLE, _STRICT = IsolationLevel
+_SEARCHED = {_STRICT: _STRICT, _SERIALIZABLE: _REPEATABLE, _SNAPSHOT: _SNAPSHOT}
+"""The levels at which orders of versions are searched, and the weakest level that is the same."""
+_EFFORT, _EFFORT_EACH = 1_000_000, 20
+_KEYS = 3
+
+
+class IsolationCheck:
+    """One check. It narrows the gap between the levels known to hold and those known not to."""
+
+    def __init__(
+        self, operations: Sequence[Operation], initial: Any, budget: HistoryBudget
+    ) -> None:
+        self._operations, self._initial, self._budget = operations, initial, budget
+        self._strongest = -1
+        """The strongest level that is known to be satisfied."""
+        self._anomalies: list[Anomaly] = []
+        self._is_shortest = True
+        self._unknown: dict[IsolationLevel, str] = {}
+        self._unseen: list[Omission] = []
+
+    def result(self, asked: IsolationResult) -> IsolationResult:
+        """Decide, and fill in a result that has the level. Raises NoDependencyGraph."""
+        reason = ""
+        try:
+            self._decide()
+        except LimitReached as stop:
+            reason = str(stop)
+        found = sorted(self._anomalies, key=lambda x: (x.level, list(AnomalyKind).index(x.kind)))
+        forbidden = [one for one in found if one.level <= asked.level]
+        verdict = Verdict.VIOLATED if forbidden else Verdict.HOLDS
+        if not forbidden and asked.level > self._strongest:
+            verdict, reason = Verdict.INCONCLUSIVE, reason or self._unknown[asked.level]
+        conflict = {one for anomaly in forbidden for one in anomaly.transactions}
+        why = [one.sentence for one in forbidden if one.sentence]
+        why += [edge.sentence for one in forbidden for x in one.cycles for edge in x.edges]
+        return replace(
+            asked,
+            verdict=verdict,
+            reason=reason,
+            conflict=sorted(conflict, key=attrgetter("call")),
+            minimal=self._is_shortest,
+            why=why,
+            anomalies=forbidden,
+            allowed=found[len(forbidden) :],
+            satisfied=[one.option for one in IsolationLevel if one <= self._strongest],
+            violated=[one.option for one in IsolationLevel if self._is_violated(one)],
+            unseen=self._unseen if verdict is Verdict.HOLDS else (),
+        )
+
+    def _is_violated(self, level: IsolationLevel) -> bool:
+        return any(one.level <= level for one in self._anomalies)
+
+    def _decide(self) -> None:
+        transactions = Transactions(self._operations, self._initial, self._budget)
+        graph = InferredDependencies(transactions, self._budget, dirty=False)
+        self._unseen = list(_unseen(graph))
+        # A transaction that seems to have committed may only have been read too early.
+        is_unsure = any(one.outcome != "ok" for one in transactions.operations)
+        weakest = _COMMITTED if is_unsure else _UNCOMMITTED
+        self._add(_wrong_reads(graph), weakest)
+        refuted = self._search_orders(graph)
+        if self._strongest == _STRICT:
+            return
+        self._add(self._cycles(graph), weakest)
+        for level, found in reversed(refuted.items()):
+            if not self._is_violated(level):
+                self._anomalies.append(of_cycles(found.cycles, transactions))
+        if not self._is_violated(_COMMITTED):
+            self._strongest = max(self._strongest, _COMMITTED)
+            return
+        if is_unsure:
+            dirty = InferredDependencies(transactions, self._budget, dirty=True)
+            certain = [x for x in (*_wrong_reads(dirty), *self._cycles(dirty)) if x.level < weakest]
+            names = {one.name for one in certain}
+            self._anomalies = [*certain, *(x for x in self._anomalies if x.name not in names)]
+        if transactions.retried:
+            self._unknown[_UNCOMMITTED] = "a failed transaction wrote the same value as another one"
+        elif not self._is_violated(_UNCOMMITTED):
+            self._strongest = _UNCOMMITTED
+
+    def _add(self, anomalies: Sequence[Anomaly], weakest: IsolationLevel) -> None:
+        self._anomalies += [replace(one, level=max(one.level, weakest)) for one in anomalies]
+
+    def _search_orders(self, graph: InferredDependencies) -> dict[IsolationLevel, OrderOfVersions]:
+        """Search from the strongest level down to one that holds. Return the refuted ones."""
+        refuted = {}
+        effort = _EFFORT + _EFFORT_EACH * len(self._operations)
+        for level, same in _SEARCHED.items():
+            if self._is_violated(level):
+                continue
+            found = VersionOrderSearch(graph, level).run(effort, self._budget)
+            if found.exists:
+                self._strongest = level
+                break
+            if found.exists is None:
+                self._unknown[level] = self._unknown[same] = (
+                    f"no read shows the order of the writes to {_keys(found.hard)}, "
+                    "and there are too many orders to try"
+                )
+            else:
+                refuted[level] = found
+        return refuted
+
+    def _cycles(self, graph: InferredDependencies) -> list[Anomaly]:
+        search = CycleSearch(graph, self._budget)
+        found = [of_cycles([cycle], graph.transactions) for cycle in search.cycles()]
+        self._is_shortest = self._is_shortest and search.is_complete
+        return found
+
+
+def _wrong_reads(graph: InferredDependencies) -> list[Anomaly]:
+    among, counts = graph.transactions, graph.counts
+    return [of_read(kind, read, counts[kind], among) for kind, read in graph.wrong.items()]
+
+
+def _unseen(graph: InferredDependencies) -> Iterator[Omission]:
+    if not graph.has_seen_writes:
+        yield OmissionKind.NO_WRITE_READ.of()
+    if graph.hidden:
+        writes = counted(graph.hidden.total(), "write")
+        yield OmissionKind.UNSEEN_VERSIONS.of(f"{writes} to {_keys(graph.hidden)}")
+
+
+def _keys(counts: Counter[Any]) -> str:
+    """The keys with the highest counts."""
+    names = ", ".join(named(key) for key, _ in counts.most_common(_KEYS))
+    more = f" and {len(counts) - _KEYS:,} more" * (len(counts) > _KEYS)
+    return f"{'key' if len(counts) == 1 else 'keys'} {names}{more}"

@@ -1,0 +1,120 @@
+"""Operations as transactions, and the writer of each value."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from ..history import Operation
+from ..limits import HistoryBudget
+from ..values import named, shown
+
+READS = frozenset({"r", "read", "get"})
+_WRITES = frozenset({"w", "write", "put", "append"})
+_EMPTY: tuple[Any, ...] = (None, (), "")
+_FORM = "a transaction is a list of [r, w or append, key, value]"
+
+Step = tuple[str, Any, Any]
+"""A read, write or append, its key, and the value that it read or wrote."""
+
+
+class NoDependencyGraph(ValueError):
+    """The reason why the event at a position cannot be part of a dependency graph."""
+
+    def __init__(self, at: int, message: str) -> None:
+        super().__init__(message)
+        self.at = at
+
+
+@dataclass(slots=True)
+class KeyWrites:
+    """The transaction that wrote each value of a key, and the values of each transaction."""
+
+    is_list: bool
+    writer: dict[Any, int] = field(default_factory=dict)
+    values: dict[int, list[Any]] = field(default_factory=dict)
+
+
+class Transactions:
+    """The transactions, which are known by their number in the order of their answers.
+
+    `steps` has only the writes of a transaction that was not answered `ok`.
+    """
+
+    def __init__(
+        self, operations: Sequence[Operation], initial: Any, budget: HistoryBudget
+    ) -> None:
+        """Raises NoDependencyGraph, LimitReached."""
+        self.operations = sorted(operations, key=lambda one: (one.answered, one.outcome == "fail"))
+        self.steps: list[Sequence[Step]] = []
+        self.keys: dict[Any, KeyWrites] = {}
+        self.unwritten = _EMPTY if initial is None else (initial,)
+        """The values that a read may give for a key that nobody has written."""
+        self.retried: set[tuple[Any, Any]] = set()
+        """The keys and values that a failed transaction wrote, and another one too."""
+        for number, one in enumerate(budget.each(self.operations)):
+            self.steps.append(steps := _steps(one))
+            for f, key, value in steps:
+                if f not in READS:
+                    self._note_write(number, f == "append", key, value)
+
+    def _note_write(self, number: int, is_list: bool, key: Any, value: Any) -> None:
+        one = self.operations[number]
+        writes = self.keys.get(key)
+        if writes is None:
+            writes = self.keys[key] = KeyWrites(is_list)
+        if writes.is_list != is_list:
+            raise NoDependencyGraph(one.call, f"key {shown(key)} has both appends and writes")
+        if is_list and () not in self.unwritten:
+            raise NoDependencyGraph(one.call, "lists begin empty, and take no initial value")
+        if not is_list and value in self.unwritten:
+            problem = f"a write of {shown(value)} looks like the first value of key {shown(key)}"
+            raise NoDependencyGraph(one.call, problem)
+        if value not in writes.writer:
+            writes.writer[value] = number
+        elif one.outcome == "fail":  # Those come last.
+            self.retried.add((key, value))
+        else:
+            problem = f"key {shown(key)} gets the value {shown(value)} twice, so a read of it"
+            at = max(one.call, self.operations[writes.writer[value]].call)
+            raise NoDependencyGraph(at, f"{problem} does not tell who wrote it")
+        writes.values.setdefault(number, []).append(value)
+
+
+def _steps(one: Operation) -> Sequence[Step]:
+    """The steps of an operation. A read, write or append alone is a transaction of one step."""
+    if one.f != "txn":
+        if one.f not in READS | _WRITES:
+            raise NoDependencyGraph(one.call, f"{named(one.f)} is no read, write or append")
+        if one.f in READS:
+            return [(one.f, one.key, one.result)] * (one.outcome == "ok")
+        if one.result not in (None, one.value):
+            problem = f"the answer to {named(one.f)} is null or its value, not {shown(one.result)}"
+            raise NoDependencyGraph(one.end, problem)
+        return [(one.f, one.key, one.value)]
+    if one.key is not None:
+        raise NoDependencyGraph(one.call, "a transaction has its keys in its steps, and no other")
+    called = _well_formed(one.value, one.call)
+    if one.outcome != "ok":
+        return [step for step in called if step[0] not in READS]
+    answer = _well_formed(one.result, one.end)
+    if len(answer) != len(called) or any(
+        step != call and (step[0] not in READS or step[:2] != call[:2])
+        for step, call in zip(answer, called, strict=True)
+    ):
+        raise NoDependencyGraph(one.end, "the answer to a transaction has the steps of its call")
+    return answer
+
+
+def _well_formed(steps: Any, at: int) -> Sequence[Step]:
+    if type(steps) is not tuple:
+        raise NoDependencyGraph(at, f"{_FORM}, not {shown(steps)}")
+    for step in steps:
+        if (
+            type(step) is not tuple
+            or len(step) != 3
+            or not (step[0] in READS or step[0] in _WRITES)
+        ):
+            raise NoDependencyGraph(at, f"{_FORM}, and has no step {shown(step)}")
+    return steps

@@ -1,0 +1,131 @@
+"""Histories of clients of a simulated database, which keeps one level or none."""
+
+from itertools import count
+
+KINDS = ("dirty", "read-committed", "snapshot-isolation", "serializable", "strict-serializable")
+
+
+class Database:
+    """Keeps every version. A transaction takes one step at a time, among those of the others."""
+
+    def __init__(self, random, kind, *, lists):
+        self.random, self.kind, self.lists = random, kind, lists
+        self.versions, self.clock = {}, 0
+
+    def value(self, key, moment):
+        for written, value in reversed(self.versions.get(key, ())):
+            if written <= moment:
+                return value
+        return [] if self.lists else None
+
+    def install(self, key, values):
+        value = [*self.value(key, self.clock), *values] if self.lists else values[-1]
+        self.versions.setdefault(key, []).append((self.clock, value))
+
+    def run(self, steps):
+        """Yields between the steps. Returns the answer, or None if the transaction aborts."""
+        is_atomic, start = self.kind.endswith("serializable"), self.clock
+        if self.kind == "serializable" and all(f == "r" for f, _, _ in steps):
+            start -= self.random.randrange(4)
+        own, answer = {}, []
+        for f, key, value in steps:
+            if not is_atomic:
+                yield
+            if f == "r":
+                is_latest = self.kind in ("dirty", "read-committed")
+                found, mine = self.value(key, self.clock if is_latest else start), own.get(key)
+                answer.append(
+                    [f, key, found if not mine else found + mine if self.lists else mine[-1]]
+                )
+                continue
+            answer.append([f, key, value])
+            if self.kind == "dirty":
+                self.clock += 1
+                self.install(key, [value])
+            else:
+                own.setdefault(key, []).append(value)
+        read = {key for f, key, _ in steps if f == "r"}
+        guarded = (
+            own if self.kind == "snapshot-isolation" else read & own.keys() if self.lists else ()
+        )
+        if any(self.value(key, start) != self.value(key, self.clock) for key in guarded):
+            return None
+        self.clock += 1
+        for key, values in own.items():
+            self.install(key, values)
+        return answer
+
+
+def history(random, kind, size, *, clients=4, keys=2, lists=True, lost=0.0, writes=32):
+    """Yield the events of `size` transactions. A key is replaced after so many `writes`."""
+    database, names = Database(random, kind, lists=lists), count(keys)
+    active, written = list(range(keys)), {}
+
+    def step():
+        at = random.randrange(keys)
+        key = active[at]
+        if random.random() < 0.5:
+            return ["r", key, None]
+        written[key] = written.get(key, 0) + 1
+        if written[key] == writes:
+            active[at] = next(names)
+        return ["append" if lists else "w", key, written[key]]
+
+    def client(process):
+        nonlocal size
+        while size > 0:
+            size -= 1
+            steps = [step() for _ in range(random.randint(1, 4))]
+            yield {"process": process, "type": "invoke", "f": "txn", "value": steps}
+            is_lost = random.random() < lost
+            answer = None if is_lost and random.random() < 0.5 else (yield from database.run(steps))
+            yield None
+            outcome = "info" if is_lost else "fail" if answer is None else "ok"
+            value = answer if outcome == "ok" else steps
+            yield {"process": process, "type": outcome, "f": "txn", "value": value}
+            process += clients * is_lost
+
+    running = [client(process) for process in range(clients)]
+    while running:
+        one = random.choice(running)
+        event = next(one, StopIteration)
+        if event is StopIteration:
+            running.remove(one)
+        elif event:
+            yield event
+
+
+def disturbed(random, events):
+    """The events with one answer changed: a read of other written values, or a failure."""
+    events = [{**one, "value": [list(step) for step in one["value"]]} for one in events]
+    answers = [one for one in events if one["type"] == "ok"]
+    reads = [step for one in answers for step in one["value"] if step[0] == "r"]
+    if not reads or random.random() < 0.1:
+        for one in answers[:1]:
+            one["type"] = random.choice(["fail", "info"])
+        return events
+    step = random.choice(reads)
+    calls = [x for one in events if one["type"] == "invoke" for x in one["value"]]
+    values = [value for f, key, value in calls if f != "r" and key == step[1]]
+    if not isinstance(step[2], list):
+        step[2] = random.choice([None, *values])
+    elif random.random() < 0.7:
+        step[2] = values[: random.randint(0, len(values))]
+    else:
+        step[2] = random.sample(values, random.randint(0, len(values)))
+    return events
+
+
+def tangled(random, size, keys):
+    """Overlapping transactions on registers, which read recent writes of a hidden order."""
+    calls, answers, written = [], [], {key: [] for key in range(keys)}
+    for process in range(size):
+        chosen = random.sample(range(keys), min(keys, random.randint(2, 4)))
+        reads = chosen[: random.randint(0, 2)]
+        steps = [["r", key, random.choice(written[key][-2:])] for key in reads if written[key]]
+        for key in chosen[len(reads) :]:
+            written[key].append(process + 1)
+            steps.append(["w", key, process + 1])
+        calls.append({"process": process, "type": "invoke", "f": "txn", "value": steps})
+        answers.append({"process": process, "type": "ok", "f": "txn", "value": steps})
+    return [*calls, *random.sample(answers, size)]
