@@ -31,6 +31,9 @@ _FLAWS = (
 @dataclass(frozen=True)
 class _LockSettings(NodeSettings):
     max_sessions: int = 256
+    max_locks: int = 100_000  # names in the cell, which keeps the last token of each for good
+    max_session_locks: int = 1000  # held or waited for
+    max_name_bytes: int = 1024
 
 
 @dataclass(frozen=True)
@@ -112,6 +115,7 @@ class LockService(NodeService):
             if client.core.may_use(lock):
                 return {"token": client.core.tokens[lock]}
             if lock not in client.core.held | client.core.wanted:
+                self._require_room(client.core, lock)
                 client.handle(Lock(lock))
             await self._wait()
 
@@ -148,6 +152,21 @@ class LockService(NodeService):
             raise HttpError(410, "the session has ended")
         self._used[part] = monotonic()
         return self.node.cores[part]
+
+    def _require_room(self, client: LoggingClient, lock: str) -> None:
+        """Refuse a lock before the cell hears of it. Other nodes' open requests are not counted."""
+        limits, known = self.node.settings, self._replica.core.database.locks
+        assert isinstance(limits, _LockSettings)
+        if len(client.held) + len(client.wanted) >= limits.max_session_locks:
+            raise HttpError(413, "the session has or awaits max_session_locks locks")
+        if lock in known:
+            return
+        if len(lock.encode()) > limits.max_name_bytes:
+            raise HttpError(413, f"the name has more than {limits.max_name_bytes} bytes")
+        clients = (self.node.cores[part].core for part in self._used)
+        new = {name for one in clients for name in one.wanted if name not in known}
+        if len(known) + len(new | {lock}) > limits.max_locks:
+            raise HttpError(413, "the cell has max_locks locks, and it keeps the free ones too")
 
     def _drop(self, part: str) -> None:
         del self._used[part]

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-import json
 import secrets
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 from zlib import crc32
 
+import msgspec
+
 from ...runtime.contract import Inspect, Persist, Start
 from ...runtime.node.config import ConfigError, NodeSettings
 from ...runtime.node.driver import HostedCore, Line
+from ...runtime.node.json_values import exact_json
 from ...runtime.node.node import NodeRuntime
 from ...runtime.node.request import ForwardRequest, HttpError, HttpRequest
 from ...runtime.node.service import NodeService, route
@@ -36,7 +38,7 @@ class _ShardingSettings(NodeSettings):
 
 @dataclass(frozen=True)
 class _PutBody:
-    value: Any
+    value: msgspec.Raw
 
 
 class ShardedStore(NodeService):
@@ -74,14 +76,13 @@ class ShardedStore(NodeService):
     async def get(self, _: HttpRequest, key: str) -> object:
         """Get a key's `value`, or null."""
         done = await self._store.ask(Read(secrets.token_hex(8), key))
-        return {"value": None if done.value is None else json.loads(done.value)}
+        return {"value": None if done.value is None else msgspec.Raw(done.value)}
 
     @route("PUT", "/kv/{*}")
     async def put(self, request: HttpRequest, key: str) -> object:
         """Set a key's `value`; null deletes it."""
-        value = request.read(_PutBody).value
-        text = None if value is None else json.dumps(value)
-        await self._store.ask(Write(secrets.token_hex(8), key, text))
+        text = exact_json(request.read(_PutBody).value, sort=False).decode()
+        await self._store.ask(Write(secrets.token_hex(8), key, None if text == "null" else text))
         return {"ok": True}
 
     @route("GET", "/ring")

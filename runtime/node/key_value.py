@@ -15,6 +15,7 @@ from .batching import BYTES, RequestBatcher
 from .config import ConfigError, NodeSettings
 from .driver import Done
 from .flaws import OF_SESSIONS, store_with
+from .json_values import exact_json
 from .node import NodeRuntime
 from .request import ForwardRequest, HttpError, HttpRequest
 from .service import NodeService, route
@@ -22,7 +23,6 @@ from .store import NULL, OperationBatch, OperationKind, StoreOperation
 
 _SNAPSHOT_BYTES = 4 << 20  # of commands, after which a snapshot is due however few they are
 _FRAMING = 64  # bytes that an operation has besides its key and values, at most
-_CANONICAL = msgspec.json.Encoder(order="sorted")
 _Number = Annotated[int, msgspec.Meta(ge=1, le=(1 << 63) - 1)]
 
 
@@ -36,13 +36,13 @@ class StoreSettings(NodeSettings):
 
 
 class _PutBody(msgspec.Struct, forbid_unknown_fields=True, kw_only=True):
-    value: Any
+    value: msgspec.Raw
     session: _Number | None = None
     sequence: _Number | None = None
 
 
 class _CompareAndSetBody(_PutBody, kw_only=True):
-    expect: Any
+    expect: msgspec.Raw
 
 
 class KeyValue(NodeService):
@@ -141,13 +141,14 @@ class KeyValue(NodeService):
     @route("PUT", "/kv/{}")
     def put(self, request: HttpRequest, key: str) -> None:
         """Set a key to `value`; null deletes it."""
-        self._write(request, OperationKind.PUT, key, request.read(_PutBody), None)
+        self._write(request, OperationKind.PUT, key, request.read(_PutBody), NULL)
 
     @route("POST", "/kv/{}/cas")
     def compare_and_set(self, request: HttpRequest, key: str) -> None:
         """Set a key to `value` if it has the value `expect`."""
         body = request.read(_CompareAndSetBody)
-        self._write(request, OperationKind.COMPARE_AND_SET, key, body, body.expect)
+        old = exact_json(body.expect, sort=True)
+        self._write(request, OperationKind.COMPARE_AND_SET, key, body, old)
 
     @route("POST", "/sessions")
     def open_session(self, request: HttpRequest) -> None:
@@ -156,12 +157,12 @@ class KeyValue(NodeService):
         self._writes.add(request, StoreOperation(OperationKind.OPEN_SESSION), _FRAMING)
 
     def _write(
-        self, request: HttpRequest, kind: OperationKind, key: str, body: _PutBody, expect: object
+        self, request: HttpRequest, kind: OperationKind, key: str, body: _PutBody, old: bytes
     ) -> None:
         if (body.session is None) != (body.sequence is None):
             raise HttpError(400, "bad body: `session` and `sequence` go together")
+        value = exact_json(body.value, sort=True)
         self.require_leading()
-        value, old = _CANONICAL.encode(body.value), _CANONICAL.encode(expect)
         operation = StoreOperation(kind, key, value, old, body.session or 0, body.sequence or 0)
         size = len(key.encode()) + len(value) + len(old)  # 1e15 has grown to 18 bytes
         if size > (most := self.settings.max_request_bytes):

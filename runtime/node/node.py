@@ -128,7 +128,7 @@ class NodeRuntime:
         data = msgspec.msgpack.encode((number, request.method, request.path, request.body))
         self.peers.send(to, ("", _FORWARDED, data))
 
-    async def ask(self, peer: str, path: str, body: object) -> Any:
+    async def ask(self, peer: str, path: str, body: object, kind: Any = Any) -> Any:
         """Post JSON to a route of any node, where it counts as `forwarded`. Raises HttpError."""
         answered: asyncio.Future[tuple[int, bytes]] = self.driver.loop.create_future()
 
@@ -148,7 +148,7 @@ class NodeRuntime:
             request.finish(504, b"")
         if status != 200:
             raise HttpError(status, msgspec.json.decode(data)["error"])
-        return msgspec.json.decode(data)
+        return msgspec.json.decode(data, type=kind)
 
     def warn(self, text: str) -> None:
         """Tell the operator, but not the same thing again and again."""

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import json
 import ssl
 import subprocess
 import time
 from collections.abc import Callable, Iterable
+from contextlib import closing
+from decimal import Decimal
+from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
 
@@ -44,6 +48,14 @@ def answer(node: LocalNode, method: str, path: str, body: object = None) -> tupl
 
     found: tuple[int, Any] = eventually(attempt)
     return found
+
+
+def exactly(node: LocalNode, method: str, path: str, body: str = "") -> tuple[int, Any]:
+    """The answer to a body that is JSON already, with decimals in the place of floats."""
+    with closing(HTTPConnection("127.0.0.1", node.port, timeout=PATIENCE)) as link:
+        link.request(method, path, body.encode())
+        said = link.getresponse()
+        return said.status, json.loads(said.read(), parse_float=Decimal)
 
 
 def certify(folder: Path, names: Iterable[str]) -> None:

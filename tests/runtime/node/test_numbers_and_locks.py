@@ -1,0 +1,63 @@
+"""The stores keep numbers exactly, and the lock service keeps only so many locks."""
+
+from decimal import Decimal
+
+import msgspec
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from quorate.runtime.node.cluster import LocalCluster
+from quorate.runtime.node.json_values import exact_json
+from quorate.tests.depth import when_deep
+from quorate.tests.runtime.node.nodes import answer, exactly
+
+NUMBERS = ["0.1000000000000000000001", "1e400", "-1e-400", "9007199254740993.0", str(7**99)]
+
+
+def canonical(text):
+    return exact_json(msgspec.Raw(text), sort=True)
+
+
+@given(st.floats(allow_nan=False, allow_infinity=False))
+def test_a_float_is_spelled_as_in_older_folders(number):
+    assert canonical(repr(number)) == msgspec.json.encode(number)
+
+
+@given(st.integers(1, 10**30), st.integers(-400, 400))
+def test_a_number_has_one_spelling_which_is_no_integer(digits, exponent):
+    text = canonical(f"{digits}e{exponent}")
+    assert text == canonical(f"{digits}0.00E{exponent - 1}")
+    assert Decimal(text.decode()) == Decimal(f"{digits}e{exponent}")
+    assert not text.isdigit()
+
+
+@pytest.mark.parametrize("protocol", ["raft", "sharding", *when_deep("zab", "multi-paxos")])
+def test_a_store_keeps_numbers_exactly(protocol, tmp_path):
+    with LocalCluster(protocol, {"n1": None}, tmp_path) as cluster:
+        [node] = cluster.nodes
+        assert answer(node, "PUT", "/kv/k", {"value": 0})[0] == 200
+        for text in NUMBERS:
+            assert exactly(node, "PUT", "/kv/k", f'{{"value": [{text}]}}')[0] == 200
+            assert exactly(node, "GET", "/kv/k") == (200, {"value": [Decimal(text)]})
+        assert exactly(node, "PUT", "/kv/k", f'{{"value": 1e{"9" * 30}}}')[0] == 400
+        assert exactly(node, "PUT", "/kv/k", f'{{"value": {NUMBERS[0]}}}')[0] == 200
+        for expect, is_equal in (
+            () if protocol == "sharding" else ((0.1, False), (f"{NUMBERS[0]}0", True))
+        ):
+            body = f'{{"expect": {expect}, "value": 1}}'
+            assert exactly(node, "POST", "/kv/k/cas", body)[1]["ok"] is is_equal
+
+
+def test_locks_have_limits(tmp_path):
+    limits = "max_locks=3", "max_session_locks=2", "max_name_bytes=4"
+    with LocalCluster("locks", {"n1": None}, tmp_path, [f"--set={x}" for x in limits]) as cluster:
+        [node] = cluster.nodes
+        path = f"/sessions/{answer(node, 'POST', '/sessions')[1]['session']}/locks/"
+
+        def statuses(method, *names):
+            return [answer(node, method, path + name)[0] for name in names]
+
+        assert statuses("PUT", "large", "a", "b", "c", "a") == [413, 200, 200, 413, 200]
+        assert statuses("DELETE", "a", "b") == [200, 200]
+        assert statuses("PUT", "c", "d", "a") == [200, 413, 200]
