@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+import math
 import re
 from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from contextlib import asynccontextmanager, contextmanager, suppress
@@ -15,36 +17,43 @@ try:
     import psycopg
     from psycopg import sql
     from psycopg.conninfo import conninfo_to_dict
-    from psycopg.pq import TransactionStatus
+    from psycopg.pq import ExecStatus, TransactionStatus
 except ImportError:
     raise ConfigError(
         "this needs psycopg: pip install 'quorate-protocol-checker[postgres]'"
     ) from None
 
-Connection = psycopg.AsyncConnection[Any]
+from .connection import MeteredConnection
+from .values import ADAPTERS, SqlParameter
+
+Connection = MeteredConnection
 
 # No other statement is needed inside a transaction, and some would end it.
 _VERBS = "SELECT INSERT UPDATE DELETE MERGE WITH VALUES TABLE LOCK CREATE ALTER DROP TRUNCATE"
 _STATEMENT = re.compile(rf"\s*({'|'.join(_VERBS.split())})\b", re.IGNORECASE | re.ASCII)
 _MOST_ROWS = 10_000
 _MOST_IDLE = 16
-_SESSION = """
-    SELECT system_identifier || '/' || oid, set_config('lock_timeout', $1, false),
-        set_config('statement_timeout', $2, false),
-        set_config('idle_in_transaction_session_timeout', $3, false)
+_SPARE_BYTES = 256 << 10  # for what the server sends besides rows: names of columns, and notices
+_IDENTITY = """
+    SELECT system_identifier || '/' || oid
     FROM pg_control_system(), pg_database WHERE datname = current_database()
 """
-# A client's statement can change settings and take locks that outlast its transaction.
-_RESET = """
-    SET SESSION AUTHORIZATION DEFAULT; RESET ROLE; RESET ALL; DISCARD SEQUENCES;
-    SELECT pg_advisory_unlock_all();
+_OWN_ROLE = b"; SET SESSION AUTHORIZATION DEFAULT; RESET ROLE"
+_SETTINGS = """
+    SET extra_float_digits = 3;
     SET lock_timeout = {}; SET statement_timeout = {}; SET idle_in_transaction_session_timeout = {}
 """
+_OBSTACLES = "SELECT current_setting('max_prepared_transactions') = '0', pg_is_in_recovery()"
+_BECOME_OWNER = "SELECT set_config('role', owner, false) FROM pg_prepared_xacts WHERE gid = $1"
 _PREPARED = (
     "SELECT gid FROM pg_prepared_xacts WHERE database = current_database() ORDER BY prepared"
 )
 # Without these, a connection to a machine that has vanished would wait for hours.
 _DEFAULTS = {"connect_timeout": 5, "keepalives_idle": 5, "tcp_user_timeout": 10_000}
+# The SQLSTATEs of lost connections, conflicts, timeouts, shutdowns, a full disk and a full server.
+_PASSING = re.compile(r"080|40001|40P01|55P03|25P0[34]|57014|57P0[1235]|53[13]00")
+# libpq gives no SQLSTATE for a connection that the server has turned down.
+_TURNED_DOWN = re.compile(r"does not exist|authentication|password|pg_hba|permission|not permitted")
 
 
 class DatabaseError(Exception):
@@ -60,13 +69,17 @@ class SqlStatement(msgspec.Struct, forbid_unknown_fields=True):
     """One SQL statement, with `$1`, `$2` for parameters. It fails unless it has `count` rows."""
 
     sql: str
-    parameters: list[Any] = []
+    parameters: Annotated[list[msgspec.Raw], msgspec.Meta(max_length=65_535)] = []
     count: Annotated[int, msgspec.Meta(ge=0)] | None = None
 
     def __post_init__(self) -> None:
-        """Raise ValueError for a statement that could end the transaction."""
+        """Raise ValueError for a statement that could end the transaction, or be cut short."""
         if not _STATEMENT.match(self.sql):
             raise ValueError(f"a statement begins with one of {_VERBS.replace(' ', ', ')}")
+        if "\0" in self.sql:
+            raise ValueError("a statement cannot hold a NUL")
+        for one in self.parameters:
+            SqlParameter(one)
 
 
 class PostgresDatabase:
@@ -78,6 +91,7 @@ class PostgresDatabase:
         lock_seconds: float,
         seconds: float,
         admit: Callable[[str], None] = lambda _: None,
+        max_result_bytes: int = 1 << 20,
     ) -> None:
         """`admit` gets the database's identity at each new connection, and may refuse it."""
         try:
@@ -86,20 +100,27 @@ class PostgresDatabase:
             raise DatabaseError(
                 "not a connection string, such as 'port=5432 dbname=shop'"
             ) from None
+        self._address["client_encoding"] = "UTF8"  # The server converts, or refuses.
         limits = lock_seconds, seconds, 2 * seconds
-        self._limits = [str(min(max(1, round(1000 * one)), (1 << 31) - 1)) for one in limits]
-        self._admit = admit
+        milliseconds = (min(max(1, round(1000 * one)), (1 << 31) - 1) for one in limits)
+        self._settings = _SETTINGS.format(*milliseconds).encode()
+        self._seconds, self._most_bytes, self._admit = seconds, max_result_bytes, admit
         self._idle: list[Connection] = []
 
     async def work(self, statements: Sequence[SqlStatement]) -> tuple[Connection, list[object]]:
-        """Run statements in a transaction that stays open until `prepare` or `roll_back`."""
+        """Run statements in a transaction that stays open until `prepare` or `roll_back`.
+
+        Each result is encoded as JSON already.
+        """
         connection = await self._take()
         try:
-            with _translated():
-                await connection.execute("BEGIN")
-                return connection, [await _run(connection, one) for one in statements]
-        except BaseException:
+            # The server's limits are for one lock or one statement, and a statement can lift them.
+            async with asyncio.timeout(self._seconds):
+                return connection, await self._results(connection, statements)
+        except BaseException as error:
             await self.roll_back(connection)
+            if isinstance(error, TimeoutError):
+                raise DatabaseError("the statements took too long", passing=True) from None
             raise
 
     async def roll_back(self, connection: Connection) -> None:
@@ -111,6 +132,10 @@ class PostgresDatabase:
     async def prepare(self, connection: Connection, gid: str) -> None:
         """Make an open transaction survive crashes. After an error it may be prepared or not."""
         async with self._using(connection), self._resetting(connection):
+            # Deferred triggers run in the client's role. The node's must own what is prepared.
+            await connection.execute(
+                self._settings + b"; SET CONSTRAINTS ALL IMMEDIATE" + _OWN_ROLE
+            )
             done = await connection.execute(sql.SQL("PREPARE TRANSACTION {}").format(gid))
             if done.statusmessage != "PREPARE TRANSACTION":
                 raise DatabaseError("the transaction was rolled back")
@@ -120,7 +145,21 @@ class PostgresDatabase:
         command = sql.SQL("COMMIT PREPARED {}" if commit else "ROLLBACK PREPARED {}")
         async with self._using(await self._take()) as connection:
             with suppress(psycopg.errors.UndefinedObject):
-                await connection.execute(command.format(gid))
+                try:
+                    await connection.execute(command.format(gid))
+                except psycopg.errors.InsufficientPrivilege:  # Only its owner may finish it.
+                    async with self._resetting(connection):
+                        await connection.execute(_BECOME_OWNER, [gid])
+                        await connection.execute(command.format(gid))
+
+    async def require_usable(self) -> None:
+        """Raise if the server cannot prepare transactions."""
+        async with self._using(await self._take()) as connection:
+            [(is_off, is_standby)] = await (await connection.execute(_OBSTACLES)).fetchall()
+        if is_off or is_standby:
+            raise DatabaseError(
+                "it is a standby" if is_standby else "max_prepared_transactions is 0"
+            )
 
     async def prepared(self) -> list[str]:
         """The identifiers of all prepared transactions, oldest first."""
@@ -132,15 +171,44 @@ class PostgresDatabase:
         while self._idle:
             await self._idle.pop().close()
 
+    async def _results(
+        self, connection: Connection, statements: Sequence[SqlStatement]
+    ) -> list[object]:
+        results: list[object] = []
+        room = self._most_bytes - 1
+        too_large = DatabaseError(f"the results exceed {self._most_bytes} bytes")
+        with _translated():
+            await connection.execute("BEGIN")
+            for one in statements:
+                # A row on the wire has at most three times the bytes of its JSON.
+                connection.allowance = 3 * room + _SPARE_BYTES
+                try:
+                    data = msgspec.json.encode(await _run(connection, one))
+                except psycopg.Error:
+                    if connection.allowance >= 0:
+                        raise
+                    raise too_large from None
+                if (room := room - len(data) - 1) < 0:
+                    raise too_large
+                results.append(msgspec.Raw(data))
+        connection.allowance = self._most_bytes + _SPARE_BYTES  # for what deferred triggers say
+        return results
+
     async def _take(self) -> Connection:
         if self._idle:
             return self._idle.pop()
         with _translated():
-            connection = await psycopg.AsyncConnection.connect(
-                autocommit=True, cursor_factory=psycopg.AsyncRawCursor, **self._address
+            connection = await MeteredConnection.connect(
+                autocommit=True,
+                prepare_threshold=None,
+                context=ADAPTERS,
+                cursor_factory=psycopg.AsyncRawCursor,
+                **self._address,
             )
             try:
-                rows = await (await connection.execute(_SESSION, self._limits)).fetchall()
+                connection.meter()
+                await connection.execute(self._settings)
+                rows = await (await connection.execute(_IDENTITY)).fetchall()
                 self._admit(rows[0][0])
             except BaseException:
                 await connection.close()
@@ -152,7 +220,9 @@ class PostgresDatabase:
         """Leave the next client nothing of this one's session, or else close the connection."""
         try:
             yield
-            await connection.execute(_RESET.format(*self._limits).encode(), prepare=False)
+            connection.allowance = math.inf
+            await connection.execute("DISCARD ALL")
+            await connection.execute(self._settings + _OWN_ROLE)
         except BaseException:
             if not connection.broken:
                 await connection.close()
@@ -169,22 +239,24 @@ class PostgresDatabase:
             if is_clean and len(self._idle) < _MOST_IDLE:
                 self._idle.append(connection)
             else:
-                if connection.broken:  # as after a restart, which has broken them all
+                if connection.broken and connection.allowance >= 0:  # A restart breaks them all.
                     await self.close()
                 await connection.close()
 
 
 async def _run(connection: Connection, statement: SqlStatement) -> object:
-    # Prepared on the server, a text with a second statement is an error.
-    cursor = await connection.execute(statement.sql.encode(), statement.parameters, prepare=True)
-    count = max(cursor.rowcount, 0)
+    parameters = [SqlParameter(one) for one in statement.parameters]
+    result = await connection.run(statement.sql.encode(), parameters)
+    if connection.pgconn.parameter_status(b"client_encoding") != b"UTF8":
+        raise DatabaseError("a statement has changed client_encoding, but JSON is in UTF-8")
+    count = result.command_tuples or 0
     if statement.count not in (None, count):
         raise DatabaseError(f"a statement's count of rows is {count}, not {statement.count}")
-    if cursor.description is None:
+    if result.status != ExecStatus.TUPLES_OK:
         return {"count": count}
     if count > _MOST_ROWS:
         raise DatabaseError(f"a statement returns more than {_MOST_ROWS} rows")
-    return {"count": count, "rows": msgspec.to_builtins(await cursor.fetchall(), enc_hook=str)}
+    return {"count": count, "rows": connection.rows(result)}
 
 
 @contextmanager
@@ -192,7 +264,10 @@ def _translated() -> Iterator[None]:
     try:
         yield
     except psycopg.Error as error:
-        reason = " ".join(str(error.diag.message_primary or error).split())
-        hint = f" ({error.diag.message_hint})" if error.diag.message_hint else ""
-        passing = isinstance(error, psycopg.OperationalError)
-        raise DatabaseError(f"{reason[:300]}{hint}", passing=passing) from None
+        said, state = error.diag, error.sqlstate
+        notes = said.message_detail, said.message_hint, state and f"SQLSTATE {state}"
+        reason = (said.message_primary or str(error))[:300]
+        reason += "".join(f" ({one[:300]})" for one in notes if one)
+        is_lost = isinstance(error, psycopg.OperationalError) and not _TURNED_DOWN.search(reason)
+        passing = bool(_PASSING.match(state)) if state else is_lost
+        raise DatabaseError(" ".join(reason.split()), passing=passing) from None

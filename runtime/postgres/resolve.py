@@ -75,16 +75,32 @@ async def resolve(
                 names = {gid: TransactionName.of_gid(gid) for gid in await databases[-1].prepared()}
                 judged = ((gid, *judge(name, logs)) for gid, name in names.items() if name)
                 found += [InDoubtTransaction(number, *one) for one in judged]
-            for one in () if dry_run else found:
-                if one.outcome in (InDoubtOutcome.COMMIT, InDoubtOutcome.ABORT):
-                    number, commit = one.database, one.outcome is InDoubtOutcome.COMMIT
-                    await databases[number - 1].finish(one.gid, commit=commit)
+            if not dry_run:
+                await _finish(found, databases)
         except DatabaseError as error:
             raise ConfigError(f"database {number}: {error}") from None
         finally:
             for database in databases:
                 await database.close()
     return found
+
+
+async def _finish(
+    found: Sequence[InDoubtTransaction], databases: Sequence[PostgresDatabase]
+) -> None:
+    """Carry out the decisions. One that a database refuses does not hold up the others."""
+    decided, refused = [one for one in found if one.outcome.status is Status.HOLDS], []
+    for one in decided:
+        commit = one.outcome is InDoubtOutcome.COMMIT
+        try:
+            await databases[one.database - 1].finish(one.gid, commit=commit)
+        except DatabaseError as error:
+            refused.append(
+                f"database {one.database}: cannot {one.outcome.value} {one.gid}: {error}"
+            )
+    if refused:
+        done = len(decided) - len(refused)
+        raise ConfigError(f"{refused[0]}; {done} resolved, {len(found) - done} left")
 
 
 def judge(name: TransactionName, logs: Mapping[str, TransactionLog]) -> tuple[InDoubtOutcome, str]:

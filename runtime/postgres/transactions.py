@@ -52,6 +52,11 @@ class _PrepareOrder(msgspec.Struct):
     statements: _Statements
 
 
+class _WorkDone(msgspec.Struct):
+    log: str
+    results: msgspec.Raw
+
+
 @dataclass
 class _LocalTransaction:
     """A transaction in this node's database, from its statements until it is finished."""
@@ -83,11 +88,18 @@ class TransactionService(NodeService):
         self._works: dict[str, _LocalTransaction] = {}
         self._working = 0
         self._outcomes: dict[str, asyncio.Future[bool]] = {}
-        self._database, self._is_reached = None, not settings.database
+        self._refusals: dict[str, str] = {}
+        """The database's reasons for the latest works that it did not prepare."""
+        self._unfinished: dict[TransactionName, str] = {}
+        """Its reasons for the decisions that it has not carried out."""
+        self._database, self._swept = None, monotonic()
+        self._trouble = settings.database and "it has not answered yet"
         if address := settings.database.replace("{node}", node.name):
             limits = settings.lock_seconds, settings.request_seconds
             try:
-                self._database = PostgresDatabase(address, *limits, self._admit)
+                self._database = PostgresDatabase(
+                    address, *limits, self._admit, settings.max_result_bytes
+                )
             except DatabaseError as error:
                 raise ConfigError(f"database: {error}") from None
 
@@ -158,7 +170,7 @@ class TransactionService(NodeService):
             return
         connection, work.connection, work.is_busy, yes = work.connection, None, True, False
         try:
-            with self._warning():
+            with self._warning(partial(self._refused, name.work)):
                 await database.prepare(connection, name.gid(self.identity.log))
                 yes = True
             yield yes
@@ -174,16 +186,23 @@ class TransactionService(NodeService):
         self.node.driver.spawn(self._compare())
 
     def is_ready(self) -> bool:
-        """True if the database, if there is one, has answered lately."""
-        return self._is_reached
+        """True if the database, if there is one, has answered lately and finishes transactions."""
+        return not self._problem()
+
+    def _problem(self) -> str:
+        if monotonic() - self._swept > self.settings.request_seconds + self.node.config.timeout:
+            return self._trouble or "it does not answer"
+        stuck = (f"cannot finish {name}: {why}" for name, why in self._unfinished.items())
+        return self._trouble or next(stuck, "")
 
     def status(self) -> dict[str, Any]:
-        """The numbers of transactions."""
+        """The numbers of transactions, and the `problem` of a node that is not ready."""
         return {
             "log": self.identity.log,
             "open": len(self._works),
             "undecided": len(self._undecided()),
             "remembered": len(self.stages),
+            **({"problem": f"database: {problem}"} if (problem := self._problem()) else {}),
         }
 
     # The coordinator
@@ -200,26 +219,30 @@ class TransactionService(NodeService):
             for peer, statements in orders.items():
                 asked.append(peer)
                 answers[peer] = await self._order(peer, work, statements)
-            logs = tuple(one["log"] for one in answers.values())
+            logs = tuple(one.log for one in answers.values())
             name = TransactionName(work, self.identity.log, logs)
             commit = await self._decision(name, tuple(orders))
         finally:
             ended = self.node.driver.spawn(self._ask_all(asked, f"/peer/jobs/{work}/end"))
-        await asyncio.shield(ended)
+        said = await asyncio.shield(ended)
         if not commit:
-            raise HttpError(409, "aborted: a node could not prepare, or did not vote in time")
-        results = {peer: one["results"] for peer, one in answers.items()}
+            reasons = [
+                f"{x}: {said[x]['refusal']}" for x in asked if said.get(x, {}).get("refusal")
+            ]
+            reason = "; ".join(reasons) or "a node could not prepare, or did not vote in time"
+            raise HttpError(409, f"aborted: {reason}")
+        results = {peer: one.results for peer, one in answers.items()}
         return {"transaction": str(name), "results": results}
 
     async def _order(self, peer: str, work: str, statements: list[SqlStatement]) -> Any:
         order = _PrepareOrder(self.identity.variant, statements)
         try:
             async with asyncio.timeout(self.settings.request_seconds / 2):
-                return await self.node.ask(peer, f"/peer/jobs/{work}", order)
+                return await self.node.ask(peer, f"/peer/jobs/{work}", order, _WorkDone)
         except TimeoutError:
             raise HttpError(503, f"aborted: {peer} did not answer in time") from None
         except HttpError as error:
-            status = 409 if error.status < 500 else 503
+            status = 503 if error.status in (503, 504) else 409
             raise HttpError(status, f"aborted: {peer}: {error}") from None
 
     async def _decision(self, name: TransactionName, participants: tuple[str, ...]) -> bool:
@@ -262,9 +285,7 @@ class TransactionService(NodeService):
         finally:
             self._working -= 1
         self._works[work] = _LocalTransaction(connection)
-        if len(data := msgspec.json.encode(results)) > self.settings.max_result_bytes:
-            raise HttpError(409, f"the results exceed {self.settings.max_result_bytes} bytes")
-        return {"log": self.identity.log, "results": msgspec.Raw(data)}
+        return {"log": self.identity.log, "results": results}
 
     @route("POST", "/peer/jobs/{}/end")
     async def end(self, request: HttpRequest, work: str) -> object:
@@ -273,7 +294,7 @@ class TransactionService(NodeService):
         if known := self._works.get(work):
             await self._roll_back(work)
             await known.finished.wait()
-        return {}
+        return {"refusal": self._refusals.pop(work, None)}
 
     @route("POST", "/peer/pending")
     async def pending(self, request: HttpRequest) -> object:
@@ -308,9 +329,10 @@ class TransactionService(NodeService):
             return
         if work:
             work.is_busy = True
-        with self._warning():
+        with self._warning(partial(self._unfinished.__setitem__, name)):
             gid = name.gid(self.identity.log)
             await self._database.finish(gid, commit=stage is CommitStage.COMMITTED)
+            self._unfinished.pop(name, None)
         if work := self._works.pop(name.work, None):
             work.finished.set()
 
@@ -325,11 +347,15 @@ class TransactionService(NodeService):
             oldest = monotonic() - self.settings.request_seconds
             for work in [work for work, one in self._works.items() if one.began < oldest]:
                 await self._roll_back(work)
-            names = None
-            with self._warning():
+            names = []
+            with self._warning(partial(setattr, self, "_trouble")):
                 names = await self._prepared()
-            self._is_reached = names is not None
-            for name in names or ():
+                self._unfinished = {x: why for x, why in self._unfinished.items() if x in names}
+                if self._database:
+                    await self._database.require_usable()
+                self._trouble = ""
+            self._swept = monotonic()
+            for name in names:
                 if name.work not in self._works:
                     await self._settle(name)
             await asyncio.sleep(self.node.config.timeout)
@@ -395,12 +421,18 @@ class TransactionService(NodeService):
         partition = LogPartition(self.node.driver.disk, OWN)
         partition.append("identity", msgspec.json.encode(identity), forced=True)
 
+    def _refused(self, work: str, reason: str) -> None:
+        self._refusals[work] = reason
+        if len(self._refusals) > self.settings.max_transactions:  # Its coordinator may be gone.
+            del self._refusals[next(iter(self._refusals))]
+
     @contextmanager
-    def _warning(self) -> Iterator[None]:
+    def _warning(self, note: Callable[[str], None]) -> Iterator[None]:
         try:
             yield
         except DatabaseError as error:
             self.node.warn(f"database: {error}")
+            note(str(error))
 
 
 def _from_peer(request: HttpRequest) -> HttpRequest:

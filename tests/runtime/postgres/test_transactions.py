@@ -2,21 +2,13 @@
 
 import asyncio
 import json
-import os
 import re
-import shutil
-import subprocess
-import tempfile
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager, suppress
-from pathlib import Path
+from contextlib import contextmanager
 
-import psycopg
 import pytest
 
-from quorate.checkers.code.stress.processes import ProcessTree
-from quorate.integrations.postgres import stress
-from quorate.runtime.node.cluster import LocalCluster, free_ports
+from quorate.runtime.node.cluster import LocalCluster
 from quorate.runtime.postgres.database import PostgresDatabase, SqlStatement
 from quorate.tests.cli.conftest import quorate
 from quorate.tests.cli.goldens import assert_golden
@@ -25,65 +17,7 @@ from quorate.tests.runtime.node.nodes import eventually, health
 
 __all__ = ["quorate"]
 
-pytestmark = pytest.mark.skipif(not stress.programs(), reason="PostgreSQL is not installed")
-
-# PREPARE TRANSACTION runs a deferred trigger: it fails for 13, and waits while lock 1 is held.
-SCHEMA = """
-    CREATE TABLE t (x int PRIMARY KEY);
-    CREATE FUNCTION gate() RETURNS trigger LANGUAGE plpgsql AS
-        'BEGIN PERFORM pg_advisory_xact_lock_shared(1), 1 / (NEW.x - 13); RETURN NULL; END';
-    CREATE CONSTRAINT TRIGGER gate AFTER INSERT ON t INITIALLY DEFERRED
-        FOR EACH ROW EXECUTE FUNCTION gate()
-"""
 PATIENT = ["--timeout=600", "--set=request_seconds=120", "--set=lock_seconds=120"]
-
-
-class Server:
-    def __init__(self, port):
-        self.port = port
-
-    def address(self, name):
-        return f"{stress.address(self.port)} dbname={name}"
-
-    def connect(self, name="postgres"):
-        return psycopg.connect(self.address(name), autocommit=True)
-
-    def run(self, name, text):
-        with self.connect(name) as link:
-            cursor = link.execute(text)
-            return [row[0] for row in cursor] if cursor.description else None
-
-    def answers(self):
-        with suppress(psycopg.OperationalError):
-            return self.run("postgres", "SELECT 1")
-
-    def prepared(self):
-        return self.run("postgres", "SELECT database::text FROM pg_prepared_xacts ORDER BY 1")
-
-    def having(self, number):
-        return [one for one in ("n1", "n2") if self.run(one, f"SELECT 1 FROM t WHERE x = {number}")]
-
-
-@pytest.fixture(scope="module")
-def running():
-    with tempfile.TemporaryDirectory() as folder:  # Another user cannot enter pytest's.
-        server = Server(free_ports(1)[0])
-        command = stress.server(Path(folder), server.port)
-        for path in (folder, f"{folder}/password") if os.getuid() == 0 else ():
-            shutil.chown(path, "postgres")
-        quiet = subprocess.DEVNULL
-        tree = ProcessTree(
-            command, output=quiet, errors=quiet, folder=Path(folder), user="postgres"
-        )
-        try:
-            eventually(server.answers)
-            for name in ("n1", "n2"):
-                server.run("postgres", f"CREATE DATABASE {name}")
-                server.run(name, SCHEMA)
-            yield server
-        finally:
-            tree.kill()
-            tree.wait()
 
 
 @pytest.fixture
@@ -149,7 +83,11 @@ def check_requests(server, nodes):
     assert (status, said["results"]["n2"]) == (200, [{"count": 1, "rows": [[1]]}])
     assert server.having(1) == ["n1", "n2"]
     assert "duplicate key" in insert(nodes[2], 2, 1)[1]["error"]
-    assert insert(nodes[2], 3, 13)[0] == insert(nodes[0], 13, 3)[0] == 409
+    for (status, said), name in ((insert(nodes[2], 3, 13), "n2"), (insert(nodes[0], 13, 3), "n1")):
+        assert (status, said["error"]) == (
+            409,
+            f"aborted: {name}: division by zero (SQLSTATE 22012)",
+        )
     wrong = {
         "COMMIT": 400,
         "/* */ END": 400,
