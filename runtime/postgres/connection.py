@@ -51,9 +51,10 @@ class MeteredConnection(psycopg.AsyncConnection[Any]):
     async def run(self, text: bytes, parameters: Sequence[SqlParameter]) -> PGresult:
         """Run one statement. It is planned anew, and a second one in the text is an error."""
         wanted = [] if all(one.is_text for one in parameters) else await self._ask(text, parameters)
-        bound = [one.bind() for one in parameters] if not wanted else []
-        for one, oid in zip(parameters, wanted, strict=False):
-            bound.append(one.bind() if one.is_text else one.bind(oid, *await self._base(oid)))
+        bound = [
+            one.bind(oid, *await self._base(oid)) if oid and not one.is_text else one.bind()
+            for one, oid in zip(parameters, wanted or [0] * len(parameters), strict=False)
+        ]
         self.pgconn.send_query_params(text, [x for _, x in bound], [oid for oid, _ in bound])
         return await self._result()
 
@@ -66,10 +67,11 @@ class MeteredConnection(psycopg.AsyncConnection[Any]):
     async def _ask(self, text: bytes, parameters: Sequence[SqlParameter]) -> list[int]:
         """The types that a statement wants, if the server takes it with any choice of declarations.
 
-        The server types the parameters that are not declared: first objects, then lists, then all.
+        The server types the parameters that are not declared. At first those are the ones with
+        strings or objects in them; then only strings, then all lists too, and at last all.
         """
         choices = (
-            tuple(0 if one.kind == "jsonb" else one.own_type for one in parameters),
+            tuple(0 if one.kind in ("text", "jsonb") else one.own_type for one in parameters),
             tuple(one.own_type for one in parameters),
             tuple(0 if one.is_list else one.own_type for one in parameters),
             (0,) * len(parameters),
@@ -96,7 +98,7 @@ class MeteredConnection(psycopg.AsyncConnection[Any]):
         return await self._base(base) if base else (oid, False)
 
     async def _result(self) -> PGresult:
-        results = await self.wait(generators.execute(self.pgconn))
+        results: list[PGresult] = await self.wait(generators.execute(self.pgconn))
         for one in results:
             if one.status == ExecStatus.FATAL_ERROR:
                 raise psycopg.errors.error_from_result(one)

@@ -190,7 +190,8 @@ class TransactionService(NodeService):
         return not self._problem()
 
     def _problem(self) -> str:
-        if monotonic() - self._swept > self.settings.request_seconds + self.node.config.timeout:
+        patience = self.settings.request_seconds + self.node.config.timeout
+        if self._database and monotonic() - self._swept > patience:
             return self._trouble or "it does not answer"
         stuck = (f"cannot finish {name}: {why}" for name, why in self._unfinished.items())
         return self._trouble or next(stuck, "")

@@ -43,7 +43,7 @@ class SqlParameter:
         """The type to declare where the statement asks for no other; 0 leaves it to the server."""
         # A numeric has no negative zero, and a float would round what is computed from it.
         decimals = (one for one in _leaves(self.value) if isinstance(one, msgspec.Raw))
-        if self.kind == "text" or any(re.fullmatch(rb"-[0.]+", bytes(one)) for one in decimals):
+        if self.is_text or any(re.fullmatch(rb"-[0.]+", bytes(one)) for one in decimals):
             return 0
         info = types[self.kind]
         return info.array_oid if self.is_list and self.kind != "jsonb" else info.oid
