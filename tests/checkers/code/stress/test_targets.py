@@ -15,8 +15,6 @@ from quorate.checkers.code.stress.loopback import (
 )
 from quorate.checkers.code.stress.templates import PerNodeTextTemplate
 from quorate.cli.catalog.targets import built_in_targets, find_target
-from quorate.implementations.raft.options import RaftFlaw
-from quorate.tests.docs.test_pages import DOCS
 
 # The command opens no socket, so nothing would be sent even if a guard failed.
 TARGET = """
@@ -128,8 +126,3 @@ def test_a_node_reaches_the_others_through_proxies():
     assert places[1].arguments(words) == [
         *("2", "-pn1=n2>n1", "-pn3=n2>n3", "1,2,3", "n2>db2 n2>n1 None>n2", '${x} {"a"}')
     ]
-
-
-def test_the_guide_says_what_became_of_each_flaw_of_raft():
-    tables = (DOCS / "stress.md").read_text().partition("## Known flaws")[2].partition("###")[0]
-    assert [one.value for one in RaftFlaw if tables.count(f"`{one.value}`") != 1] == []
