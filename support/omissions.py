@@ -187,6 +187,7 @@ class OmissionKind(Enum):
     UNUSED_ORDER = _DOUBT, "orders in the log that were not used: {}", "choose one with --order"
     UNLOGGED_STATE = _DOUBT, "variables that the log never shows: {}", "log them with the events"
     CUT_LOG = _DOUBT, "a log ends early, so only the first {} lines count", "use the whole logs"
+    LONG_LOG = _DOUBT, "only the first {} and were validated", "raise --max-memory, or run shorter"
     CUT_LINE = _DOUBT, "the file is cut off in line {}: only whole events count", "complete it"
     GUESSED_ORDER = _DOUBT, "events are ordered by time", "choose --order time or --order lines"
     UNREAD_ARGUMENT = (

@@ -130,8 +130,10 @@ class ProcessCluster:
                 self._launch(node)
 
     def usage(self, node: NodeProcess) -> tuple[int | None, int]:
-        """The bytes of a node in memory, if it is up, and on disk."""
-        disk = sum(size for _, size, _ in stamps(node.place.data).values())
+        """The bytes of a node in memory, if it is up, and on disk without its event logs."""
+        data, events = node.place.data, self.target.events
+        logs = {*data.glob(events.files)} if events else set()
+        disk = sum(size for file, (_, size, _) in stamps(data).items() if file not in logs)
         return node.tree.memory() if node.tree and node.up else None, disk
 
     def find_bypasses(self) -> None:

@@ -3,21 +3,27 @@
 from __future__ import annotations
 
 import json
+import math
 import shlex
 import subprocess
 import sys
+from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from ....support.limits import Deadline
+from ....support.memory import free_memory, size
 from ....support.omissions import Omission, OmissionKind, within
 from ....support.results import Status, StrVerdictEnum
+from ..histories.limits import USUAL_MEMORY
 from .cluster import ProcessCluster
 from .processes import ProcessTree
 from .target import EventLogSettings
 
 _QUORATE = "from quorate.cli.main import main; main()"
+# The cost of validation: bytes at its start, and bytes and seconds for each byte of the logs.
+_BASE, _BYTES, _SECONDS = 64 << 20, 25, 1.2e-6
 
 
 class EventLogOutcome(StrVerdictEnum):
@@ -38,33 +44,103 @@ class EventLogVerdict:
     doubts: tuple[Omission, ...] = ()
 
 
-def collect(cluster: ProcessCluster, events: EventLogSettings, path: Path) -> None:
-    """Join the logs of dead nodes in one file, without the lines that a crash has cut."""
+class RunEventLogs:
+    """The event logs of a run, and as much of them as can be validated within a limit of memory."""
+
+    def __init__(self, cluster: ProcessCluster, folder: Path, memory: int | None) -> None:
+        self._cluster, self._settings = cluster, cluster.target.events
+        self._memory = memory or min(free_memory() // 2, USUAL_MEMORY)
+        self._whole, self._beginning = folder / "events.ndjson", folder / "first-events.ndjson"
+        self._fitting: dict[int, int] = {}
+        self._is_too_long = False
+
+    @property
+    def seconds(self) -> float:
+        """The time that a validation may need, as of the last `measure`."""
+        return _SECONDS * sum(self._fitting.values())
+
+    def measure(self) -> None:
+        """Note the sizes of the logs, if they fit the memory.
+
+        Sizes count only if they are read twice alike. Then they are those of one moment, and no
+        line within them depends on one beyond.
+        """
+        if self._settings and self._settings.validate:
+            with suppress(OSError):  # A node may remove a file meanwhile.
+                sizes = _sizes(self._cluster, self._settings)
+                self._is_too_long = _BASE + _BYTES * sum(sizes.values()) > self._memory
+                if not self._is_too_long and sizes == _sizes(self._cluster, self._settings):
+                    self._fitting = sizes
+
+    def collect(self) -> None:
+        """Keep the logs of the dead nodes, whose folders are about to go."""
+        if self._settings:
+            self.measure()
+            collect(self._cluster, self._settings, self._whole)
+            if self._is_too_long and self._fitting:
+                collect(self._cluster, self._settings, self._beginning, self._fitting)
+
+    def validate(self, arguments: list[str], until: Deadline) -> EventLogVerdict:
+        """Validate the logs to their end, or else their beginning, with a doubt."""
+        if not (self._is_too_long and self._fitting):
+            return validate(self._whole, arguments, until, self._memory)
+        found = validate(self._beginning, arguments, until, self._memory)
+        share = 100 * self._beginning.stat().st_size // self._whole.stat().st_size
+        doubt = OmissionKind.LONG_LOG.of(f"{share}% of the event logs fit {size(self._memory)}")
+        return replace(found, doubts=(doubt, *found.doubts))
+
+
+def _files(cluster: ProcessCluster, events: EventLogSettings) -> list[Path]:
+    found = (node.place.data.glob(events.files) for node in cluster.served)
+    return [x for files in found for x in sorted(files, key=lambda one: (len(str(one)), one))]
+
+
+def _sizes(cluster: ProcessCluster, events: EventLogSettings) -> dict[int, int]:
+    return {one.st_ino: one.st_size for one in map(Path.stat, _files(cluster, events))}
+
+
+def collect(
+    cluster: ProcessCluster,
+    events: EventLogSettings,
+    path: Path,
+    sizes: Mapping[int, int] | None = None,
+) -> None:
+    """Join the logs of dead nodes in one file, without the lines that a crash has cut.
+
+    `sizes` has the most bytes to take of each file, by its inode.
+    """
     with path.open("wb") as joined:
-        for node in cluster.served:
-            files = node.place.data.glob(events.files)
-            for file in sorted(files, key=lambda one: (len(str(one)), one)):
-                with file.open("rb") as lines:
-                    joined.writelines(line for line in lines if line.endswith(b"\n"))
+        for file in filter(Path.is_file, _files(cluster, events)):
+            left = math.inf if sizes is None else sizes.get(file.stat().st_ino, 0)
+            with file.open("rb") as lines:
+                for line in lines:
+                    if (left := left - len(line)) < 0 or not line.endswith(b"\n"):
+                        break
+                    joined.write(line)
 
 
-def validate(path: Path, arguments: list[str], until: Deadline) -> EventLogVerdict:
-    """Run `quorate validate` until the deadline at most, in a process that can be killed."""
+def validate(
+    path: Path, arguments: list[str], until: Deadline, memory: int = USUAL_MEMORY
+) -> EventLogVerdict:
+    """Run `quorate validate` within the limits, in a process that can be killed."""
     words = ["validate", str(path), *arguments]
     command, result = shlex.join(["quorate", *words]), path.with_suffix(".json")
-    with path.with_suffix(".txt").open("wb") as text:
+    printed = path.with_name("events.txt")
+    with printed.open("wb") as text:
         # The command's own limit leaves it time to say how far it came, and misses the reading.
         limit = ["--time-limit", f"{max(0.1, 0.8 * until.remaining - 3):.1f}"]
         program = [sys.executable, "-c", _QUORATE, *words, *limit, "--json", str(result)]
         tree = ProcessTree(program, output=text, errors=text)
-    status = None
-    with tree, suppress(subprocess.TimeoutExpired):
-        status = tree.wait(max(0.0, until.remaining))
+    with tree:
+        while (status := tree.poll()) is None and not until.is_over and tree.memory() <= memory:
+            with suppress(subprocess.TimeoutExpired):
+                tree.wait(until.within(0.2).remaining)
     if status is None:
-        return EventLogVerdict(EventLogOutcome.NOT_DECIDED, "the time limit was reached", command)
+        reached = "the time limit" if until.is_over else f"the memory limit of {size(memory)}"
+        return EventLogVerdict(EventLogOutcome.NOT_DECIDED, f"{reached} was reached", command)
     outcome = next((one for one in EventLogOutcome if one.status == status), None)
     if outcome is None or not result.exists():
-        said = path.with_suffix(".txt").read_text(encoding="utf-8", errors="replace").strip()
+        said = printed.read_text(encoding="utf-8", errors="replace").strip()
         return EventLogVerdict(EventLogOutcome.NOT_DECIDED, said[-300:], command)
     found = json.loads(result.read_text(encoding="utf-8"))
     detail = f"{found.get('passed', 0):,} of {found.get('events', 0):,} events fit {found['model']}"

@@ -190,6 +190,7 @@ class _StressRun:
     _cluster: ProcessCluster
     _clients: ClientPool
     _nemesis: Nemesis
+    _logs: events.RunEventLogs
 
     def __init__(self, setup: StressSettings, folder: Path) -> None:
         self._setup, self._target, self._found = setup, setup.target, StressRunResult(folder)
@@ -215,6 +216,7 @@ class _StressRun:
                 self._cluster = MaelstromCluster(target, found.folder, stack, setup.seed)
             self._clients = ClientPool(self._cluster, self._workload, self._journal, setup.seed)
             stack.callback(self._clients.close)
+            self._logs = events.RunEventLogs(self._cluster, found.folder, setup.max_memory)
             self._nemesis = Nemesis(self._clients, faults)
             try:
                 self._cluster.start()
@@ -225,8 +227,7 @@ class _StressRun:
             self._clients.close()
             self._cluster.stop()
             found.gaps += coverage.unmatched_patterns(self._cluster) if found.window[1] else ()
-            if target.events:
-                events.collect(self._cluster, target.events, found.folder / "events.ndjson")
+            self._logs.collect()
         self._judge(setup.deadline.within(5 if found.interrupted else math.inf))
         self._sum_up()
         arguments = target.events.validate if target.events else ()
@@ -243,7 +244,7 @@ class _StressRun:
         recovery = min(patience + 2 * target.timeout + 1, most)
 
         def end(early: float = recovery) -> Deadline:
-            spare = after + early + _LINE * self._journal.lines
+            spare = max(after, self._logs.seconds) + early + _LINE * self._journal.lines
             return Deadline(self._setup.deadline.remaining - spare)
 
         if not self._start(end()):
@@ -254,6 +255,7 @@ class _StressRun:
             while nemesis.clock < check_at and not end().is_over:
                 nemesis.strike(min(check_at, nemesis.clock + 1), end())
                 found.window = began, self._journal.now()
+                self._logs.measure()
                 with self._journal.lock:
                     made = sum(one.made for one in self._clients.tallies.values())
                 faults = counted(len(nemesis.injected), "fault")
@@ -398,7 +400,7 @@ class _StressRun:
             return events.EventLogVerdict(events.EventLogOutcome.NOT_DECIDED, why)
         self._setup.progress("validating the event logs")
         words = self._cluster.served[0].place.arguments(arguments)
-        return events.validate(self._found.folder / "events.ndjson", words, self._setup.deadline)
+        return self._logs.validate(words, self._setup.deadline)
 
 
 def _asked(check: Callable[..., Iterable[str]], *given: Any) -> list[str]:

@@ -1,0 +1,70 @@
+"""Event logs are validated to their end, and a limit that prevents it is a doubt."""
+
+from __future__ import annotations
+
+from contextlib import ExitStack
+
+import pytest
+
+from quorate.checkers.code.stress import events
+from quorate.checkers.code.stress.cluster import TcpCluster
+from quorate.checkers.code.stress.events import EventLogOutcome, EventLogVerdict, RunEventLogs
+from quorate.cli.catalog.targets import built_in_targets, find_target
+from quorate.support import toml
+from quorate.support.limits import Deadline
+
+LINE = "x" * 1023 + "\n"
+
+
+@pytest.fixture
+def cluster(tmp_path):
+    with ExitStack() as stack:
+        yield TcpCluster(find_target("raft", None, None), tmp_path, stack)
+
+
+def grow(cluster, text):
+    for node in cluster.served:
+        with (node.place.data / "events.ndjson").open("a") as log:
+            log.write(text)
+
+
+@pytest.mark.parametrize(
+    ("mebibytes", "lines", "doubts"),
+    [
+        (99, 300, []),
+        (65, 30, ["only the first 10% of the event logs fit 65 MiB and were validated"]),
+    ],
+)
+def test_logs_beyond_the_memory_end_at_one_moment(
+    cluster, tmp_path, monkeypatch, mebibytes, lines, doubts
+):
+    def validate(path, *_):
+        return EventLogVerdict(EventLogOutcome.VALID, path.read_text())
+
+    monkeypatch.setattr(events, "validate", validate)
+    logs = RunEventLogs(cluster, tmp_path, mebibytes << 20)
+    grow(cluster, LINE * 10 + LINE[:5])
+    logs.measure()
+    early = logs.seconds
+    grow(cluster, LINE[5:] + LINE * 89 + "cut")
+    logs.collect()
+    found = logs.validate([], Deadline(600))
+    assert found.detail == LINE * lines
+    assert [str(one) for one in found.doubts if one.is_doubt] == doubts
+    assert (logs.seconds > early) == (not doubts)
+    assert (tmp_path / "events.ndjson").read_text() == LINE * 300
+    assert cluster.usage(cluster.served[0]) == (None, 0)
+
+
+def test_a_validation_is_stopped_at_the_memory_limit(tmp_path, monkeypatch):
+    monkeypatch.setattr(events, "_QUORATE", "import signal; data = b'x' * 2**25; signal.pause()")
+    found = events.validate(tmp_path / "events.ndjson", [], Deadline(600), 1 << 25)
+    assert found.verdict is EventLogOutcome.NOT_DECIDED
+    assert found.detail == "the memory limit of 32 MiB was reached"
+
+
+def test_the_built_in_nodes_log_more_than_any_memory_holds():
+    for name, path in built_in_targets().items():
+        top = toml.read(path).value
+        if path.parts[-3] == "implementations" and "parameters" in top:
+            assert top["parameters"]["max_event_bytes"] > 10**9, name
