@@ -11,9 +11,11 @@ from typing import Any
 
 from ..checkers.code.histories import HistoryResult
 from ..checkers.code.histories.history import NEVER, Operation
+from ..checkers.code.histories.isolation.result import IsolationResult
 from ..checkers.code.histories.values import named
 from ..support.escaping import plain
 from ..support.omissions import Omission, doubt_lines
+from .anomalies import anomalies_html
 
 MOST_OPERATIONS = 200_000
 """Operations on a page. Of a longer history, those around the end of its right prefix are drawn."""
@@ -32,11 +34,13 @@ def drawing(found: HistoryResult) -> dict[str, Any]:
         near = {*every[start : start + MOST_OPERATIONS], *conflict}
         every = [one for one in every if one in near]
         notes.append(f"{len(every):,} of the operations are drawn")
+    anomalies = anomalies_html(found) if isinstance(found, IsolationResult) else ""
     lanes, lines = _lanes(every), history.lines
     return {
         "headline": plain(found.headline),
         "verdict": found.verdict.value,
-        "notes": [plain(one) for one in (*notes, *found.why)],
+        "notes": [plain(one) for one in (*notes, *(() if anomalies else found.why))],
+        "anomalies": anomalies,
         "caption": found.caption if conflict else "",
         "events": len(lines),
         "right": None if found else found.right,

@@ -57,6 +57,7 @@ function show(number) {
   document.title = $("headline").textContent = shown.headline;
   $("headline").className = shown.verdict;
   $("notes").replaceChildren(...shown.notes.map((text) => element("li", text)));
+  $("anomalies").innerHTML = whole.anomalies ?? ""; // escaped by anomalies.py
   $("conflict").replaceChildren(
     ...conflict.slice(-200).map((one) => {
       const item = element("li", "");

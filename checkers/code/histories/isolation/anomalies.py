@@ -34,6 +34,11 @@ class AnomalyCycle:
     edges: Sequence[CycleEdge]
     assumed: Sequence[str] = ()
 
+    @property
+    def condition(self) -> str:
+        """The orders as the words above the cycle."""
+        return f"If {', and '.join(self.assumed)}:"
+
 
 @dataclass(frozen=True)
 class Anomaly:
@@ -61,6 +66,13 @@ class Anomaly:
         """Its name in plain words."""
         in_time = self.level is IsolationLevel.STRICT_SERIALIZABLE
         return self.kind.meaning + ", where the order in real time counts too" * in_time
+
+    def cases(self, shown_cycles: int) -> str:
+        """The words above several cycles."""
+        some = f"these {self.count} cycles"
+        if self.count > shown_cycles:
+            some = f"{self.count:,} cycles, of which the first {shown_cycles} follow"
+        return f"No read shows the order of some writes, but every order gives one of {some}."
 
 
 def of_read(kind: AnomalyKind, read: WrongRead, count: int, among: Transactions) -> Anomaly:

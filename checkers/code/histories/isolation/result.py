@@ -93,8 +93,8 @@ class IsolationResult(HistoryResult):
                     yield from _wrapped(f"    {f'T{at + 1}':<4}", " " * 8, text, width)
             if anomaly.sentence:
                 yield from ("", *_wrapped("    ", "    ", anomaly.sentence, width))
-            if any(cycle.assumed for cycle in anomaly.cycles):
-                yield from ("", *_wrapped("    ", "    ", self.cases(anomaly, _CYCLES), width))
+            if len(anomaly.cycles) > 1:
+                yield from ("", *_wrapped("    ", "    ", anomaly.cases(_CYCLES), width))
             for cycle in anomaly.cycles[:_CYCLES]:
                 yield from ("", *_drawn(cycle, width))
 
@@ -104,13 +104,6 @@ class IsolationResult(HistoryResult):
         may_shrink = not self.minimal and any(len(one.edges) > 2 for one in anomaly.cycles)
         longer = " (a shorter one may exist)" * may_shrink
         return f"{anomaly.name}: {anomaly.meaning}{often}{longer}"
-
-    def cases(self, anomaly: Anomaly, shown: int) -> str:
-        """The words above cycles that rest on orders of writes."""
-        some = f"these {anomaly.count} cycles"
-        if anomaly.count > shown:
-            some = f"{anomaly.count:,} cycles, of which the first {shown} follow"
-        return f"No read shows the order of some writes, but every order gives one of {some}."
 
     def origin(self, one: Operation) -> str:
         """The process, the node and the lines of a transaction."""
@@ -180,7 +173,7 @@ def _wrapped(first: str, other: str, text: str, width: int) -> list[str]:
 def _drawn(cycle: AnomalyCycle, width: int) -> Iterator[str]:
     """The cycle as a loop, with a sentence beside each arrow."""
     if cycle.assumed:
-        yield from _wrapped("    ", "    ", f"If {', and '.join(cycle.assumed)}:", width)
+        yield from _wrapped("    ", "    ", cycle.condition, width)
     size = max(len(edge.kind) for edge in cycle.edges)
     for edge in cycle.edges:
         is_first, is_last = edge is cycle.edges[0], edge is cycle.edges[-1]

@@ -1,0 +1,131 @@
+"""Each anomaly has its name and its explanation, and a history without a graph is told apart."""
+
+import json
+import re
+
+import pytest
+
+from quorate.checkers.code.histories import check_history
+from quorate.checkers.code.histories.isolation.levels import LEVELS
+from quorate.reports.histories import drawing
+from quorate.support.errors import UsageError
+from quorate.support.omissions import OmissionKind
+
+F = {"a": "append", "w": "w", "r": "r"}
+
+
+def history(text, *, in_turn=False):
+    """Transactions such as `ax1 ry[1,2] fail | wz3`. They all overlap, unless they come in turn."""
+    calls, answers = [], []
+    for process, one in enumerate(text.split("|")):
+        words = one.split()
+        outcome = words.pop() if words[-1] in ("fail", "info") else "ok"
+        steps = [[F[word[0]], word[1], json.loads(word[2:] or "null")] for word in words]
+        asked = [[f, key, None if f == "r" else value] for f, key, value in steps]
+        calls.append({"process": process, "type": "invoke", "f": "txn", "value": asked})
+        answers.append({"process": process, "type": outcome, "f": "txn", "value": steps})
+    pairs = zip(calls, answers, strict=True)
+    return [event for pair in pairs for event in pair] if in_turn else calls + answers
+
+
+@pytest.mark.parametrize(
+    ("text", "name", "levels"),
+    [
+        ("ax1 | rx[1,7]", "garbage read", 0),
+        ("ax1 | rx[1,1]", "duplicate element", 0),
+        ("ax1 rx[]", "internal", 0),
+        ("rx1 wx1", "internal", 0),
+        ("ax1 | ax2 | rx[1,2] | rx[2,1]", "incompatible order", 0),
+        ("ax1 ax2 | rx[2,1]", "incompatible order", 0),
+        ("ax1 ay1 | ax2 ay2 | rx[1,2] ry[2,1]", "G0", 0),
+        ("ax1 ay1 info | ax2 ay2 | rx[1,2] ry[2,1]", "G0", 1),
+        ("ax1 fail | rx[1]", "G1a", 1),
+        ("wx1 wx2 | rx1", "G1b", 1),
+        ("ax1 ry[1] | ay1 rx[1]", "G1c", 1),
+        ("rx wx1 | rx wx2", "lost update", 2),
+        ("ax1 ay1 | rx[] ry[1]", "G-single", 2),
+        ("wx1 | wx2 | rx1 rx2", "non-repeatable read", 2),
+        ("ax1 | ay1 | rx[1] ry[] | rx[] ry[1]", "G-nonadjacent", 2),
+        ("rx[] ay1 | ry[] ax1", "G2", 3),
+        ("rx[] ay1 az1 | ry[] ax1 az2", "G-single", 2),
+    ],
+)
+def test_an_anomaly_is_named_and_violates_the_levels_that_forbid_it(text, name, levels):
+    found = check_history(history(text))
+    assert found.anomalies[0].name == name
+    assert (found.satisfied, found.violated) == ([*LEVELS][:levels], [*LEVELS][levels:])
+    for at, level in enumerate(LEVELS):
+        assert bool(check_history(history(text), isolation=level)) == (at < levels)
+
+
+def test_a_cycle_is_a_shortest_one():
+    ring = "ax1 rw[1] | rx[1] ay1 | ry[1] az1 rx[1] | rz[1] av1 | rv[1] aw1 rz[1]"
+    (anomaly,) = check_history(history(ring)).anomalies
+    assert (anomaly.name, len(anomaly.cycles[0].edges)) == ("G1c", 3)
+
+
+def test_a_stale_register_is_explained_for_both_orders_of_its_writes():
+    text = str(check_history(history("wx1 | wx2 | rx1", in_turn=True)))
+    assert "every order gives one of these 2 cycles" in text
+    assert "If key x got 1 before 2:" in text
+    assert "T2 read key x as 1, and so missed the 2 that T1 wrote" in text
+    assert "If key x got 2 before 1:" in text
+
+
+def test_a_pass_says_what_the_reads_did_not_show():
+    (blind,) = check_history(history("wx1 | wx2 | rx1"), isolation="serializable").omissions
+    assert (blind.kind, blind.subject) == (OmissionKind.UNSEEN_VERSIONS, "2 writes to key x")
+    assert not check_history(history("rx wx1 | rx1 wx2"), isolation="serializable").omissions
+    (unread,) = check_history(history("ax1 | rx[]"), isolation="serializable").omissions
+    assert unread.is_doubt
+
+
+def test_a_failed_transaction_may_be_tried_again_with_its_values():
+    assert check_history(history("ax1 fail | ax2 | ax1 | rx[2,1]", in_turn=True))
+
+
+def test_a_process_keeps_its_order_where_times_are_equal():
+    events = [{**one, "process": 0, "time": 5} for one in history("ax1 | rx[]", in_turn=True)]
+    assert check_history(events, order="time").anomalies[0].name == "G-single-realtime"
+
+
+@pytest.mark.parametrize(
+    ("text", "problem"),
+    [
+        ("wx1 | wx1 | rx1", ':3: key "x" gets the value 1 twice'),
+        ("wx[1] | ax2 | rx[1,2]", ':3: key "x" has both appends and writes'),
+        ('ax"a" | ax"b" | rx"ab"', ':6: key "x" has appends, so it is read as a list'),
+    ],
+)
+def test_without_a_graph_a_level_is_refused_and_the_search_decides(text, problem):
+    with pytest.raises(UsageError, match=re.escape(problem)):
+        check_history(history(text, in_turn=True), isolation="serializable")
+    assert check_history(history(text, in_turn=True)).word == "linearizable"
+
+
+def test_the_key_value_model_keeps_its_words_and_its_prefix():
+    found = check_history(history("ax1 | rx[] | ax2", in_turn=True), "key-value")
+    assert (found.word, found.right, found.wrong) == ("not linearizable", 3, 3)
+    opened = "|".join(f"ax{n} info" for n in range(12))
+    assert check_history(history(f"{opened} | rx[9,1]"), "key-value").word == "linearizable"
+
+
+@pytest.mark.parametrize(
+    ("options", "problem"),
+    [
+        ({"isolation": "serialisable"}, "serializable"),
+        ({"isolation": "serializable", "model": "queue"}, "not for the model queue"),
+        ({"isolation": "serializable", "sequential": True}, "neither --sequential"),
+    ],
+)
+def test_wrong_options_are_refused(options, problem):
+    with pytest.raises(UsageError, match=problem):
+        check_history(history("ax1"), **options)
+
+
+def test_the_page_draws_a_cycle_and_keeps_text_as_text():
+    events = history('r<[] ay"<b>" | ry[] a<1')
+    page = drawing(check_history(events))["anomalies"]
+    assert page.count("<circle") == 2
+    assert "&lt;b&gt;" in page
+    assert "<b>" not in page
