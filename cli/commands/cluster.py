@@ -20,6 +20,7 @@ from ..terminal.options import FlawOption, int_option, path_option, seconds_opti
 from ..terminal.status import guarded, say, tell
 
 _HIDDEN = ("node", "ready", "peers", "connections", "open_requests", "log_bytes", "store_bytes")
+_OF_IDENTITY = ("cluster", "refusals")
 _STARTING = 3.0  # seconds for which the states of a starting cluster are no news
 _TRACEBACK = 20  # lines
 _PAUSE = 0.5  # seconds between looks at a cluster that has started
@@ -108,11 +109,14 @@ def _state(node: LocalNode, health: dict[str, object] | None) -> str:
         peers = health["peers"]
         assert isinstance(peers, dict)
         said = {**health, "unreachable": [name for name, up in peers.items() if not up] or None}
-        return " ".join(
+        refusals = health.get("refusals")
+        reasons = "".join(f"; {x}" for x in refusals.values()) if isinstance(refusals, dict) else ""
+        state = " ".join(
             f"{name}={','.join(map(str, value)) if isinstance(value, list) else value}"
             for name, value in said.items()
-            if name not in _HIDDEN and value is not None
+            if name not in _HIDDEN + _OF_IDENTITY and value is not None
         )
+        return state + reasons
     if node.process is None or (status := node.process.poll()) is None:
         return "does not answer"
     reason = f" ({_last_words(node)})" if status > 0 else ""

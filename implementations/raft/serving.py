@@ -215,6 +215,8 @@ class RaftStore(KeyValue):
             raise HttpError(400, str(error)) from None
         deadline = monotonic() + self.settings.request_seconds / 2
         while not self.node.peers.is_up(new.node):
+            if reason := self.node.peers.refusals().get(new.node):
+                raise HttpError(409, f"cannot add {new.node} at {new.address}: {reason}")
             if monotonic() > deadline:
                 raise HttpError(503, f"cannot reach {new.node}: start it with --set join=true")
             await asyncio.sleep(0.02)

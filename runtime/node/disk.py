@@ -11,19 +11,30 @@ from typing import Any
 from ..storage import FileLog, SqliteLog
 from ..storage.file import make_folder
 from .config import ConfigError
+from .identity import ClusterIdentity, NodeIdentity
 
 _APART = "\x1f"  # between the name of a core and its key
 _IDENTITY = f"{_APART}identity"
 _FOLDER = f"{_APART}folder of "
+_CLUSTER = f"{_APART}cluster"
+_VERSION = 2  # of a folder; one without an entry for its cluster has version 1
 
 
 class DataFolder:
     """The log, and the identity that it was created with. Raises StorageError and ConfigError."""
 
     def __init__(
-        self, folder: Path, identity: Mapping[str, str | None], founders: tuple[str, ...]
+        self,
+        folder: Path,
+        identity: Mapping[str, str | None],
+        founders: tuple[str, ...],
+        *,
+        lost_data: bool = False,
     ) -> None:
-        """The `founders` count only at the first start: a majority must always mean the same."""
+        """The `founders` count only at the first start: a majority must always mean the same.
+
+        With `lost_data`, this folder is not one that the cluster is founded with.
+        """
         make_folder(folder)
         if not (folder / "log").exists() and (folder / "events.ndjson").exists():
             raise ConfigError(f"{folder / 'log'} is missing, but a node has run in this folder")
@@ -33,6 +44,10 @@ class DataFolder:
         stored = [entry for key, entry in entries if key == _IDENTITY]
         found: Any = json.loads(stored[0]) if stored else {**identity, "founders": founders}
         self.founders: tuple[str, ...] = tuple(found["founders"])
+        clusters = [json.loads(entry) for key, entry in entries if key == _CLUSTER]
+        if clusters and clusters[-1]["version"] != _VERSION:
+            self.log.close()
+            raise ConfigError(f"{folder} was written by a later release")
         for name, value in identity.items():
             if found[name] != value:
                 self.log.close()
@@ -47,8 +62,30 @@ class DataFolder:
             key.removeprefix(_FOLDER): one for key, one in entries if key.startswith(_FOLDER)
         }
         """The random id of this node's folder, and of each peer's that it has met."""
-        if found["node"] not in self.folders:
-            self.note_folder(found["node"], secrets.token_hex(8).encode())
+        if (node := found["node"]) not in self.folders:
+            self.note_folder(node, secrets.token_hex(8).encode())
+        met = {name: one.decode("latin-1") for name, one in self.folders.items()}
+        own = met.pop(node)
+        if clusters:
+            founders, folders = tuple(clusters[-1]["founders"]), clusters[-1]["folders"]
+        else:  # Version 1 does not say which peers are founders, so all that it has met count.
+            founders, folders = self.founders, met and met | {node: own}
+        if self.founders and not lost_data:
+            folders = {node: own} | folders
+        self.identity = NodeIdentity(node, own, ClusterIdentity(founders, dict(folders)), met)
+        self._stored = clusters[-1] if clusters else None
+        self.store_identity()
+
+    def store_identity(self) -> None:
+        """Write what has changed in `identity`. The node forces it before anything else leaves."""
+        for node, folder in self.identity.met.items():
+            self.note_folder(node, folder.encode("latin-1"))
+        cluster = self.identity.cluster
+        entry = {"version": _VERSION, "founders": [*cluster.founders], "folders": cluster.folders}
+        if entry != self._stored:
+            self._stored, self.must_force = entry, True
+            self.log.discard(_CLUSTER)
+            self.log.append(_CLUSTER, json.dumps(entry).encode(), forced=False)
 
     def note_folder(self, node: str, folder: bytes) -> None:
         """Remember a node's folder, durably before anything else leaves."""

@@ -8,6 +8,7 @@ import secrets
 import sys
 import traceback
 from collections.abc import Callable, Coroutine, Iterable, Mapping
+from dataclasses import replace
 from itertools import count
 from time import monotonic
 from types import CoroutineType
@@ -21,6 +22,7 @@ from .config import ConfigError, HostPort, NodeConfig, NodeSettings
 from .disk import DataFolder
 from .driver import C, CoreDriver, HostedCore
 from .events import NodeEventLog
+from .identity import NO_IDENTITY
 from .metrics import NodeMetrics
 from .peers import Item, PeerStreams
 from .request import ForwardRequest, HttpError, HttpRequest
@@ -28,6 +30,7 @@ from .request import ForwardRequest, HttpError, HttpRequest
 _FORWARDED, _ANSWERED = "/request", "/answer"  # in place of a core, whose name has no slash
 _REQUEST = msgspec.msgpack.Decoder(tuple[int, str, str, bytes])
 _ANSWER = msgspec.msgpack.Decoder(tuple[int, int, bytes])
+_LATEST = 1 << 62  # A wrong time of a peer must leave room for this node's own.
 _QUIET = 10.0  # seconds before a warning is repeated
 
 Handler = Callable[..., Any]
@@ -39,7 +42,8 @@ class NodeRuntime:
     def __init__(
         self, config: NodeConfig, settings: NodeSettings, options: Mapping[str, object]
     ) -> None:
-        self.config = config
+        flaws = tuple(one for one in config.flaws if one != NO_IDENTITY)
+        self.config = replace(config, flaws=flaws)
         self.name = config.name
         self.settings = settings
         self.options = options
@@ -51,7 +55,10 @@ class NodeRuntime:
         protocol = config.protocol.rpartition(":")[2]
         founders = () if settings.join else tuple(sorted([self.name, *config.peers]))
         identity = {"protocol": protocol, "node": self.name, "role": config.role}
-        disk = DataFolder(config.data, identity, founders)
+        disk = DataFolder(config.data, identity, founders, lost_data=settings.lost_data)
+        self.identity = disk.identity
+        self.identity.may_lose_data = settings.lost_data
+        self.identity.is_flawed = NO_IDENTITY in config.flaws
         group = f"{protocol} {settings.cluster}"
         self.peers = PeerStreams(config, settings, self.metrics, self, group, disk)
         self.founders = disk.founders
@@ -98,7 +105,7 @@ class NodeRuntime:
 
     def require_same_founders(self) -> None:
         """Refuse peers with other founders: their majorities need not overlap with this node's."""
-        self.peers.founders = ", ".join(self.founders).encode()
+        self.identity.same_founders = True
 
     def drop(self, part: str) -> None:
         """Stop a core for good. If its name begins with `_`, late messages cause no warning."""
@@ -241,9 +248,15 @@ class NodeRuntime:
         """See `MessageReceiver`."""
         self.driver.end(error)
 
+    def store_identity(self) -> bool:
+        """See `MessageReceiver`."""
+        self.driver.guarded(self.driver.disk.store_identity)
+        self.driver.guarded(self.driver.commit)
+        return not self.driver.ended.done()
+
     def receive(self, sender: str, time: int, items: list[Item]) -> None:
         """See `MessageReceiver`."""
-        self.driver.events.hear(sender, time)
+        self.driver.events.hear(sender, min(time, _LATEST))
         for item in items:
             self.driver.guarded(self._receive, sender, *item)
 

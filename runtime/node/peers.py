@@ -4,8 +4,8 @@ A node writes to a peer on the stream that it dialled. Only if it has no address
 that joined while it was down, does it answer on the peer's stream. A stream delivers in order,
 without gaps or copies. Messages are dropped while there is none, and a full queue ends it.
 
-A node that lost its data would break its promises. So each end of a new stream names its folder,
-and has to be the one that the other has met before.
+Both ends of a new stream greet each other, and a writer greets again before its next message once
+it knows more of its cluster. `identity.py` says whom a node accepts.
 """
 
 from __future__ import annotations
@@ -20,13 +20,15 @@ from typing import Any, Protocol
 import grpc
 import msgspec
 
+from . import greetings
 from .config import ConfigError, HostPort, NodeConfig, NodeSettings
 from .disk import DataFolder
 from .http import bound
+from .identity import ClusterIdentity, PeerGreeting, PeerObjection, replaced_folder
 from .metrics import NodeMetrics
 
 _SERVICE, _METHOD = "quorate.v1.Peer", "Exchange"
-_ANSWERS_HERE = b"here"  # follows the folder in the greeting of a node that cannot dial back
+_GREETING = "_greeting"  # in place of a core; earlier releases pass such a name over
 _PEER = b"quorate-peer"  # a second name in each node's certificate, which clients' must not have
 _MAX_STREAMS = 256
 _OVERHEAD = 64  # bytes allowed for the framing of a message
@@ -52,6 +54,9 @@ class MessageReceiver(Protocol):
     def warn(self, text: str) -> None:
         """Tell the operator."""
 
+    def store_identity(self) -> bool:
+        """Make the node's identity durable. False if that has failed."""
+
     def fail(self, error: Exception) -> None:
         """Stop for good."""
 
@@ -71,6 +76,8 @@ class _PeerLink:
         self.answered = False  # on the stream that this node dialled
         self.fresh = True  # Before its first stream, a peer is probably still starting.
         self.up = False
+        self.told: ClusterIdentity | None = None  # in the writer's last greeting
+        self.refusal: PeerObjection | None = None  # at the last dial
 
 
 class PeerStreams:
@@ -92,18 +99,15 @@ class PeerStreams:
         self._metrics = metrics
         self._node = node
         self._group = group.encode()
-        self.founders = b""
-        """If not empty, a peer that names other founders of the cluster is refused."""
-        self.may_lose_data = settings.lost_data
-        """If true, peers take this node back with a new folder."""
-        self._disk = disk
-        self._folder = disk.folders[config.name]
+        self._me, self._founders = disk.identity, disk.founders
         self._links: dict[str, _PeerLink] = {}
         self._server: grpc.aio.Server | None = None
         self._pem = [file.read_bytes() for file in config.tls or ()]
         patience = int(max(config.timeout * 4, 2) * 1000)
+        largest = max(settings.max_message_bytes, greetings.MOST_BYTES)
         self._options: list[tuple[str, Any]] = [
-            ("grpc.max_receive_message_length", settings.max_message_bytes + 2 * _OVERHEAD),
+            ("grpc.max_receive_message_length", largest + 2 * _OVERHEAD),
+            ("grpc.max_metadata_size", 2 * greetings.MOST_BYTES),
             ("grpc.keepalive_time_ms", patience),
             ("grpc.keepalive_timeout_ms", patience),
             ("grpc.http2.ping_timeout_ms", patience),
@@ -121,6 +125,15 @@ class PeerStreams:
             ("grpc.service_config_disable_resolution", 1),
             ("grpc.use_local_subchannel_pool", 1),
         ]
+
+    @property
+    def may_lose_data(self) -> bool:
+        """If true, peers take this node back with a new folder."""
+        return self._me.may_lose_data
+
+    @may_lose_data.setter
+    def may_lose_data(self, value: bool) -> None:
+        self._me.may_lose_data = value
 
     def bind(self) -> HostPort:
         """Take the address, and return it with the actual port. Raises ConfigError."""
@@ -151,7 +164,7 @@ class PeerStreams:
         link = self._links.get(name) or _PeerLink(name)
         if link.address != address:
             self._links[name] = link
-            link.address = address
+            link.address, link.refusal = address, None
             for task in filter(None, (link.dialler, link.writer)):
                 task.cancel()
             link.dialler = address and asyncio.create_task(self._keep_dialling(link, address))
@@ -163,6 +176,10 @@ class PeerStreams:
     def states(self) -> dict[str, bool]:
         """`is_up` for each peer that is dialled or connected."""
         return {name: one.up for name, one in self._links.items() if one.address or one.up}
+
+    def refusals(self) -> dict[str, str]:
+        """The reason for each address at which the wrong node has answered."""
+        return {name: one.refusal.text for name, one in self._links.items() if one.refusal}
 
     def send(self, to: str, item: Item) -> None:
         """Queue a message, or drop it. Never waits."""
@@ -199,6 +216,8 @@ class PeerStreams:
             async with self._channel(link.name, address) as channel:
                 if await self._use(link, channel):
                     pause = 0.01
+                elif link.refusal is not None:
+                    self._refused(link, link.refusal)
             await asyncio.sleep(pause)
             pause = min(pause * 1.5, self._config.timeout / 2)
 
@@ -212,29 +231,36 @@ class PeerStreams:
 
     async def _use(self, link: _PeerLink, channel: grpc.aio.Channel) -> bool:
         """Open a stream, and write to it until it ends. Return True if the peer accepted it."""
-        said = (
-            ("from", self._config.name),
-            ("to", link.name),
-            ("group-bin", self._group),
-            ("founders-bin", self.founders),
-            ("from-folder-bin", self._folder),
-            ("to-folder-bin", self._disk.folders.get(link.name, b"")),
-            ("may-lose-data", "yes" if self.may_lose_data else "no"),
-        )
+        said = (*greetings.metadata(self._me, link.name), ("group-bin", self._group))
         call: Any = channel.stream_stream(f"/{_SERVICE}/{_METHOD}")(metadata=said)
         try:
-            if (greeting := await call.read()) is grpc.aio.EOF:
+            if (answer := await call.read()) is grpc.aio.EOF:
                 return False
         except grpc.aio.AioRpcError as error:
+            link.refusal = None
             if error.code() is grpc.StatusCode.PERMISSION_DENIED:
-                self._node.warn(f"{link.name} refuses this node: {error.details()}")
+                # The first sentence is the reason. Earlier releases go on with harmful advice.
+                link.refusal = PeerObjection((error.details() or "").partition(". ")[0][:300])
             elif error.code() is grpc.StatusCode.FAILED_PRECONDITION:
-                self._node.fail(ConfigError(f"{self._config.data}: {error.details()}"))
+                link.refusal = replaced_folder(self._me.node, link.name)
             return False
-        self._disk.note_folder(link.name, greeting.removesuffix(_ANSWERS_HERE))
-        link.answered = greeting.endswith(_ANSWERS_HERE)
+        greeting = answer.removesuffix(greetings.ANSWERS_HERE)
+        link.refusal = self._admit(greetings.from_answer, self._me, greeting, link.name)
+        if link.refusal is not None:
+            return False
+        link.answered = greeting != answer
         await _first_of(self._start_writing(link, call.write), self._read(link, call.read))
         return True
+
+    def _refused(self, link: _PeerLink, refusal: PeerObjection) -> None:
+        """Warn. Only a founder gives up that has never met a peer, and can get no majority."""
+        self._node.warn(f"cannot use {link.name} at {link.address}: {refusal.text}")
+        me, links = self._me, filter(None, map(self._links.get, self._founders))
+        against = sum(one.refusal is not None and one.refusal.replaced == me.node for one in links)
+        if 2 * against >= len(self._founders) > 0 and not (me.met or me.may_lose_data):
+            advice = "Check --data and --peer, or see 'A node that has lost its data' in the manual"
+            if refusal.replaced == me.node:
+                self._node.fail(ConfigError(f"{self._config.data}: {refusal.text}. {advice}"))
 
     # Accepting
 
@@ -243,10 +269,12 @@ class PeerStreams:
         name = said.get("from", "")
         if reason := self._objection(name, said, context):
             await context.abort(grpc.StatusCode.PERMISSION_DENIED, reason)
-        folder = said.get("from-folder-bin", b"")
-        if self._disk.folders.get(name, folder) != folder and said.get("may-lose-data") != "yes":
-            await context.abort(grpc.StatusCode.FAILED_PRECONDITION, _lost(name, self._config.name))
-        self._disk.note_folder(name, folder)
+        if objection := self._admit(greetings.from_metadata, self._me, said):
+            self._node.warn(f"refused {name}: {objection.text}")
+            # An earlier release would end at the second status, however healthy it is.
+            codes = grpc.StatusCode.PERMISSION_DENIED, grpc.StatusCode.FAILED_PRECONDITION
+            code = codes[objection.replaced == name and greetings.KEY in said]
+            await context.abort(code, objection.text)
         link = self._links.setdefault(name, _PeerLink(name))
         if link.reader is not None:  # The peer has given the old stream up.
             link.reader.cancel()
@@ -256,7 +284,7 @@ class PeerStreams:
         self._note(link)
         try:
             here = link.address is None
-            await context.write(self._folder + _ANSWERS_HERE * here)
+            await context.write(greetings.answer(self._me, said) + greetings.ANSWERS_HERE * here)
             if not here:
                 await _first_of(reader)
             elif link.address is None:
@@ -271,20 +299,29 @@ class PeerStreams:
 
     def _objection(self, name: str, said: dict[str, Any], context: Any) -> str | None:
         if said.get("to") != self._config.name or name in ("", self._config.name):
-            return f"this is {self._config.name}"
+            return f"the node at this address is {self._config.name}"
         if said.get("group-bin") != self._group:
             return "its protocol or its setting `cluster` differs"
         if self._pem and not {name.encode(), _PEER} <= {*(context.peer_identities() or ())}:
             return f"its certificate lacks one of the DNS names {name} and {_PEER.decode()}"
-        theirs = said.get("founders-bin")
-        if theirs and self.founders and theirs != self.founders:
-            return f"{self._config.name} belongs to the cluster of {self.founders.decode()}"
-        # This comes first, so that two clusters that meet by mistake do not stop each other.
-        if said.get("to-folder-bin", b"") not in (b"", self._folder) and not self.may_lose_data:
-            return _lost(self._config.name, name)
         return None
 
     # Both directions
+
+    def _admit(self, read: Callable[..., PeerGreeting], *given: Any) -> PeerObjection | None:
+        """Read a greeting, and store what it says unless there is an objection."""
+        try:
+            greeting = read(*given)
+        except ValueError as error:
+            return PeerObjection(f"a greeting cannot be read: {str(error)[:200]}")
+        if objection := self._me.objection(greeting):
+            return objection
+        if self._me.accept(greeting):
+            if not self._node.store_identity():
+                return PeerObjection(f"{self._me.node} is stopping")
+            for link in self._links.values():
+                link.waiting.set()
+        return None
 
     def _read(self, link: _PeerLink, read: Callable[[], Awaitable[Any]]) -> asyncio.Task[None]:
         async def run() -> None:
@@ -294,7 +331,12 @@ class PeerStreams:
                 except ValueError:
                     self._metrics.messages_refused += 1
                     return
-                self._node.receive(link.name, time, items)
+                if not items or items[0][1] != _GREETING:
+                    self._node.receive(link.name, time, items)
+                elif objection := self._admit(greetings.decoded, items[0][2], link.name):
+                    self._node.warn(f"left {link.name}: {objection.text}")
+                    self._reset(link)
+                    return
 
         return asyncio.create_task(run())
 
@@ -303,20 +345,24 @@ class PeerStreams:
     ) -> asyncio.Task[None]:
         async def run() -> None:
             while True:
-                while not link.queue:
+                while not link.queue and link.told == self._me.cluster:
                     link.waiting.clear()
                     await link.waiting.wait()
                 await write(self._next_frame(link))
 
         if not link.fresh:
             self._reset(link)
-        link.fresh = False
+        link.fresh, link.told = False, None
         link.writer = writer = asyncio.create_task(run())
         writer.add_done_callback(lambda _: self._reset(link) if link.writer is writer else None)
         self._note(link)
         return writer
 
     def _next_frame(self, link: _PeerLink) -> bytes:
+        if link.told != self._me.cluster:
+            link.told = self._me.cluster
+            greeting = greetings.encoded(self._me, link.name)
+            return msgspec.msgpack.encode((0, [("", _GREETING, greeting)]))
         items, budget = [], self._settings.max_message_bytes
         while link.queue and (size := len(link.queue[0][2]) + _OVERHEAD) <= budget:
             items.append(link.queue.popleft())
@@ -339,13 +385,6 @@ class PeerStreams:
         if up != link.up:
             link.up = up
             self._node.connected(link.name, up)
-
-
-def _lost(node: str, witness: str) -> str:
-    return (
-        f"{witness} has met {node} with another data folder. Without its data, {node} would break "
-        "its promises: replace it under a new name, or take the risk with --set lost_data=true"
-    )
 
 
 async def _first_of(*tasks: asyncio.Task[None]) -> None:

@@ -125,14 +125,18 @@ def test_a_core_that_raises_stops_its_node_and_recovers(cluster):
 
 
 def test_a_node_that_has_lost_its_data_comes_back_only_if_told_to(cluster):
-    witness, _, node = cluster
+    witness, other, node = cluster
     for one in cluster:
         one.stop()
     shutil.rmtree(node.data)
     witness.start()
     node.start()
+    # So far, n1 could be an old folder beside a new cluster.
+    assert "n1 has met n3 with another" in eventually(lambda: health(node).get("refusals"))["n1"]
+    other.start()
     assert node.process.wait(nodes.PATIENCE) == 2
-    assert "n1 has met n3 with another data folder" in node.output.read_text()
+    assert "n2 has met n3 with another data folder" in node.output.read_text()
+    assert "lost_data" not in node.output.read_text()
     assert not health(witness)["peers"]["n3"]
     node.arguments.append("--set=lost_data=true")
     node.start()
