@@ -55,6 +55,9 @@ SeedOption = Annotated[int | None, int_option("Random seed (stateful, simulate).
 SeedsOption = Annotated[
     int | None, int_option("Number of seeds to try, from --seed on (stateful, simulate).")
 ]
+OperatorOption = Annotated[
+    bool, typer.Option("--operator", help="Mix addresses and folders up (simulate).")
+]
 AgainstOption = Annotated[
     str | None, text_option("NAME", "Implementation to run (stateful, simulate).")
 ]
@@ -119,6 +122,7 @@ def command(
     seed: SeedOption = None,
     seeds: SeedsOption = None,
     against: AgainstOption = None,
+    operator: OperatorOption = False,
     confirm: ConfirmOption = None,
     trace_dir: TraceDirOption = None,
     json: JsonOption = None,
@@ -133,7 +137,9 @@ def command(
     limits = CheckLimits(workers or 1, max_states, max_depth, time_limit, k, runs, seed, against)
     limits = replace(limits, confirm=confirm, cluster=cluster, seeds=seeds, actors=actors)
     limits = replace(limits, memory_bytes=max_memory, all_cores=workers is None, resume=resume)
-    limits = replace(limits, checkpoint=checkpoint, checkpoint_every=checkpoint_every)
+    limits = replace(
+        limits, checkpoint=checkpoint, checkpoint_every=checkpoint_every, operator=operator
+    )
     limits = replace(limits, proposals_up_to=math.inf if json or is_verbose() else 0)
     require_options(engine, settings, limits)
     output = JsonOutput(json)

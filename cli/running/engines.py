@@ -58,6 +58,7 @@ class CheckLimits:
     resume: Path | None = None
     shortest_runs: float = 0
     proposals_up_to: float = 1 << 20  # which take a tenth of a second
+    operator: bool = False
 
     def given(self, *names: str) -> dict[str, object]:
         """The values of those of these fields that are set, by the names of their options."""
@@ -84,6 +85,7 @@ def require_options(engine: str, settings: CheckSettings, limits: CheckLimits) -
         *limits.given(*OF_SEARCH, "cluster"),
         *["--max-memory"] * (limits.memory_bytes is not None),
         *limits.given(*OF_STORES),
+        *["--operator"] * limits.operator,
     ]
     for option in given:
         if option not in accepted:
@@ -209,13 +211,16 @@ def _simulate(job: _EngineInputs) -> CheckResult:
     """Simulate the implementation if one is named, otherwise the spec."""
     limits = job.limits
     if limits.against is None:
+        if limits.operator:
+            raise UsageError("--operator: an operator runs an implementation, so give --against")
         return _for_each_seed(job, _walk)
     from .pools import pool_for_check
     from .simulate import SimulationRunner
 
     pooled = pool_for_check(job.model, limits.against, limits.cluster, limits.workers)
     with pooled as pool, stdout_is_ours():
-        return SimulationRunner(job.model, job.settings, job.instance, limits.against).check(
+        about = job.model, job.settings, job.instance, limits.against
+        return SimulationRunner(*about, limits.operator).check(
             seed=limits.seed or 0,
             count=limits.seeds,
             events=limits.max_depth,
@@ -343,7 +348,7 @@ _STORES = "--checkpoint --checkpoint-every --resume --cluster --actors"
 _ENGINES = {
     EXPLORE: _EngineEntry(_explore, f"--workers --symmetry --partial-order {_SEARCH} {_STORES}"),
     PYTHON: _EngineEntry(_python, _SEARCH),
-    "simulate": _EngineEntry(_simulate, f"--against {_SEEDS} --max-depth --time-limit"),
+    "simulate": _EngineEntry(_simulate, f"--against {_SEEDS} --max-depth --time-limit --operator"),
     "stateful": _EngineEntry(_stateful, f"--runs --max-depth --time-limit {_SEEDS} --against"),
     "bmc": _EngineEntry(_bmc, "--max-depth --time-limit"),
     "induction": _EngineEntry(_induction, "--k --time-limit"),

@@ -193,6 +193,7 @@ def command_line(
         words.append("--partial-order" if given.partial_order else "--no-partial-order")
     for option, value in limits.given(*OF_SEARCH).items():
         words += [option, str(value)]
+    words += ["--operator"] * limits.operator
     if (seconds := limits.confirm) is not None:
         words += ["--confirm", {math.inf: "all", 0: "none"}.get(seconds, str(seconds))]
     return shlex.join(words)

@@ -44,6 +44,7 @@ class SimulatedSystem:
     """End each run with a fault-free period. Off if a flaw or property was named."""
     histories: bool = False
     """Judge what clients have seen. Off if a run is to find certain properties violated."""
+    operator: bool = False
 
     @classmethod
     def of(
@@ -65,6 +66,7 @@ class SimulatedSystem:
             watch=self.judge,
             time_limit=time_limit,
             settle=self.settle,
+            operator=self.operator,
         )
         if self.histories and run.violated is None and (seen := clients_saw(run)) is not None:
             run.happened["client operations judged"] += len(seen.history.operations)
@@ -106,12 +108,13 @@ def simulate_in_parallel(
     events: int,
     time_limit: float | None = None,
     pool: ProcessPool,
+    operator: bool = False,
 ) -> Generator[SeedResult]:
     """Simulate seeds in parallel, and yield the results in the order of the seeds.
 
     Raises UsageError if a worker dies.
     """
-    work = _SeedWorker(model, settings, against, events, time_limit)
+    work = _SeedWorker(model, settings, against, events, time_limit, operator)
     try:
         with closing(replace(pool, ordered=True, reuse=True).run(work, seeds)) as run:
             yield from (one.result() for one in run)
@@ -128,11 +131,13 @@ class _SeedWorker:
     against: str
     events: int
     time_limit: float | None
+    operator: bool
 
     @cached_property
     def _cluster(self) -> SimulatedSystem:
         instance = build(self.model, self.settings.parameters, self.settings.flaws)
-        return SimulatedSystem.of(self.model, self.settings, instance, self.against)
+        cluster = SimulatedSystem.of(self.model, self.settings, instance, self.against)
+        return replace(cluster, operator=self.operator)
 
     def __call__(self, seed: int) -> SeedResult:
         return self._cluster.tried(seed, self.events, self.time_limit)

@@ -83,6 +83,7 @@ class SimulationRunner:
     settings: CheckSettings
     instance: Instance
     against: str
+    operator: bool = False
 
     def check(
         self,
@@ -100,6 +101,7 @@ class SimulationRunner:
         """
         require_start(self.instance)
         cluster = SimulatedSystem.of(self.model, self.settings, self.instance, self.against)
+        cluster = replace(cluster, operator=self.operator)
         length = events or EVENTS
         most = count or (None if time_limit else MOST_RUNS)
         seeds = itertools.islice(itertools.count(seed), most)
@@ -110,7 +112,9 @@ class SimulationRunner:
             tries = (cluster.tried(seed, length, time_limit) for seed in seeds)
         else:
             about = self.model, self.settings, self.against, seeds
-            tries = simulate_in_parallel(*about, events=length, time_limit=time_limit, pool=pool)
+            tries = simulate_in_parallel(
+                *about, events=length, time_limit=time_limit, pool=pool, operator=self.operator
+            )
         try:
             with closing(tries):
                 for one in tries:

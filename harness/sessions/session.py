@@ -54,6 +54,8 @@ class CoreSession(Generic[N]):
     vocabulary: ClassVar[Vocabulary]
     clients_seen: ClassVar[type[ClientHistory] | None] = None
     """Records what clients see in a simulation, which then checks that it is linearizable."""
+    joiners: tuple[str, ...] = ()
+    """The sites that are no founders of the cluster, for a simulation with an operator."""
 
     def __init__(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> None:
         """A site for each node, under its name, and for each of the others; all are up."""

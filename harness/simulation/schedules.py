@@ -63,7 +63,7 @@ class ScheduleReplay:
                 return True
             if not session.touched and not (changes := self._shown.refresh((session.fed,))):
                 return False
-        if isinstance(found, DeliveryStep):
+        if isinstance(found, DeliveryStep) and not found.foreign:
             self._arrived(found)
         self.taken.append(found)
         self._collect()
@@ -87,7 +87,7 @@ class ScheduleReplay:
             case DeliveryStep(sender, to, message):
                 if to not in sites or not sites[to].up:
                     return None
-                if (sender, to, message) in self.letters:
+                if step.foreign or (sender, to, message) in self.letters:
                     return step
                 between = [x for x in self.letters if x[:2] == (sender, to)]
                 alike = [x.message for x in between if type(x.message) is type(message)]

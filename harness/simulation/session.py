@@ -116,7 +116,7 @@ class SimulatedSessionMixin(CoreSession[Any]):
             return isinstance(error, StepRefused)
         words = self.vocabulary
         if isinstance(step, DeliveryStep) and isinstance(error, words.accusation or ()):
-            return bool(self.flaws)
+            return bool(self.flaws) or step.foreign
         return isinstance(error, (StepRefused, words.refusal))
 
     def _take(self, step: EventStep) -> None:
@@ -133,7 +133,7 @@ class SimulatedSessionMixin(CoreSession[Any]):
                 self.taken[label.kind] += 1
             case RestartStep(site):
                 self.taken[Kind.RESTART] += 1
-                self.restart(site)
+                (self.wipe if step.empty else self.restart)(site)
             case ClockStep(site, shows):
                 if (ahead := shows - self.clocks.now) > 0:  # the other clocks stay as they are
                     self.clocks.now = shows

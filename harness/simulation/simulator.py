@@ -20,6 +20,7 @@ from ..sessions.results import require_run
 from ..user_errors import error_line
 from .faults import ALL_FAULTS, NO_FAULTS, Faults
 from .links import SimulatedLinks
+from .operator import SimulatedOperator
 from .projection import Change, ProjectedState, StepMonitor
 from .session import RAISES, SETTLES, SentMessage, host, settles
 from .steps import (
@@ -229,6 +230,22 @@ class ClusterSimulator:
 
     # Faults
 
+    def add_operator(self, other: ClusterSimulator) -> None:
+        """From now on, an operator mixes this cluster up with another, until faults stop."""
+        random = Random(f"operator of {self.run.seed}")
+        operator = SimulatedOperator(
+            self._session, lambda events: other.go_on(events).steps, random, self._count
+        )
+
+        def turn() -> None:
+            if self.run.fault_free_from is None:
+                self._plan(DISTURBED_EVERY, turn)
+                for step in operator.turn(self.run.steps, sorted(self._restarting)):
+                    if self.run.violated is None:
+                        self._take(step.to if isinstance(step, DeliveryStep) else step.site, step)
+
+        self._plan(DISTURBED_EVERY, turn)
+
     def _disturb(self) -> None:
         """Maybe a site crashes; maybe some links are severed, in both directions or in one."""
         self._plan(DISTURBED_EVERY, self._disturb)
@@ -381,17 +398,22 @@ def simulate(
     watch: StepMonitor | None = None,
     time_limit: float | None = None,
     settle: bool = False,
+    operator: bool = False,
 ) -> SimulationResult:
     """Simulate the cluster of an adapter, with the parameters and flaws of an instance of its spec.
 
     The run ends after `events` steps, at a violation found by `watch`, or soon after `time_limit`
     seconds. Without `faults`, the seed picks them: see `Faults.some`. With `settle`, faults then
-    stop and the run continues until the adapter reports no open work.
+    stop and the run continues until the adapter reports no open work. With `operator`, addresses
+    and folders are mixed up with those of a second cluster.
 
     Raises UsageError where the adapter has no sans-IO cores, or does not show their state.
     """
     chosen = ALL_FAULTS.some(Random(f"faults of {seed}")) if faults is None else faults
     world = ClusterSimulator(instance, adapter, seed, chosen, watch)
+    other = ClusterSimulator(instance, adapter, ~seed << 32, chosen, None) if operator else None
+    if other is not None:
+        world.add_operator(other)
     deadline, length = Deadline(time_limit), 0
     while length < events and length <= len(world.run.steps) and not deadline.is_over:
         length = min(length + PIECE, events)
@@ -399,4 +421,6 @@ def simulate(
     if settle and world.run.violated is None and settles(adapter):
         world.settle()
     world.close()
+    if other is not None:
+        other.close()
     return world.run

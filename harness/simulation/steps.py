@@ -34,10 +34,13 @@ class DeliveryStep(NamedTuple):
     cut: CrashPoint | None = None
     answer: Label | None = None
     """The spec's step that determines the application's answer to the core."""
+    foreign: bool = False
+    """True if the sender is the site of that name in another cluster."""
 
     def __str__(self) -> str:
         copy = ", a copy stays on its way" if self.again else ""
-        what = f"{self.sender} -> {self.to}  {text(self.message)}{copy}"
+        sender = self.sender + " of another cluster" * self.foreign
+        what = f"{sender} -> {self.to}  {text(self.message)}{copy}"
         return what + _ending(self)
 
 
@@ -75,14 +78,15 @@ class CrashStep(NamedTuple):
 
 
 class RestartStep(NamedTuple):
-    """A site starts again from its log."""
+    """A site starts again from its log, or with an `empty` one."""
 
     site: str
     cut: CrashPoint | None = None
     answer: Label | None = None
+    empty: bool = False
 
     def __str__(self) -> str:
-        return f"{self.site} restarts{_ending(self)}"
+        return f"{self.site} restarts{' with an empty folder' * self.empty}{_ending(self)}"
 
 
 class ClockStep(NamedTuple):

@@ -22,6 +22,7 @@ class ReconfiguringCluster(RaftSession):
         self.common["configurations"] = dict.fromkeys(self.parameters["values"], ())
         self.members = self.names
         if self.options().membership is not core.MembershipMode.NONE:
+            self.joiners = self.names[: self.parameters["newcomers"]]
             self.members = self.names[self.parameters["newcomers"] :]
             for name in self.names:
                 self.restart(name)
