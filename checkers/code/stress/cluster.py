@@ -78,6 +78,8 @@ class ProcessCluster:
                 places.append(NodeClusterView(*where, ports, name, places, self._proxy, values))
                 self.nodes[name] = NodeProcess(group, places[-1], logs / f"{name}.log")
         self.served = [one for one in self.nodes.values() if one.group is target.groups[0]]
+        self.added: list[NodeProcess] = []
+        """The nodes that were members for a part of the run."""
 
     def connect(self, node: NodeProcess, client: int) -> NodeClient:
         """A new client of a node."""

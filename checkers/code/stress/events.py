@@ -91,7 +91,7 @@ class RunEventLogs:
 
 
 def _files(cluster: ProcessCluster, events: EventLogSettings) -> list[Path]:
-    found = (node.place.data.glob(events.files) for node in cluster.served)
+    found = (node.place.data.glob(events.files) for node in (*cluster.served, *cluster.added))
     return [x for files in found for x in sorted(files, key=lambda one: (len(str(one)), one))]
 
 

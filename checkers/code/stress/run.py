@@ -30,7 +30,8 @@ from .clients import CallTally, ClientPool, HistoryWriter, timings
 from .cluster import ProcessCluster, TcpCluster
 from .maelstrom import MaelstromCluster
 from .nemesis import InjectedFault, Nemesis
-from .schedule import ScheduledFault
+from .operator import OperatedCluster
+from .schedule import OF_OPERATORS, ScheduledFault
 from .target import StressTarget
 
 FIRST_CHECK = 3.0
@@ -210,7 +211,9 @@ class _StressRun:
         with ExitStack() as stack:
             self._journal = HistoryWriter(found.history)
             stack.callback(self._journal.close)
-            if target.connect:
+            if any(target.rates.get(kind) for kind in OF_OPERATORS):
+                self._cluster = OperatedCluster(target, found.folder, stack, setup.deadline)
+            elif target.connect:
                 self._cluster = TcpCluster(target, found.folder, stack)
             else:
                 self._cluster = MaelstromCluster(target, found.folder, stack, setup.seed)

@@ -14,12 +14,16 @@ from ....harness.simulation import NO_FAULTS, Faults
 CLIENTS = "clients"
 """One end of the links between clients and nodes."""
 OF_MESSAGES = ("loss", "slow", "duplicate")
+OF_MEMBERS = ("members", "foreign_leader")
+OF_OPERATORS = ("wrong_address", "old_folder", "empty_folder", *OF_MEMBERS)
+"""The faults of `operator.py`. They are on only where they are named."""
 
 Link = tuple[str, str]
 """One direction: from, to."""
 
 _AIMABLE = ("partition", "one_way", "crash", "outage", "pause", "delay", "reset")
 _AT_THE_NODE = 0.7  # the share of aimed faults that strike the node which has logged the event
+_STARTING = 2.0  # seconds for the process of an operator to start and find its peers
 _GAP = 1.0  # seconds without a fault that `packed` leaves
 
 
@@ -27,7 +31,15 @@ _GAP = 1.0  # seconds without a fault that `packed` leaves
 class ProcessFaultRates(Faults):
     """The simulator's faults, and those that need processes. Rates are for each second."""
 
-    RATES: ClassVar[tuple[str, ...]] = (*Faults.RATES, "outage", "pause", "delay", "reset", "aimed")
+    RATES: ClassVar[tuple[str, ...]] = (
+        *Faults.RATES,
+        "outage",
+        "pause",
+        "delay",
+        "reset",
+        "aimed",
+        *OF_OPERATORS,
+    )
 
     outage: float = 0.0
     """All nodes crash at once."""
@@ -39,6 +51,16 @@ class ProcessFaultRates(Faults):
     """A node's connections are reset."""
     aimed: float = 0.0
     """A further fault of one of these kinds waits for an event in the nodes' logs."""
+    wrong_address: float = 0.0
+    """A node of another cluster with the same names dials this one, and is named as a member."""
+    old_folder: float = 0.0
+    """A node runs with its folder from an earlier cluster, for a while."""
+    empty_folder: float = 0.0
+    """A node runs with an empty folder, for a while."""
+    members: float = 0.0
+    """A new node is added, and removed after a while."""
+    foreign_leader: float = 0.0
+    """The leader of another cluster is told to add a node of this one."""
 
 
 USUAL: Mapping[str, float] = {
@@ -54,6 +76,7 @@ USUAL: Mapping[str, float] = {
     "slow": 0.05,
     "duplicate": 0.02,
     "aimed": 0.4,
+    **dict.fromkeys(OF_OPERATORS, 0.15),
 }
 """The rate or chance of each fault that is named without one."""
 
@@ -171,6 +194,8 @@ def _placed(fault: ScheduledFault, nodes: Sequence[str], random: Random) -> Sche
     """The fault with the nodes and links that it strikes."""
     if fault.kind == "outage":
         return replace(fault, nodes=tuple(nodes))
+    if fault.kind in OF_OPERATORS:
+        fault = replace(fault, lasts=fault.lasts + _STARTING)
     splits = fault.kind in ("partition", "one_way")
     side = tuple(sorted(random.sample(nodes, random.randint(1, len(nodes) // 2) if splits else 1)))
     others = [one for one in nodes if one not in side]

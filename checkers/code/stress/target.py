@@ -16,7 +16,7 @@ from ....support.toml import TomlEntry, TomlTable
 from .calls import ClientCall, Endpoint, Workload
 from .http_client import FIELDS, HttpRequestTemplate, HttpTemplateClient
 from .loopback import require_loopback_text
-from .schedule import CLIENTS, OF_MESSAGES, USUAL, ProcessFaultRates, only
+from .schedule import CLIENTS, OF_MEMBERS, OF_MESSAGES, OF_OPERATORS, USUAL, ProcessFaultRates, only
 from .templates import NodeClusterView, PerNodeTextTemplate
 from .workloads import WORKLOADS
 
@@ -115,6 +115,15 @@ class StressTarget:
         return only(self.rates)
 
     @property
+    def protocol(self) -> str:
+        """The protocol, if all nodes are started as those of the built-in target `raft` are."""
+        first, *others = self.groups
+        words = [] if callable(first.command) or others or first.more else [*first.command]
+        if words[2:3] != ["quorate.runtime.node"] or not {"http", "peer"} <= {*first.ports}:
+            return ""
+        return "".join(words[3:4]).replace("{target}", self.name)
+
+    @property
     def possible(self) -> list[str]:
         """The faults that make sense here."""
         absent = set(OF_MESSAGES) if self.connect else {"reset"}
@@ -122,10 +131,17 @@ class StressTarget:
             absent.add("torn")
         if not self.events:
             absent.add("aimed")
+        if not self.protocol:
+            absent.update(OF_OPERATORS)
+        if self.protocol != "raft":
+            absent.update(OF_MEMBERS)
         return [kind for kind in USUAL if kind not in absent]
 
     def with_faults(self, rates: Mapping[str, float | None]) -> StressTarget:
         """The target with only these faults; None is the usual rate. Raises UsageError."""
+        if "operator" in rates and self.protocol:
+            own = {kind: rates["operator"] for kind in self.possible if kind in OF_OPERATORS}
+            rates = own | {kind: rate for kind, rate in rates.items() if kind != "operator"}
         for kind in rates.keys() - self.possible:
             lacks = {"torn": " without a file to tear", "aimed": " without [events]"}
             why = f"no fault {kind!r}{lacks.get(kind, '')}"
@@ -180,7 +196,7 @@ def read_target(path: Path, name: str, load: Loader) -> StressTarget:
     )
     if len({*target.nodes, *(one.name for one in groups)}) < len(target.nodes) + len(groups):
         raise nodes.error("each group of nodes needs a `name` of its own")
-    faults = top.entry("faults", target.possible)
+    faults = top.entry("faults", [x for x in target.possible if x not in OF_OPERATORS])
     rates = faults.typed(list[str] | dict[str, float])
     with faults.blamed():
         return target.with_faults(rates if isinstance(rates, dict) else dict.fromkeys(rates))

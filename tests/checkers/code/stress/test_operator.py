@@ -1,0 +1,54 @@
+"""An operator's mistakes harm no served cluster, unless its nodes accept every peer."""
+
+import math
+from dataclasses import replace
+from itertools import islice
+from pathlib import Path
+from tempfile import mkdtemp
+
+import pytest
+
+from quorate.checkers.code.stress.run import StressSettings, run
+from quorate.checkers.code.stress.schedule import OF_OPERATORS, ScheduledFault, draw
+from quorate.cli.catalog.targets import find_target, with_settings
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.tests.checkers.code.stress.runs import NODES
+from quorate.tests.depth import when_deep
+
+
+def operated(name, faults, seconds, *flaws):
+    target = with_settings(find_target(name, None, None), ["rate=40", "clients=3"], flaws)
+    target = replace(target.with_faults({"operator": None}), events=None)
+    return run(StressSettings(target, 0, Deadline(600)), faults, Path(mkdtemp(dir=".")), seconds)
+
+
+def test_only_served_nodes_have_an_operator_and_only_on_request():
+    raft, zab, etcd = (find_target(one, None, None) for one in ("raft", "zab", "etcd"))
+    assert not raft.rates.keys() & {*OF_OPERATORS}
+    chosen = raft.with_faults({"operator": None})
+    drawn = islice(draw(chosen.faults, NODES, 1, 0), 100)
+    assert {one.kind for one in drawn} == {*OF_OPERATORS}
+    assert zab.with_faults({"operator": 0.5, "old_folder": 1}).rates == {
+        "wrong_address": 0.5,
+        "old_folder": 1,
+        "empty_folder": 0.5,
+    }
+    with pytest.raises(UsageError, match="no fault 'operator'"):
+        etcd.with_faults({"operator": None})
+
+
+@pytest.mark.parametrize(
+    ("name", "flaws"),
+    [
+        ("raft", ["no_cluster_identity"]),
+        *when_deep(("zab", ["no_cluster_identity"]), ("raft", []), ("multi-paxos", [])),
+    ],
+)
+def test_old_folders_lose_writes_just_without_the_check_of_identity(name, flaws):
+    faults = [ScheduledFault(at, "old_folder", 0.3, math.inf, (f"n{at}",)) for at in (1, 2)]
+    runs = (operated(name, faults, seconds, *flaws) for seconds in (2, 8, 30))
+    found = next(
+        one for one in runs if all(x.struck for x in one.injected) and (one.violated or not flaws)
+    )
+    assert (found.violated, found.exits) == (bool(flaws), [])
