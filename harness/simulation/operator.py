@@ -1,6 +1,6 @@
 """An operator who mixes a simulated cluster up with another one that has the same names.
 
-Both run behind the rules of `runtime/node/identity.py`, as served nodes do. Whatever those rules
+Both run behind the rules of `runtime/contract/identity.py`, as served nodes do. Whatever those rules
 let through becomes a step of the cluster that is judged.
 """
 
@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from random import Random
 
-from ...runtime.node.identity import ClusterIdentity, NodeIdentity
+from ...runtime.contract.identity import ClusterIdentity, NodeIdentity
 from .session import SimulatedSessionMixin
 from .steps import DeliveryStep, RestartStep, Step
 

@@ -8,10 +8,10 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+from ..contract.identity import ClusterIdentity, NodeIdentity
 from ..storage import FileLog, SqliteLog
 from ..storage.file import make_folder
 from .config import ConfigError
-from .identity import ClusterIdentity, NodeIdentity
 
 _APART = "\x1f"  # between the name of a core and its key
 _IDENTITY = f"{_APART}identity"

@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from .identity import ClusterIdentity, NodeIdentity, PeerGreeting
+from ..contract.identity import ClusterIdentity, NodeIdentity, PeerGreeting
 
 KEY = "greeting-bin"
 MOST_BYTES = 64 << 10

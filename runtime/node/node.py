@@ -18,11 +18,11 @@ from urllib.parse import unquote
 import msgspec
 
 from ..contract import LocalError, ProtocolError
+from ..contract.identity import NO_IDENTITY
 from .config import ConfigError, HostPort, NodeConfig, NodeSettings
 from .disk import DataFolder
 from .driver import C, CoreDriver, HostedCore
 from .events import NodeEventLog
-from .identity import NO_IDENTITY
 from .metrics import NodeMetrics
 from .peers import Item, PeerStreams
 from .request import ForwardRequest, HttpError, HttpRequest

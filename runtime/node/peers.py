@@ -5,7 +5,7 @@ that joined while it was down, does it answer on the peer's stream. A stream del
 without gaps or copies. Messages are dropped while there is none, and a full queue ends it.
 
 Both ends of a new stream greet each other, and a writer greets again before its next message once
-it knows more of its cluster. `identity.py` says whom a node accepts.
+it knows more of its cluster. `contract/identity.py` says whom a node accepts.
 """
 
 from __future__ import annotations
@@ -20,11 +20,11 @@ from typing import Any, Protocol
 import grpc
 import msgspec
 
+from ..contract.identity import ClusterIdentity, PeerGreeting, PeerObjection, replaced_folder
 from . import greetings
 from .config import ConfigError, HostPort, NodeConfig, NodeSettings
 from .disk import DataFolder
 from .http import bound
-from .identity import ClusterIdentity, PeerGreeting, PeerObjection, replaced_folder
 from .metrics import NodeMetrics
 
 _SERVICE, _METHOD = "quorate.v1.Peer", "Exchange"

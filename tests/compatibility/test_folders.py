@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
+from quorate.runtime.contract.identity import ClusterIdentity, NodeIdentity
 from quorate.runtime.node.cluster import LocalCluster
 from quorate.runtime.node.config import ConfigError
 from quorate.runtime.node.disk import DataFolder
-from quorate.runtime.node.identity import ClusterIdentity, NodeIdentity
 from quorate.runtime.storage import FileLog
 from quorate.tests.runtime.node.nodes import answer, eventually, health
 

@@ -6,16 +6,17 @@ old ones. A wrong process gets no clients: it must not harm those of the right o
 
 from __future__ import annotations
 
+import json
 import shutil
 import threading
 import time
 from collections.abc import Callable
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 from dataclasses import replace
+from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 from typing import Any
 
-from ....runtime.node.cluster import LocalNode
 from ....support.limits import Deadline
 from .calls import HOST
 from .cluster import NodeProcess, TcpCluster
@@ -225,9 +226,14 @@ def _member(name: str, at: NodeProcess) -> dict[str, str]:
 
 
 def _ask(node: NodeProcess, method: str, path: str, body: object = None) -> tuple[int, Any]:
-    place = node.place
-    link = LocalNode(place.name, place.data, place.ports["http"], place.ports["peer"], [])
-    return link.request(method, path, body, timeout=1)
+    """The status and JSON of an answer, past all proxies; 0 and None if there is none."""
+    try:
+        with closing(HTTPConnection(HOST, node.place.ports["http"], timeout=1)) as link:
+            link.request(method, path, None if body is None else json.dumps(body))
+            answer = link.getresponse()
+            return answer.status, json.loads(answer.read())
+    except (OSError, ValueError, HTTPException):
+        return 0, None
 
 
 def _end(node: NodeProcess) -> None:

@@ -7,7 +7,7 @@ from quorate.cli.catalog.layers import select_layer
 from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
 from quorate.harness.simulation import Faults, simulate
-from quorate.runtime.node.identity import NodeIdentity
+from quorate.runtime.contract.identity import NodeIdentity
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import by_depth, when_deep
 

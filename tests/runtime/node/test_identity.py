@@ -4,9 +4,9 @@ from random import Random
 
 import pytest
 
+from quorate.runtime.contract.identity import ClusterIdentity, NodeIdentity
 from quorate.runtime.node import greetings
 from quorate.runtime.node.cluster import LocalCluster
-from quorate.runtime.node.identity import ClusterIdentity, NodeIdentity
 from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.runtime.node.nodes import answer, eventually, health
 
