@@ -1,7 +1,7 @@
 """An operator who mixes a simulated cluster up with another one that has the same names.
 
-Both run behind the rules of `runtime/contract/identity.py`, as served nodes do. Whatever those rules
-let through becomes a step of the cluster that is judged.
+Both run behind the rules of `runtime/contract/identity.py`, as served nodes do. Whatever those
+rules let through becomes a step of the cluster that is judged.
 """
 
 from __future__ import annotations
