@@ -12,6 +12,7 @@ import dataclasses
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from enum import Enum
+from operator import itemgetter
 from typing import Any, overload
 
 from rpds import HashTrieMap
@@ -149,11 +150,14 @@ class _HashTrie:
     States that are possible at once mostly differ elsewhere, and an event changes all of them
     alike. So the last change is remembered, and leads to the same object again: that two are equal
     is then seen without comparing what is in them.
+
+    Each key is kept in a tuple: rpds calls a key's `__eq__` itself, and panics at the
+    `NotImplemented` of two records that differ in class and hash alike.
     """
 
     __slots__ = ("_changed", "_items", "_mark")
 
-    def __init__(self, items: HashTrieMap[Value, Value], mark: int) -> None:
+    def __init__(self, items: HashTrieMap[tuple[Value], Value], mark: int) -> None:
         self._items = items
         self._mark = mark
         self._changed: tuple[Value, Value, Any] | None = None
@@ -161,19 +165,20 @@ class _HashTrie:
     @classmethod
     def of(cls, items: Mapping[Value, Value]) -> Any:
         """One of its own."""
-        return cls(HashTrieMap(items), sum(map(_mark, items.items())) & _MASK)
+        trie = HashTrieMap({(key,): value for key, value in items.items()})
+        return cls(trie, sum(map(_mark, items.items())) & _MASK)
 
     def with_item(self, key: Value, value: Value) -> Any:
         """A copy with one key set."""
         if self._changed is not None and self._changed[:2] == (key, value):
             return self._changed[2]
         mark = self._mark + _mark((key, value))
-        if key in self._items:
-            before = self._items[key]
+        if (key,) in self._items:
+            before = self._items[(key,)]
             if before == value:
                 return self
             mark -= _mark((key, before))
-        made = type(self)(self._items.insert(key, value), mark & _MASK)
+        made = type(self)(self._items.insert((key,), value), mark & _MASK)
         self._changed = key, value, made
         return made
 
@@ -181,8 +186,8 @@ class _HashTrie:
         """A copy without a key, which must be present."""
         if self._changed is not None and self._changed[:2] == (key, _GONE):
             return self._changed[2]
-        mark = self._mark - _mark((key, self._items[key]))
-        made = type(self)(self._items.remove(key), mark & _MASK)
+        mark = self._mark - _mark((key, self._items[(key,)]))
+        made = type(self)(self._items.remove((key,)), mark & _MASK)
         self._changed = key, _GONE, made
         return made
 
@@ -194,10 +199,10 @@ class _HashTrie:
         return len(self._items)
 
     def __iter__(self) -> Iterator[Value]:
-        return iter(self._items)
+        return map(itemgetter(0), self._items)
 
     def __contains__(self, key: object) -> bool:
-        return key in self._items
+        return (key,) in self._items
 
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, _HashTrie):
@@ -238,7 +243,7 @@ class LargeMap(_HashTrie, Mapping[Value, Value]):
     __hash__ = _HashTrie.__hash__
 
     def __getitem__(self, key: Value) -> Value:
-        return self._items[key]
+        return self._items[(key,)]
 
     def __repr__(self) -> str:
         return repr(dict(self))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import make_dataclass
 from random import Random
 
 from quorate.checkers.code.validation.persistent import (
@@ -72,3 +73,10 @@ def test_a_part_of_a_long_sequence_contains_only_its_own_items():
 def test_large_collections_sort_as_plain_ones_do():
     for value in (tuple(range(MANY + 1)), frozenset(range(MANY + 1))):
         assert order_key((shared(value),)) == order_key((value,))
+
+
+def test_records_of_two_classes_may_hash_alike() -> None:
+    ask, grant = (make_dataclass(name, ["n"], frozen=True)(1) for name in ("Ask", "Grant"))
+    one = settled(frozenset([ask, *range(MANY)]))
+    assert grant not in one
+    assert {*one.with_item(grant, True).without(ask)} == {grant, *range(MANY)}
