@@ -17,10 +17,10 @@ from quorate.tests.checkers.code.stress.runs import NODES
 from quorate.tests.depth import when_deep
 
 
-def operated(name, faults, seconds, *flaws):
+def operated(folder, name, faults, seconds, *flaws):
     target = with_settings(find_target(name, None, None), ["rate=40", "clients=3"], flaws)
     target = replace(target.with_faults({"operator": None}), events=None)
-    return run(StressSettings(target, 0, Deadline(600)), faults, Path(mkdtemp(dir=".")), seconds)
+    return run(StressSettings(target, 0, Deadline(600)), faults, Path(mkdtemp(dir=folder)), seconds)
 
 
 def test_only_served_nodes_have_an_operator_and_only_on_request():
@@ -45,9 +45,9 @@ def test_only_served_nodes_have_an_operator_and_only_on_request():
         *when_deep(("zab", ["no_cluster_identity"]), ("raft", []), ("multi-paxos", [])),
     ],
 )
-def test_old_folders_lose_writes_just_without_the_check_of_identity(name, flaws):
+def test_old_folders_lose_writes_just_without_the_check_of_identity(name, flaws, tmp_path):
     faults = [ScheduledFault(at, "old_folder", 0.3, math.inf, (f"n{at}",)) for at in (1, 2)]
-    runs = (operated(name, faults, seconds, *flaws) for seconds in (2, 8, 30))
+    runs = (operated(tmp_path, name, faults, seconds, *flaws) for seconds in (3, 10, 30))
     found = next(
         one for one in runs if all(x.struck for x in one.injected) and (one.violated or not flaws)
     )
