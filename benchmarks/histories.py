@@ -20,7 +20,8 @@ from ..checkers.code.histories.history import History
 from ..checkers.code.histories.limits import HistoryBudget
 from ..checkers.code.histories.reading import read_history
 from ..support import lifeline
-from ..support.memory import peak_memory, without_collector
+from ..support.memory import without_collector
+from ..support.system import peak_memory
 from ..tests.checkers.code.histories import generated
 
 _PUTS, _APPENDS = ("get", "put"), ("get", "put", "append")

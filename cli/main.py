@@ -13,12 +13,15 @@ from typing import NoReturn
 from .terminal.interrupts import hold
 
 _NO_MEMORY = 3, b"out of memory: inconclusive\n"
+_NO_UNIX = 2, b"error: Quorate needs Linux or macOS; on Windows, run it in WSL\n"
 _M_ARENA_MAX = -8  # of mallopt
 _RUN_CODE = {"conform", "replay", "ci", "report"}
 
 
 def main() -> None:
     """Run the command and end the process with its status."""
+    if not _is_unix():
+        _end(*_NO_UNIX)
     if shell := os.environ.get("_QUORATE_COMPLETE"):
         signal.signal(signal.SIGINT, signal.SIG_DFL)
         from .shell_completion.answer import answer
@@ -31,7 +34,7 @@ def main() -> None:
     gc.disable()  # until `commands/table.py` has loaded the command
     limited = True
     try:
-        from ..support.memory import free_addresses
+        from ..support.system import free_addresses
 
         limited = free_addresses() is not None
         from .generated_code import reusing_dataclass_code
@@ -45,6 +48,14 @@ def main() -> None:
         if limited and isinstance(error, MemoryError | ImportError | OSError | SystemError):
             _end(*_NO_MEMORY)
         _end(4, f"internal error: {error!a}\n".encode())
+
+
+def _is_unix() -> bool:
+    try:
+        import resource  # noqa: F401
+    except ImportError as error:  # without memory, a module that exists may fail to load
+        return not isinstance(error, ModuleNotFoundError)
+    return True
 
 
 def _fix_hash_seed() -> None:
@@ -73,7 +84,7 @@ def _native_code(*, limited: bool) -> Iterator[None]:
     if limited:  # NumPy maps 40 MB for each core, and we multiply no matrices
         os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     library = ctypes.CDLL(None)
-    if sys.platform != "linux" or not hasattr(library, "gnu_get_libc_version"):
+    if not hasattr(library, "gnu_get_libc_version"):
         yield
         return
     running = True

@@ -15,7 +15,7 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
-from quorate.support.memory import usable_cores
+from quorate.support.system import usable_cores
 
 ROOT = Path(__file__).parents[1]
 

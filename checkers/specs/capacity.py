@@ -52,8 +52,8 @@ def _answer(
 ) -> CheckResult:
     # Processes that only compile import the explorer's package, and need none of these.
     from ...language.retries import with_capacity
-    from ...support.memory import peak_memory
     from ...support.omissions import OmissionKind
+    from ...support.system import peak_memory
     from ..result import CheckResult, PropertyVerdict, Verdict
 
     assert instance.compiled, "an outline has no bodies, so every claim would hold"

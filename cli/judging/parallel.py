@@ -18,9 +18,9 @@ from pathlib import Path
 from ...reports.judged import JobResult
 from ...support.errors import UsageError
 from ...support.limits import Deadline, Limit, LimitReached
-from ...support.memory import machine_memory
 from ...support.plurals import counted
 from ...support.processes import FinishedTask, ProcessDied, ProcessPool
+from ...support.system import machine_memory
 from ..cache.verdicts import engine_version
 from ..catalog.loading import is_file, split
 from ..catalog.registry import spec_place

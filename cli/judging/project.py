@@ -15,9 +15,9 @@ from ...reports.doubts import with_doubts_closed
 from ...reports.judged import JobResult
 from ...reports.summaries import FlawVerdict
 from ...support.errors import UsageError
-from ...support.memory import usable_cores
 from ...support.processes import ProcessPool
 from ...support.suggestions import brief
+from ...support.system import usable_cores
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
 from ..running.conform import ENGINE

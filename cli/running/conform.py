@@ -18,10 +18,10 @@ from ...reports.json_objects import Json, conformance_json
 from ...reports.summaries import ConformanceSummary, DivergenceSummary
 from ...support.errors import UsageError
 from ...support.limits import Deadline
-from ...support.memory import usable_cores
 from ...support.omissions import Omission, OmissionKind, as_limits
 from ...support.results import Status
 from ...support.suggestions import unknown
+from ...support.system import usable_cores
 from ...traces.formatting import step_text
 from ...traces.trace import Outcome, Setting
 from ..catalog.layers import layer_implementation, select_layer

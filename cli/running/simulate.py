@@ -35,10 +35,10 @@ from ...harness.simulation import (
 )
 from ...language.instance import Instance
 from ...support.errors import UsageError
-from ...support.memory import peak_memory
 from ...support.omissions import OmissionKind
 from ...support.plurals import counted
 from ...support.processes import ProcessPool
+from ...support.system import peak_memory
 from ...traces.trace import Trace, stored
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings, integer_ranges

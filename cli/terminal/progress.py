@@ -15,7 +15,8 @@ from ...checkers.specs.growth import growth_note
 from ...support.escaping import plain
 from ...support.files import from_here
 from ...support.limits import Deadline
-from ...support.memory import machine_memory, size
+from ...support.memory import size
+from ...support.system import machine_memory
 from .detail import is_quiet
 from .stages import erase, shown, speaks
 

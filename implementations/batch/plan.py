@@ -17,7 +17,7 @@ from queue import SimpleQueue
 from threading import Lock, Thread
 
 from ...runtime.contract import Received, Send
-from ...runtime.storage.file import sync_folder
+from ...runtime.storage.file import sync_file, sync_folder
 from .core import MASTER
 from .executor import BatchExecutor
 from .jobs import MapReduceJob, Pair, part
@@ -108,6 +108,5 @@ class JobPlan:
             pairs += ((one.task.stage, pair) for pair in pickle.loads(region))
         with self._result(run.attempt).open("wb") as file:
             file.write(self.job.reduced(pairs, len(self.files)))
-            file.flush()
-            os.fsync(file.fileno())
+            sync_file(file)
         return Finished(run.attempt)

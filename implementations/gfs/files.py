@@ -8,7 +8,6 @@ name because it has to outlive any damage to the contents.
 
 from __future__ import annotations
 
-import os
 import re
 from dataclasses import replace
 from pathlib import Path
@@ -19,7 +18,7 @@ from zlib import crc32
 
 from ...runtime.contract import Persist, ProtocolCore, Send
 from ...runtime.storage import StorageError
-from ...runtime.storage.file import make_folder, sync_folder
+from ...runtime.storage.file import make_folder, sync_file, sync_folder
 from .events import Damaged, Opened, SendData
 from .messages import Clone, Collect, HasVersion, Mutation, Replica
 
@@ -135,7 +134,7 @@ class ChunkFiles:
             if offset >= length:
                 self._extend(file, handle, length, last, bytes(offset - length) + data)
                 return
-            _sync(file)  # a process that died may have written the same bytes without syncing
+            sync_file(file)  # a process that died may have written the same bytes without syncing
         if self.read(handle, offset, len(data)) != data:
             # Only the remains of a failed append are overwritten. That is rare, so copy the file.
             whole = bytearray(self.read(handle, 0, length))
@@ -152,10 +151,10 @@ class ChunkFiles:
             if length % self.block == 0:
                 file.write(_CRC.pack(crc))
                 crc = _seed(handle, length)
-        _sync(file)
+        sync_file(file)
         file.seek(0)
         file.write(_sealed(_FIELDS.pack(length, crc), handle))
-        _sync(file)
+        sync_file(file)
 
     def _position(self, offset: int) -> int:
         return _HEADER + offset + offset // self.block * _CRC.size
@@ -209,8 +208,3 @@ def _header(file: BinaryIO, handle: str) -> tuple[int, int]:
         raise ChecksumError(handle)
     length, last = _FIELDS.unpack_from(header)
     return length, last
-
-
-def _sync(file: BinaryIO) -> None:
-    file.flush()
-    os.fsync(file.fileno())

@@ -18,6 +18,8 @@ from typing import Any
 
 import msgspec
 
+from ...support.system import boot_name, sync
+
 CUT = "Cut"
 """The event after whose `time` a node's events are missing."""
 
@@ -47,7 +49,7 @@ class NodeEventLog:
             self._turn(keep=True)
         elif self._has_lost_power() or last.get("write", 0) != writes:
             self._cut()
-        (folder / "running").write_bytes(_boot())
+        (folder / "running").write_bytes(boot_name())
 
     def hear(self, sender: str, time: int) -> None:
         """Note the time of a frame. The next line names it, even if the frame causes none."""
@@ -84,7 +86,7 @@ class NodeEventLog:
     def close(self) -> None:
         """Make the lines durable."""
         with self._file:
-            os.fsync(self._file.fileno())
+            sync(self._file.fileno())
         (self._folder / "running").unlink(missing_ok=True)
 
     def _put(self, data: bytes) -> None:
@@ -112,7 +114,7 @@ class NodeEventLog:
     def _has_lost_power(self) -> bool:
         """True if the machine stopped while the node ran: lines are not synced, and may be lost."""
         mark = self._folder / "running"
-        return mark.exists() and mark.read_bytes() != _boot()
+        return mark.exists() and mark.read_bytes() != boot_name()
 
     def _cut(self) -> None:
         line = {"event": CUT, "time": self.written, "node": self._node, "write": 0}
@@ -128,11 +130,3 @@ class NodeEventLog:
         self._file = open(recent, "a+b", buffering=0)  # noqa: SIM115
         self._budget, self._is_cut = self._most // 4, True
         self._take_back(1 << 63)
-
-
-def _boot() -> bytes:
-    """A name for this run of the machine, where the system has one."""
-    try:
-        return Path("/proc/sys/kernel/random/boot_id").read_bytes()
-    except OSError:
-        return b""

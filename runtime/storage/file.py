@@ -12,15 +12,15 @@ from __future__ import annotations
 import fcntl
 import os
 import struct
-import sys
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from random import Random
-from typing import Self
+from typing import BinaryIO, Self
 from zlib import crc32
 
+from ...support.system import sync
 from .log import StorageError
 
 _MAGIC = b"Quorate log 1\n"
@@ -191,7 +191,7 @@ class FileLog:
                 self._live_bytes += size
 
     def _seal(self) -> None:
-        _sync(self._file)
+        sync(self._file, data_only=True)
         place = len(_MAGIC) + self.writes % 2 * _SEAL_SIZE
         _write(self._file, _seal(self.writes, self.size), place)
 
@@ -202,7 +202,7 @@ class FileLog:
             os.close(old)
         self.writes, self.size = writes, _START + len(frame)
         _write(self._file, _MAGIC + 2 * _seal(self.writes, self.size) + frame, 0)
-        _sync(self._file)
+        sync(self._file, data_only=True)
         os.replace(fresh, self._path)
         sync_folder(self._path.parent)
 
@@ -237,11 +237,17 @@ def make_folder(folder: Path) -> None:
     sync_folder(folder.resolve().parent)
 
 
+def sync_file(file: BinaryIO) -> None:
+    """Make all that was written to an open file durable."""
+    file.flush()
+    sync(file.fileno())
+
+
 def sync_folder(folder: Path) -> None:
     """Make the names in a folder durable."""
     handle = os.open(folder, os.O_RDONLY)
     try:
-        os.fsync(handle)
+        sync(handle)
     finally:
         os.close(handle)
 
@@ -279,10 +285,3 @@ def _write(file: int, data: bytes, place: int) -> None:
     done = 0
     while done < len(data):
         done += os.pwrite(file, memoryview(data)[done:], place + done)
-
-
-def _sync(file: int) -> None:
-    if sys.platform == "darwin":
-        fcntl.fcntl(file, fcntl.F_FULLFSYNC)  # fsync leaves the data in the device's cache
-    else:
-        os.fdatasync(file)

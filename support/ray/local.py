@@ -40,8 +40,7 @@ def confined(home: Path) -> dict[str, str]:
     inherited = {name: value for name, value in os.environ.items() if not name.startswith("RAY_")}
     real = os.path.expanduser("~")
     in_home = {"PYTHONUSERBASE": site.getuserbase(), HOME: real}
-    if sys.platform != "darwin":
-        in_home["XDG_CACHE_HOME"] = os.path.join(real, ".cache")
+    in_home["XDG_CACHE_HOME"] = os.path.join(real, ".cache")
     return {**in_home, **inherited, **_CONFINED, "HOME": str(home)}
 
 

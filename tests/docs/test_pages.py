@@ -98,6 +98,7 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
         ("progress.md", None),
         ("implementations.md", None),
         ("histories.md", None),
+        ("isolation.md", None),
         ("measure.md", None),
     ],
 )

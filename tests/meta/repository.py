@@ -41,7 +41,7 @@ LAYERS: dict[str, set[str] | None] = {
     "runtime": set(),
     "runtime.contract": SHARED,
     "runtime.event_log": set(),
-    "runtime.storage": {"runtime.contract"},
+    "runtime.storage": {"runtime.contract", "support"},
     # Neither a node nor a database knows a protocol. A protocol's `serving.py` puts it there.
     "runtime.node": {"support", *SHARED},
     "runtime.postgres": {"support", "runtime.node", *SHARED},
@@ -73,6 +73,10 @@ HANDLER = re.compile(
 CLAIM = re.compile(r" *@(invariant|step_property|always_\w+|eventually\w*|leads_to)\b")
 ONE_OF_EACH = (  # a pattern, its module in support, and code that may not import support
     (r"(import|from) tomllib", "toml"),
+    (
+        r"[\"']/proc/|sys\.platform [!=]=|\bos\.f(data)?sync\(|import psutil",
+        *("system", "support.supervisor"),
+    ),
     (r"did you mean", "suggestions", "runtime.contract"),
     (r"\bPopen\(|\bcreate_subprocess_\w+\(|start_new_session", "programs"),
     (
@@ -514,7 +518,7 @@ def _matching(pattern: str | re.Pattern[str], path: Path) -> list[tuple[int, str
 
 
 def one_of_each(root: Path) -> list[str]:
-    """A second way to read TOML, to suggest a name, or to start a process."""
+    """A second way to read TOML, to suggest a name, to start a process, or to ask the system."""
     return [
         f"{path.relative_to(root)}:{number}: use support/{home}.py"
         for path in python_files(root)

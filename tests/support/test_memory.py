@@ -5,21 +5,22 @@ import resource
 
 import pytest
 
-from quorate.support import memory
+from quorate.support import memory, system
 
 MIB = 1 << 20
 
 
 @pytest.fixture
-def system(tmp_path, monkeypatch):
+def linux(tmp_path, monkeypatch):
     """Writes files in place of those of Linux, for a process of 100 MiB with 10 MiB resident."""
-    monkeypatch.setattr(memory, "_PROC", tmp_path)
-    monkeypatch.setattr(memory, "_GROUPS", tmp_path / "groups")
+    monkeypatch.setattr(system, "_PROC", tmp_path)
+    monkeypatch.setattr(system, "_GROUPS", tmp_path / "groups")
+    (tmp_path / "self").mkdir()
     figures = "VmSize:\t 102400 kB\nVmRSS:\t 10240 kB\nVmData:\t 51200 kB\n"
-    (tmp_path / "status").write_text(f"Name:\tx\n{figures}")
+    (tmp_path / "self/status").write_text(f"Name:\tx\n{figures}")
 
     def write(groups, limits):
-        (tmp_path / "cgroup").write_text(groups)
+        (tmp_path / "self/cgroup").write_text(groups)
         for name, text in limits.items():
             file = tmp_path / "groups" / name
             file.parent.mkdir(parents=True, exist_ok=True)
@@ -38,22 +39,22 @@ def system(tmp_path, monkeypatch):
         ("4:memory:/of/the/host\n", {"memory/memory.limit_in_bytes": 64 * MIB}),
     ],
 )
-def test_the_least_limit_of_the_groups_above_a_process_counts(system, groups, limits):
-    system(groups, limits)
-    assert memory.machine_memory() == 64 * MIB
+def test_the_least_limit_of_the_groups_above_a_process_counts(linux, groups, limits):
+    linux(groups, limits)
+    assert system.machine_memory() == 64 * MIB
     assert memory.free_memory() == 54 * MIB
 
 
-def test_a_limit_of_addresses_counts(system, monkeypatch):
+def test_a_limit_of_addresses_counts(linux, monkeypatch):
     limits = {resource.RLIMIT_AS: 130 * MIB}
     monkeypatch.setattr(
         resource, "getrlimit", lambda kind: (limits.get(kind, resource.RLIM_INFINITY), 0)
     )
-    assert memory.free_addresses() == memory.free_memory() == 30 * MIB
+    assert system.free_addresses() == memory.free_memory() == 30 * MIB
     limits[resource.RLIMIT_DATA] = 70 * MIB
-    assert memory.free_addresses() == 20 * MIB
+    assert system.free_addresses() == 20 * MIB
     limits.clear()
-    assert memory.free_addresses() is None
+    assert system.free_addresses() is None
 
 
 def test_a_lack_of_memory_is_known_under_other_names():

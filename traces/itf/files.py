@@ -18,6 +18,7 @@ from ...language.outline import SpecOutline
 from ...language.values.core import State
 from ...language.values.labels import Label
 from ...language.values.universe import Universe
+from ...support.system import sync
 from ..trace import Trace, TraceError, TraceMeta
 from .document import FORMAT, VERSION, ItfDocument, object_at
 from .processes import encode_processes
@@ -140,7 +141,7 @@ def _write_atomically(path: Path, text: str) -> None:
         with open(temporary, "x", encoding="utf-8", newline="\n") as file:
             file.write(text)
             file.flush()
-            os.fsync(file.fileno())
+            sync(file.fileno())
         os.replace(temporary, path)
     except (OSError, UnicodeError) as error:
         with contextlib.suppress(OSError):

@@ -12,7 +12,8 @@ from itertools import chain
 from typing import TypeVar
 
 from ....support.limits import Deadline, Limit, LimitReached
-from ....support.memory import free_memory, resident_memory
+from ....support.memory import free_memory
+from ....support.system import resident_memory
 
 T = TypeVar("T")
 

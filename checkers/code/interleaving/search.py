@@ -28,10 +28,10 @@ from ....harness.event_loop.set_order import hash_by_number
 from ....harness.event_loop.threads import as_program
 from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
-from ....support.memory import usable_cores
 from ....support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
 from ....support.plurals import counted
 from ....support.processes import ProcessDied, ProcessPool
+from ....support.system import usable_cores
 from .alarm import SPINS
 from .enumeration import (
     PREEMPTIONS,

@@ -16,10 +16,11 @@ from typing import Any
 from ....support.errors import UsageError
 from ....support.omissions import Omission
 from ....support.programs import scratch_folder
+from ....support.system import tcp_sockets
 from .calls import HOST, Endpoint
 from .loopback import require_loopback_text
 from .network import FaultyNetwork
-from .processes import RUN_VARIABLE, ProcessTree, Stream, socket_between, tcp_sockets
+from .processes import RUN_VARIABLE, ProcessTree, Stream, socket_between
 from .proxies import FaultProxyNetwork
 from .schedule import CLIENTS, ScheduledFault
 from .target import NodeClient, NodeGroup, StressTarget

@@ -5,13 +5,13 @@ from __future__ import annotations
 import os
 import signal
 import subprocess
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import IO
 
 from ....support import supervisor
 from ....support.programs import SupervisedProcess
+from ....support.system import open_sockets, resident_memory, tcp_sockets
 
 Stream = IO[bytes] | int
 
@@ -58,35 +58,15 @@ class ProcessTree(SupervisedProcess):
 
     def memory(self) -> int:
         """Resident bytes."""
-        pages = 0
-        for one in self.members():
-            with suppress(OSError, IndexError):
-                pages += int(Path(f"/proc/{one}/statm").read_bytes().split()[1])
-        return pages * os.sysconf("SC_PAGE_SIZE")
+        return sum(map(resident_memory, self.members()))
 
     def sockets(self) -> set[int]:
         """The inodes of the sockets that the processes have open."""
-        found = set()
-        for one in self.members():
-            with suppress(OSError), os.scandir(f"/proc/{one}/fd") as entries:
-                for entry in entries:
-                    with suppress(OSError):
-                        if (name := os.readlink(entry)).startswith("socket:["):
-                            found.add(int(name.removeprefix("socket:[")[:-1]))
-        return found
+        return {inode for one in self.members() for inode in open_sockets(one)}
 
     def holds(self, socket: int) -> bool:
         """True if one of the processes has the socket with this inode open."""
         return socket in self.sockets()
-
-
-def tcp_sockets(containing: str = "") -> Iterator[tuple[int, int, int]]:
-    """The own port, the remote port and the inode of each open TCP socket of this machine."""
-    for table in ("tcp", "tcp6"):
-        with suppress(OSError), open(f"/proc/net/{table}", encoding="ascii") as lines:
-            for words in (line.split() for line in lines if containing in line):
-                if words[9].isdecimal() and words[9] != "0":
-                    yield int(words[1][-4:], 16), int(words[2][-4:], 16), int(words[9])
 
 
 def socket_between(port: int, remote: int) -> int:

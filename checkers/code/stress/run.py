@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import errno
 import math
-import sys
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import ExitStack
@@ -18,6 +17,7 @@ from ....support.limits import Deadline, LimitReached
 from ....support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
 from ....support.plurals import counted
 from ....support.results import Status, StrVerdictEnum
+from ....support.system import can_trace_processes
 from ...result import Verdict
 from ..histories import HistoryResult
 from ..histories.check import judge_history, model_of
@@ -177,8 +177,8 @@ def run(
     setup: StressSettings, faults: Iterable[ScheduledFault], folder: Path, seconds: float = math.inf
 ) -> StressRunResult:
     """Strike a new cluster for some seconds, or until the deadline. Raises UsageError."""
-    if sys.platform != "linux":
-        raise UsageError("fault runs need Linux, where no process can escape them")
+    if not can_trace_processes():
+        raise UsageError("fault runs need Linux with /proc, where no process can escape them")
     try:
         return _StressRun(setup, folder).run(faults, seconds)
     except OSError as error:

@@ -13,9 +13,9 @@ from ....language.cpython.semantics import AliasedState
 from ....language.declare.processes import variables_of
 from ....support.errors import UsageError
 from ....support.limits import LimitReached
-from ....support.memory import peak_memory
 from ....support.omissions import Omission, OmissionKind
 from ....support.plurals import counted
+from ....support.system import peak_memory
 from ....traces.trace import Trace, TraceMeta, TrapStep
 from ...result import (
     CONSTRAINED,

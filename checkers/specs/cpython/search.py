@@ -14,8 +14,9 @@ from ....language.cpython.rules import PropertyRule
 from ....language.cpython.snapshots import NestingError, Snapshot
 from ....language.values.labels import Label, Trap, Trapped
 from ....support.limits import Deadline, Limit, LimitReached
-from ....support.memory import free_memory, peak_memory
+from ....support.memory import free_memory
 from ....support.plurals import counted
+from ....support.system import peak_memory
 from ...result import INTERRUPTED
 
 OUTSIDE = -1

@@ -12,9 +12,9 @@ from ....language.ir.nodes import PropertyKind, SpecIR
 from ....language.values.labels import Trap
 from ....support.errors import UsageError
 from ....support.limits import Deadline
-from ....support.memory import peak_memory
 from ....support.omissions import Omission, OmissionKind
 from ....support.plurals import counted
+from ....support.system import peak_memory
 from ....traces.trace import Outcome
 from ...result import (
     INTERRUPTED,

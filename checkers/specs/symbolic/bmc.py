@@ -20,8 +20,8 @@ from ....language.ir.nodes import Property, PropertyKind
 from ....language.values.core import State
 from ....support.interrupts import deferring_interrupts
 from ....support.limits import Deadline, Limit
-from ....support.memory import peak_memory
 from ....support.plurals import counted
+from ....support.system import peak_memory
 from ....traces.trace import Trace
 from ...result import (
     INTERRUPTED,

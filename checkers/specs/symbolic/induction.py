@@ -18,9 +18,9 @@ from ....language.values.core import State
 from ....support.errors import UsageError
 from ....support.interrupts import deferring_interrupts
 from ....support.limits import Deadline, Limit
-from ....support.memory import peak_memory
 from ....support.omissions import Omission, OmissionKind
 from ....support.plurals import counted
+from ....support.system import peak_memory
 from ....traces.formatting import show
 from ...result import (
     INTERRUPTED,

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from .....support.errors import UsageError
 from .....support.limits import NO_DEADLINE, Deadline
-from .....support.memory import peak_memory
+from .....support.system import peak_memory
 from ....result import SymmetryObstacle
 from .. import control as c
 from ..jit.functions import SpecEntryPoints

@@ -10,11 +10,12 @@ from __future__ import annotations
 import contextlib
 import os
 import re
-import sys
 import tempfile
 import time
 from collections.abc import Iterator
 from pathlib import Path
+
+from .....support.system import cache_home
 
 LIMIT = 512 << 20
 """Bytes of all entries: beyond them, those that were not used for longest go."""
@@ -36,14 +37,10 @@ def cache_directory() -> Path:
     given = os.environ.get("QUORATE_CACHE")
     if given:
         return Path(given)
-    shared = os.environ.get("XDG_CACHE_HOME")
-    if shared and sys.platform != "darwin":
-        return Path(shared) / "quorate"
     try:
-        home = Path.home()
+        return cache_home() / "quorate"
     except RuntimeError:  # a user that the system does not know, as in many containers
         return _NO_HOME / "quorate"
-    return home / ("Library/Caches" if sys.platform == "darwin" else ".cache") / "quorate"
 
 
 def say_if_closed() -> None:

@@ -9,9 +9,10 @@ from typing import TYPE_CHECKING
 from .....language.evaluation.evaluator import IREvaluator
 from .....language.evaluation.traps import ASSERTIONS
 from .....language.ir.bounds import bounds_of
-from .....support.memory import peak_memory, size
+from .....support.memory import size
 from .....support.omissions import Omission, OmissionKind
 from .....support.plurals import counted
+from .....support.system import peak_memory
 from ....result import (
     CONSTRAINED,
     INTERRUPTED,

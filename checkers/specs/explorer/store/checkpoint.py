@@ -26,6 +26,7 @@ from typing import Any
 
 from .....support.errors import UsageError
 from .....support.limits import Deadline
+from .....support.system import sync
 from ..jit.functions import SpecEntryPoints
 from . import interface
 from .disk import blaming, write_at
@@ -154,7 +155,7 @@ class Checkpoint:
             body = _HEADER.pack(kind, part, level, len(data)) + data
             write_at(self._states, _CHECKSUM.pack(zlib.crc32(body)) + body, length)
             length += _CHECKSUM.size + len(body)
-        os.fsync(self._states)
+        sync(self._states)
         return length
 
     def _replace(self, summary: dict[str, Any]) -> None:
@@ -163,14 +164,14 @@ class Checkpoint:
         with new.open("w", encoding="utf-8") as file:
             json.dump({**summary, "checksum": _checksum(summary)}, file)
             file.flush()
-            os.fsync(file.fileno())
+            sync(file.fileno())
         new.replace(self.folder / _SUMMARY)
         self.summary, self._kept = summary, summary["length"]
         self.can_be_resumed = self.levels > 0
         with suppress(OSError):  # it counts from now on, whatever follows
             folder = os.open(self.folder, os.O_RDONLY)
             try:
-                os.fsync(folder)
+                sync(folder)
             finally:
                 os.close(folder)
             os.ftruncate(self._states, summary["length"])

@@ -6,11 +6,10 @@ import contextlib
 import ctypes
 import gc
 import mmap
-import sys
 
-from .....support.memory import free_addresses, free_memory, machine_memory, usable_cores
+from .....support.memory import free_memory
+from .....support.system import GIVE_BACK, NO_RESERVE, free_addresses, machine_memory, usable_cores
 
-_NORESERVE = getattr(mmap, "MAP_NORESERVE", 0x4000 if sys.platform == "linux" else 0x40)
 _SMALLEST = 1 << 20
 _SHARE = 0.7  # of the free memory
 _WORKER_BYTES = 1 << 23  # of a budget, so that buffers take a small part of it
@@ -82,7 +81,7 @@ class MemoryRegion:
 
     def __init__(self, size: int, *, large_pages: bool = False) -> None:
         self._map: mmap.mmap | None = None
-        flags = mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS | _NORESERVE
+        flags = mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS | NO_RESERVE
         size = max(size + -size % mmap.PAGESIZE, _SMALLEST)
         while self._map is None:
             try:
@@ -103,7 +102,7 @@ class MemoryRegion:
         """Return the pages from a byte on to the system. They stay usable, with any content."""
         start += -start % mmap.PAGESIZE
         if self._map is not None and start < self.size:
-            self._map.madvise(mmap.MADV_DONTNEED, start, self.size - start)
+            self._map.madvise(GIVE_BACK, start, self.size - start)
 
     def release(self) -> None:
         """Return the memory to the system. The address is invalid from now on."""

@@ -30,9 +30,9 @@ from .....language.ir.walk import find, types_of
 from .....support.errors import UsageError
 from .....support.interrupts import deferring_interrupts
 from .....support.limits import Deadline, Limit
-from .....support.memory import peak_memory
 from .....support.omissions import Omission, OmissionKind
 from .....support.plurals import counted
+from .....support.system import peak_memory
 from ....errors import InternalDisagreement
 from ....result import (
     INTERRUPTED,

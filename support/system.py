@@ -1,0 +1,160 @@
+"""All that differs between Linux and other systems.
+
+On Linux the figures come from `/proc`, which is quicker than loading psutil. Two programs have
+branches of their own: `supervisor.py`, which may import nothing of ours, and the scheduler's
+stand-ins for system calls.
+"""
+
+from __future__ import annotations
+
+import errno
+import fcntl
+import mmap
+import os
+import resource
+import sys
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from pathlib import Path
+
+_PLATFORM: str = sys.platform
+_PROC = Path("/proc")
+_GROUPS = Path("/sys/fs/cgroup")
+_FULL_SYNC = 51  # F_FULLFSYNC
+
+NO_RESERVE: int = getattr(mmap, "MAP_NORESERVE", 0x4000 if _PLATFORM == "linux" else 0x40)
+"""The flag of a mapping that counts against the memory only where it is touched."""
+GIVE_BACK: int = mmap.MADV_DONTNEED if _PLATFORM == "linux" else mmap.MADV_FREE
+"""The advice that returns pages to the system."""
+
+_ADDRESS_LIMITS = {resource.RLIMIT_AS: "VmSize", resource.RLIMIT_DATA: "VmData"}
+"""`ulimit -v` and `ulimit -d`, and the figure that each is compared with."""
+_IN_PSUTIL = {"VmRSS": "rss", "VmSize": "vms", "VmData": "data"}
+
+
+def can_trace_processes() -> bool:
+    """True if every descendant of a process can be found, with its sockets."""
+    return _PLATFORM == "linux" and bool(_read(_PROC / "self/stat"))
+
+
+def cache_home() -> Path:
+    """The user's folder for caches. Raises RuntimeError if the user has no home."""
+    if _PLATFORM == "darwin":
+        return Path.home() / "Library/Caches"
+    return Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
+
+
+def sync(descriptor: int, *, data_only: bool = False) -> None:
+    """Make a file or a folder durable. `data_only` may leave out the time of its last change."""
+    if _PLATFORM == "darwin":
+        try:
+            fcntl.fcntl(descriptor, _FULL_SYNC)  # fsync leaves the data in the device's cache
+            return
+        except OSError as error:
+            if error.errno not in (errno.ENOTSUP, errno.EINVAL, errno.ENOTTY):  # network shares
+                raise
+    (getattr(os, "fdatasync", os.fsync) if data_only else os.fsync)(descriptor)
+
+
+def boot_name() -> bytes:
+    """A name that changes when the machine starts again; empty if the system does not tell."""
+    if name := _read(_PROC / "sys/kernel/random/boot_id"):
+        return name.encode()
+    import psutil
+
+    with suppress(OSError, psutil.Error):
+        return b"%d" % psutil.boot_time()
+    return b""
+
+
+def machine_memory() -> int:
+    """Bytes of memory of this machine, or of this process's control groups where that is less."""
+    physical = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
+    files = _group_limits({"": "memory.max", "memory": "memory.limit_in_bytes"})
+    texts = (_read(file).strip() for file in files)
+    return min([physical, *(int(text) for text in texts if text.isdigit())])
+
+
+def usable_cores() -> int:
+    """The cores that this process may use, within the quota of its control groups; at most 64."""
+    affinity = getattr(os, "sched_getaffinity", None)
+    cores = [64, len(affinity(0)) if affinity else os.cpu_count() or 1]
+    for file in _group_limits({"": "cpu.max", "cpu": "cpu.cfs_quota_us"}):
+        quota, period, *_ = (
+            *(_read(file) + _read(file.with_name("cpu.cfs_period_us"))).split(),
+            "",
+            "",
+        )
+        if quota.isdigit() and period.isdigit():
+            cores.append(max(1, int(quota) // int(period)))
+    return min(cores)
+
+
+def _group_limits(names: Mapping[str, str]) -> Iterator[Path]:
+    """The files that may limit this process: those of its groups, and of all groups above them.
+
+    `names` are by controller; that of version 2 has no name.
+    """
+    groups = [line.split(":", 2) for line in _read(_PROC / "self/cgroup").splitlines()]
+    for controller, name in names.items():
+        own = (path for _, controllers, path in groups if controller in controllers.split(","))
+        group = Path(next(own, "").lstrip("/"))
+        yield from (_GROUPS / controller / one / name for one in (group, *group.parents))
+
+
+def free_addresses() -> int | None:
+    """Bytes that this process may still map, touched or not. None where `ulimit` sets no limit."""
+    limits = ((resource.getrlimit(kind)[0], used) for kind, used in _ADDRESS_LIMITS.items())
+    left = [most - _figure(used) for most, used in limits if most != resource.RLIM_INFINITY]
+    return max(min(left), 0) if left else None
+
+
+def peak_memory() -> int:
+    """The most memory this process has had resident, in bytes."""
+    # Not getrusage on Linux: its figure starts at that of the process this one was started from.
+    if peak := _figure("VmHWM"):
+        return peak
+    peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    return peak if _PLATFORM == "darwin" else peak * 1024
+
+
+def resident_memory(process: int | None = None) -> int:
+    """The bytes that a process has resident; of this one the peak, if the system does not tell."""
+    return _figure("VmRSS", process) or (0 if process else peak_memory())
+
+
+def _figure(name: str, process: int | None = None) -> int:
+    """A figure of a process's memory in bytes, by its name in Linux; 0 if it is not known."""
+    if status := _read(_PROC / f"{process or 'self'}/status"):
+        _, found, rest = status.partition(f"\n{name}:")
+        return int(rest.split(maxsplit=1)[0]) * 1024 if found else 0
+    import psutil
+
+    with suppress(OSError, psutil.Error):
+        return int(getattr(psutil.Process(process).memory_info(), _IN_PSUTIL.get(name, ""), 0))
+    return 0
+
+
+def open_sockets(process: int) -> Iterator[int]:
+    """The inodes of the sockets of a process. Like `tcp_sockets`, needs `can_trace_processes`."""
+    with suppress(OSError), os.scandir(_PROC / f"{process}/fd") as entries:
+        for entry in entries:
+            with suppress(OSError):
+                if (name := os.readlink(entry)).startswith("socket:["):
+                    yield int(name.removeprefix("socket:[")[:-1])
+
+
+def tcp_sockets(containing: str = "") -> Iterator[tuple[int, int, int]]:
+    """The own port, the remote port and the inode of each open TCP socket of this machine."""
+    for table in ("tcp", "tcp6"):
+        with suppress(OSError), open(_PROC / "net" / table, encoding="ascii") as lines:
+            for words in (line.split() for line in lines if containing in line):
+                if words[9].isdecimal() and words[9] != "0":
+                    yield int(words[1][-4:], 16), int(words[2][-4:], 16), int(words[9])
+
+
+def _read(file: Path) -> str:
+    try:
+        return os.fsdecode(file.read_bytes())
+    except OSError:
+        return ""
