@@ -1,4 +1,4 @@
-"""Times `quorate histories --isolation`: `python -m quorate.benchmarks.isolation`.
+"""Times `quorate histories --isolation`: `python -m quorate.benchmarks.histories.isolation`.
 
 A line a case: processor seconds for reading and judging a file of transactions, and how many times
 as long that takes as for a tenth of them. Exit status 1 for a wrong verdict.
@@ -15,8 +15,8 @@ from collections.abc import Sequence
 from pathlib import Path
 from random import Random
 
-from ..checkers.code.histories import check_history
-from ..tests.checkers.code.histories.isolation import databases
+from ...checkers.code.histories import check_history
+from ...tests.checkers.code.histories.isolation import databases
 
 CASES = [
     ("strict-serializable", "lists", "jsonl"),

@@ -1,0 +1,1 @@
+"""Times the checkers of histories: linearizability, and the isolation of transactions."""
