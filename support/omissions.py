@@ -239,6 +239,11 @@ class OmissionKind(Enum):
     UNJUDGED_RUN = _DOUBT, "{}", "raise the limits, or run `histories` or `validate` on its files"
     UNFINISHED_READS = _DOUBT, "{}", "raise --time-limit, or --set patience"
     STRONGER_SERVICE = _DOUBT, "{}", "write each key once, or try the node in Maelstrom too"
+    UNSEEN_COMMIT = (
+        _DOUBT,
+        "{}",
+        "they are lost, or the reads stale: try --isolation strict-serializable",
+    )
     NODE_EXIT = _DOUBT, "{}", "read the node's log"
 
     # Of figures

@@ -44,6 +44,7 @@ EPILOG = "Exit status: 1 violated, 2 wrong input, 3 no violation found or nothin
 
 _TARGET = "A built-in name, such as raft, etcd or zookeeper, or a TOML file."
 _WORKLOAD = f"{', '.join(WORKLOADS)}, or file.py:Class. Default: the target's, or lin-kv."
+_ISOLATION = "Judge transactions at this level. Default: the target's, or strict-serializable."
 _FAULTS = "Only these faults, such as crash=0.1,partition; or none. Default: the target's."
 _ONLY = "Repeat only the seed's faults with these numbers, such as 3,7,2@Vote; or none."
 _SET = "Set nodes, clients, rate, timeout, lasts, patience, or a parameter of the target."
@@ -61,6 +62,7 @@ def command(
         str | None, options.text_option("COMMAND", "A node that speaks Maelstrom's protocol.")
     ] = None,
     workload: Annotated[str | None, options.text_option("NAME", _WORKLOAD)] = None,
+    isolation: Annotated[str | None, options.text_option("LEVEL", _ISOLATION)] = None,
     fault: Annotated[
         list[str] | None, options.text_option("LIST", _FAULTS, "--faults", "--fault")
     ] = None,
@@ -91,12 +93,14 @@ def command(
     with stdout_is_ours():
         chosen = with_settings(find_target(target, maelstrom, workload), set_ or (), flaw or ())
         chosen = chosen if faults is None else chosen.with_faults(faults_named(faults))
+        chosen = chosen if isolation is None else chosen.with_isolation(isolation)
         numbers, folder = _numbers(only), _new_folder(trace_dir, [chosen.name, *(flaw or ())], seed)
         setup = StressSettings(
             chosen, seed, deadline, max_memory, lambda x: stages.shown(x, read=False)
         )
         found, chosen, set_ = _search(setup, folder, numbers, set_ or [])
     given = {"--maelstrom": maelstrom, "--workload": workload, "--faults": faults}
+    given["--isolation"] = isolation
     words = ["quorate", "stress", *([target] if target else []), "--seed", str(seed)]
     words += [word for name, value in given.items() if value for word in (name, value)]
     words += [word for one in set_ for word in ("--set", one)]
@@ -196,8 +200,9 @@ def _details(
     if (logs := least.validated) and logs.verdict.status is not Status.HOLDS and logs.command:
         where = {"validate": logs.command, **where}
     model = least.judgement is not None and least.judgement.model
-    judge = f"quorate histories {shlex.quote(str(least.history))} --model {model}"
-    where = {"history": judge if model else str(least.history), **where}
+    judge = f"quorate histories {shlex.quote(str(least.history))} "
+    judge += f"--isolation {target.level}" if target.level else f"--model {model}"
+    where = {"history": judge if least.has_claim else str(least.history), **where}
     width = max(map(len, where)) + 2
     yield ""
     for label, text in where.items():

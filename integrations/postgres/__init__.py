@@ -1,1 +1,1 @@
-"""PostgreSQL under the commit protocols: their fault run, and the map of their logs."""
+"""PostgreSQL in fault runs, alone and under the commit protocols, and the map of their logs."""

@@ -76,6 +76,8 @@ class Workload:
 
     model: str | None = None
     """A model of `quorate histories`, for which the history must be linearizable."""
+    isolation: str | None = None
+    """Instead of a model, the level at which transactions are judged unless another is chosen."""
     needs: Sequence[str] = ()
     """The operations that every client must have. A run shows nothing unless each succeeds."""
     has: frozenset[str] = frozenset()

@@ -164,7 +164,8 @@ class _ClientSession:
             with self._clients.journal.lock:
                 result = self._clients.workload.answer(call, result)
         except WrongAnswer:
-            if self._clients.cluster.target.connect:  # Maelstrom's nodes answer for themselves.
+            # Maelstrom's nodes answer for themselves, but half a transaction cannot be judged.
+            if self._clients.cluster.target.connect or self._clients.workload.isolation:
                 raise
         return json.loads(json.dumps(result, default=_plain, allow_nan=False))
 

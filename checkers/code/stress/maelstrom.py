@@ -40,6 +40,7 @@ _ARGUMENTS = {
     "echo": ("echo",),
     "broadcast": ("message",),
     "add": ("delta",),
+    "txn": ("txn",),
 }
 # No crashes or duplicates: Maelstrom promises its nodes that there are none.
 _RATES = {
@@ -196,7 +197,7 @@ class _MaelstromClient:
             router.ask, f"c{number + 1}", node, timeout=target.timeout, is_last=is_last
         )
         read = "messages" if issubclass(target.workload, BroadcastWorkload) else "value"
-        self._results = {"read": read, "echo": "echo"}
+        self._results = {"read": read, "echo": "echo", "txn": "txn"}
 
     def perform(self, call: ClientCall) -> Any:
         names = _ARGUMENTS[call.f]

@@ -22,6 +22,7 @@ from ...result import Verdict
 from ..histories import HistoryResult
 from ..histories.check import judge_history, model_of
 from ..histories.history import History, Operation
+from ..histories.isolation.result import IsolationResult
 from ..histories.limits import HistoryBudget
 from ..histories.reading import read_history
 from . import coverage, events
@@ -99,6 +100,12 @@ class StressRunResult:
         return self.folder / "history.jsonl"
 
     @property
+    def has_claim(self) -> bool:
+        """True if the history was judged by a model or at an isolation level."""
+        judged = self.judgement
+        return isinstance(judged, IsolationResult) or bool(judged is not None and judged.model)
+
+    @property
     def is_wrong(self) -> bool:
         """True if the clients have seen a violation."""
         refuted = self.judgement is not None and self.judgement.verdict is Verdict.VIOLATED
@@ -121,7 +128,7 @@ class StressRunResult:
     def reason(self) -> str:
         """The reason for the verdict."""
         if self.is_wrong:
-            return self.complaints[0] if self.complaints else "the history is not linearizable"
+            return self.complaints[0] if self.complaints else _refutation(self.judgement)
         if self.violated:
             return "the event logs do not fit the spec"
         if self.nothing or not self.injected or any(one.struck for one in self.injected):
@@ -141,6 +148,7 @@ class StressRunResult:
         found, judged, logs = list[Omission](), self.judgement, self.validated
         if judged is not None and judged.verdict is Verdict.INCONCLUSIVE:
             found.append(OmissionKind.UNJUDGED_RUN.of("the history is not decided", judged.reason))
+        found += judged.unseen if isinstance(judged, IsolationResult) else ()
         for name, number in Counter(name for _, name, _ in self.exits).items():
             words = next(words for _, one, words in self.exits if one == name)
             text = f"{name} ended by itself {counted(number, 'time')}, first {words}"
@@ -346,7 +354,9 @@ class _StressRun:
                 )
             return []
         operations, judged = history.operations, HistoryResult(history, "", Verdict.HOLDS)
-        if workload.model:
+        if level := self._target.level:
+            judged = judge_history(history, model_of("transactions"), budget, isolation=level)
+        elif workload.model:
             judged = judge_history(history, model_of(workload.model), budget)
         if found.judgement is None or judged.verdict is not Verdict.INCONCLUSIVE:
             found.judgement = judged
@@ -368,6 +378,12 @@ class _StressRun:
             one.struck = one.fault in self._cluster.network.struck
         if self._eventual and not found.is_wrong:
             found.lost = None if found.lost else found.lost  # They may yet have arrived.
+        elif found.lost and not found.is_wrong and self._target.level:
+            text = (
+                f"{counted(len(found.lost), 'committed transaction')} wrote what no last read saw"
+            )
+            found.gaps.append(OmissionKind.UNSEEN_COMMIT.of(text))
+            found.lost = None
         elif found.lost and not found.is_wrong:
             found.complaints.append(f"{found.lost[0]} was acknowledged, and is lost")
         elif found.is_wrong:
@@ -404,6 +420,13 @@ class _StressRun:
         self._setup.progress("validating the event logs")
         words = self._cluster.served[0].place.arguments(arguments)
         return self._logs.validate(words, self._setup.deadline)
+
+
+def _refutation(judged: HistoryResult | None) -> str:
+    if not isinstance(judged, IsolationResult):
+        return "the history is not linearizable"
+    names = ", ".join(one.name for one in judged.anomalies)
+    return f"the history shows {names}, which {judged.level} forbids"
 
 
 def _asked(check: Callable[..., Iterable[str]], *given: Any) -> list[str]:

@@ -10,6 +10,7 @@ from typing import Any
 from ....support.omissions import sentences
 from ....support.plurals import counted
 from ...result import Verdict
+from ..histories.isolation.result import IsolationResult
 from .clients import timings
 from .coverage import fault_tallies
 from .events import EventLogOutcome
@@ -50,8 +51,10 @@ def facts(outcome: StressRunResult, target: StressTarget) -> Iterator[tuple[str,
     injected += [f"{100 * x:g}% {kind}{idle.get(kind, '')}" for kind, x in sorted(shares.items())]
     yield "faults", ", ".join(injected) or "none"
     judged = outcome.judgement
-    if judged is not None and judged.model and judged.verdict is not Verdict.INCONCLUSIVE:
+    if judged is not None and outcome.has_claim and judged.verdict is not Verdict.INCONCLUSIVE:
         yield "history", judged.word + (f": {judged.reason}" if judged.reason else "")
+    if isinstance(judged, IsolationResult) and judged.allowed:
+        yield "allowed", ", ".join(one.name for one in judged.allowed)
     if outcome.lost is not None:
         example = f", such as {outcome.lost[0]}" if outcome.lost else ""
         yield "lost", counted(len(outcome.lost), "acknowledged write") + example
@@ -110,7 +113,7 @@ def run_document(outcome: StressRunResult, target: StressTarget) -> dict[str, An
         "headline": headline(outcome),
         "interrupted": outcome.interrupted,
         "history": str(outcome.history),
-        "judgement": judged.document() if judged is not None and judged.model else None,
+        "judgement": judged.document() if judged is not None and outcome.has_claim else None,
         "complaints": outcome.complaints,
         "lost_writes": None if outcome.lost is None else len(outcome.lost),
         "event_logs": logs

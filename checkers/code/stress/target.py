@@ -13,6 +13,7 @@ from ....support import toml
 from ....support.errors import UsageError
 from ....support.suggestions import unknown
 from ....support.toml import TomlEntry, TomlTable
+from ..histories.isolation.levels import level_named
 from .calls import ClientCall, Endpoint, Workload
 from .http_client import FIELDS, HttpRequestTemplate, HttpTemplateClient
 from .loopback import require_loopback_text
@@ -24,6 +25,7 @@ MOST_NODES = 32
 MOST_CLIENTS = 256
 _REALS = ("rate", "timeout", "lasts", "patience")
 _KEYS = ["nodes", "client", "workload", "parameters", "lists", "events", "faults", "clients"]
+_KEYS += ["isolation"]
 
 Loader = Callable[[str], Any]
 """Imports `file.py:name` or `package.module:name`."""
@@ -98,11 +100,18 @@ class StressTarget:
     timeout: float = 1.0
     lasts: float = 1.0
     patience: float = 10.0
+    isolation: str | None = None
+    """The level that the system promises, if it is not the workload's usual one."""
 
     @property
     def nodes(self) -> list[str]:
         """The names of all nodes."""
         return [name for one in self.groups for name in one.names]
+
+    @property
+    def level(self) -> str | None:
+        """The isolation level at which the history is judged; None without transactions."""
+        return self.workload.isolation and (self.isolation or self.workload.isolation)
 
     @property
     def parameters(self) -> dict[str, str]:
@@ -136,6 +145,12 @@ class StressTarget:
         if self.protocol != "raft":
             absent.update(OF_MEMBERS)
         return [kind for kind in USUAL if kind not in absent]
+
+    def with_isolation(self, level: str) -> StressTarget:
+        """The target whose transactions are judged at this level. Raises UsageError."""
+        if not self.workload.isolation:
+            raise UsageError("an isolation level needs a workload such as txn-list-append")
+        return replace(self, isolation=level_named(level).option)
 
     def with_faults(self, rates: Mapping[str, float | None]) -> StressTarget:
         """The target with only these faults; None is the usual rate. Raises UsageError."""
@@ -196,6 +211,9 @@ def read_target(path: Path, name: str, load: Loader) -> StressTarget:
     )
     if len({*target.nodes, *(one.name for one in groups)}) < len(target.nodes) + len(groups):
         raise nodes.error("each group of nodes needs a `name` of its own")
+    if "isolation" in top:
+        with top["isolation"].blamed():
+            target = target.with_isolation(top["isolation"].typed(str))
     faults = top.entry("faults", [x for x in target.possible if x not in OF_OPERATORS])
     rates = faults.typed(list[str] | dict[str, float])
     with faults.blamed():

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import accumulate, count
 from random import Random
@@ -14,6 +15,8 @@ from ..histories.values import shown
 from .calls import Calls, ClientCall, Refused, Workload, WrongAnswer
 
 Last = Mapping[str, Sequence[Operation]]
+TransactionStep = tuple[str, int, Any]
+"""`r`, `w` or `append`, the key, and the value. That of a read is None until it is answered."""
 
 
 class RegisterWorkload(Workload):
@@ -263,9 +266,104 @@ def _reads(operations: Sequence[Operation]) -> Iterator[Operation]:
     return (one for one in operations if one.f == "read" and one.outcome == "ok")
 
 
+class TransactionWorkload(Workload):
+    """Clients fight over a few keys. One that has had its share of writes makes way for a new one.
+
+    No value is written twice, so that each read names the writes that it has seen.
+    """
+
+    isolation, needs = "strict-serializable", ("txn",)
+    WRITE = "w"
+    BUSY, WRITES_PER_KEY, MOST_STEPS, KEYS_PER_LAST_READ = 4, 16, 4, 32
+
+    def __init__(self) -> None:
+        self._numbers, self._busy = count(1), [*range(self.BUSY)]
+        self._writes = Counter[int]()
+
+    def first(self) -> Iterable[ClientCall]:
+        """Wait until the store serves."""
+        return [_reading([0])]
+
+    def calls(self, client: int, random: Random) -> Calls:
+        """Half of the steps are reads. A transaction is never repeated."""
+        while True:
+            size = random.randint(1, self.MOST_STEPS)
+            yield ClientCall("txn", value=[self._step(random) for _ in range(size)])
+
+    def _step(self, random: Random) -> TransactionStep:
+        key = self._busy[at := random.randrange(self.BUSY)]
+        if random.random() < 0.5:
+            return "r", key, None
+        self._writes[key] += 1
+        if self._writes[key] == self.WRITES_PER_KEY:
+            self._busy[at] = max(self._busy) + 1
+        return self.WRITE, key, next(self._numbers)
+
+    def answer(self, call: ClientCall, result: Any) -> Any:
+        """The steps of the call, with what the reads have seen; or `false` for an abort."""
+        _acknowledged(result)
+        try:
+            steps = [(f, key, value) for f, key, value in result]
+        except (TypeError, ValueError):
+            steps = []
+        if [(f, key, None if f == "r" else value) for f, key, value in steps] != call.value:
+            raise WrongAnswer("the steps of the transaction, with the reads filled in")
+        return [(f, key, self._seen(value) if f == "r" else value) for f, key, value in steps]
+
+    def _seen(self, value: Any) -> Any:
+        if value is not None and not _is_number(value := _normalized(value)):
+            raise WrongAnswer("a number or null for each read")
+        return value
+
+    def last(self) -> Iterable[ClientCall]:
+        """Read every key that was written."""
+        keys, size = sorted(self._writes) or [0], self.KEYS_PER_LAST_READ
+        return [_reading(keys[at : at + size]) for at in range(0, len(keys), size)]
+
+    def untested(self, operations: Sequence[Operation]) -> str:
+        """A store that aborts all that writes has nothing to isolate."""
+        if not any(value for _, value in _steps(operations, "r")):
+            return "no read has returned a value"
+        writes = sum(1 for _ in _steps(operations, self.WRITE))
+        return f"only {counted(writes, 'write')} committed" if writes < self.WRITES_PER_KEY else ""
+
+
+class ListAppendWorkload(TransactionWorkload):
+    """Each key has a list, so a read also shows the order of the writes before it."""
+
+    WRITE = "append"
+
+    def _seen(self, value: Any) -> Any:
+        if isinstance(value, list | tuple | None):
+            items = [*map(_normalized, value or ())]
+            if all(map(_is_number, items)):
+                return items
+        raise WrongAnswer("a list of numbers or null for each read")
+
+    def lost(self, operations: Sequence[Operation], last: Last) -> Sequence[Operation] | None:
+        """Transactions that had committed before the last reads, with an append that all lack."""
+        reads = [one for some in last.values() for one in some]
+        seen = {(key, x) for key, values in _steps(reads, "r") for x in values}
+        asked = min(one.call for one in reads)
+        earlier = (one for one in operations if one.answered < asked)
+        return [one for one in earlier if not seen.issuperset(_steps([one], self.WRITE))]
+
+
+def _reading(keys: Iterable[int]) -> ClientCall:
+    return ClientCall("txn", value=[("r", key, None) for key in keys])
+
+
+def _steps(operations: Iterable[Operation], kind: str) -> Iterator[tuple[int, Any]]:
+    """The keys and values in the steps of a kind, of those transactions that have committed."""
+    steps = (step for one in operations if one.outcome == "ok" for step in one.result)
+    return ((key, value) for f, key, value in steps if f == kind)
+
+
 WORKLOADS: dict[str, type[Workload]] = {
     "lin-kv": RegisterWorkload,
     "echo": EchoWorkload,
     "broadcast": BroadcastWorkload,
     "g-counter": CounterWorkload,
+    "txn-list-append": ListAppendWorkload,
+    "txn-rw-register": TransactionWorkload,
 }
