@@ -216,6 +216,8 @@ def check_history(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..
 
     def check(history: Any, model: Any, **options: Any) -> HistoryResult:
         history = from_root(request.config, history) if isinstance(history, str | Path) else history
+        if isinstance(history, list | tuple) and all(isinstance(x, str | Path) for x in history):
+            history = [from_root(request.config, one) for one in history]
         if isinstance(model, str) and model.endswith(".py"):
             model = str(from_root(request.config, model))
         model = _found(request.config, model) if isinstance(model, str) else model

@@ -201,6 +201,27 @@ class OmissionKind(Enum):
         "no read shows which versions were replaced by {}: the level holds for some order of them",
         "append to lists and read them at the end, or read each register before writing it",
     )
+    UNREAD_FIELD = (
+        _DOUBT,
+        "fields that were not read: {}",
+        "give each a role, as in --field key=NAME, or write --field ignore=NAME",
+    )
+    NO_TIME = _DOUBT, "{} has no time, so the lines give its order", "add it, or use --order lines"
+    EQUAL_TIMES = (
+        _DOUBT,
+        "the history is right only because operations with equal times overlap",
+        "choose --order time or, if the lines are in the true order, --order lines",
+    )
+    OWN_ORDER = (
+        _DOUBT,
+        "it was not decided if each process can keep its order where times are equal",
+        "record finer times",
+    )
+    SEPARATE_FILES = (
+        _DOUBT,
+        "no process is in two files, and each file was judged alone",
+        "if they are parts of one history, add --one-run",
+    )
     NO_ANSWER = _DOUBT, "no operation was answered, so nothing could be wrong", "record answers"
 
     # Of schedules

@@ -13,13 +13,14 @@ import typer
 
 from ...checkers.code.histories import HistoryResult
 from ...checkers.code.histories.check import judge_history, model_of
+from ...checkers.code.histories.fields import USUAL_NAMES, mapped_names
 from ...checkers.code.histories.history import ORDERS
 from ...checkers.code.histories.isolation.choice import TRANSACTIONS, level_for
 from ...checkers.code.histories.isolation.levels import LEVELS
 from ...checkers.code.histories.limits import HistoryBudget
 from ...checkers.code.histories.models import MODELS, SequentialModel
 from ...support.errors import UsageError
-from ...support.omissions import INTERRUPTION, Omission, within
+from ...support.omissions import INTERRUPTION, Omission, OmissionKind, within
 from ...support.results import CommandResult, Status, gravest
 from ...support.suggestions import unknown
 from ...traces.display.fitting import Line
@@ -34,10 +35,12 @@ EPILOG = (
     "The limits hold for each file. The memory limit is at most 4G unless you give one."
 )
 
-_FILES = "JSON lines, EDN or Jepsen's log; - for stdin."
+_FILES = "JSON, EDN, CSV or Jepsen's log, also in gzip; - for stdin."
+_FIELD = f"Read a field in a role: {', '.join(USUAL_NAMES)}; or ignore. Repeatable."
 _MODEL = f"{', '.join(MODELS)}; or a spec, as path/to/file.py[:Class]. Transactions need none."
 _ISOLATION = f"Judge transactions at a level: {', '.join(LEVELS)}."
-_ORDER = "lines or time. Default: time, if every event has one and the lines are not in that order."
+_CUT = "Leave out a last line that is cut off."
+_ORDER = "lines or time. Default: time, if the events have times."
 
 
 @dataclass(frozen=True)
@@ -51,6 +54,7 @@ class JudgedHistory:
     about: str = ""
     omissions: tuple[Omission, ...] = ()
     lines: Sequence[str] = ()
+    processes: frozenset[Any] = frozenset()
 
 
 def _flag(name: str, text: str) -> Any:
@@ -75,9 +79,9 @@ def command(
         bool, _flag("--independent", "Each value is [key, value], as in Jepsen.")
     ] = False,
     order: Annotated[str | None, options.text_option("ORDER", _ORDER, "--order")] = None,
-    drop_cut_line: Annotated[
-        bool, _flag("--drop-cut-line", "Leave out a last line that is cut off.")
-    ] = False,
+    field: Annotated[list[str] | None, options.text_option("ROLE=NAME", _FIELD)] = None,
+    one_run: Annotated[bool, _flag("--one-run", "The files are parts of one history.")] = False,
+    drop_cut_line: Annotated[bool, _flag("--drop-cut-line", _CUT)] = False,
     instance: options.InstanceOption = None,
     set_: options.SetOption = None,
     flaw: options.FlawOption = None,
@@ -95,14 +99,15 @@ def command(
     """Check that what clients saw is linearizable, or that transactions are isolated."""
     data, page = JsonOutput(json), OutputTarget(html, "--html")
     _require_options(files, order, html, json)
+    fields = _fields(field or ())
     with stdout_is_ours():
         chosen = _model(model or TRANSACTIONS[0], _initial(initial), instance, set_, flaw, unlogged)
     level_for(chosen, isolation, is_plain=not (sequential or independent))
     judged, drawn = list[JudgedHistory](), list[Any]()
-    for file in files:
+    for run in [files] if one_run else [[one] for one in files]:
         try:
             found = judge_history(
-                file,
+                run,
                 chosen,
                 HistoryBudget(time_limit, max_memory, in_all=True),
                 isolation=isolation,
@@ -110,12 +115,11 @@ def command(
                 independent=independent,
                 order=order,
                 drop_cut_line=drop_cut_line,
+                fields=fields,
             )
         except UsageError as error:
             say(f"error: {error}")
-            judged.append(
-                JudgedHistory(file, {"file": file, "verdict": "error", "error": str(error)})
-            )
+            judged.append(_unread(" + ".join(run), error))
             continue
         if page.wanted:
             from ...reports.histories import drawing
@@ -147,6 +151,16 @@ def _require_options(
             raise UsageError(f"{target} is one of the histories, and would be overwritten")
 
 
+def _fields(given: Sequence[str]) -> dict[str, list[str]]:
+    found: dict[str, list[str]] = {}
+    for one in given:
+        role, _, names = one.partition("=")
+        if not names:
+            raise UsageError(f"--field takes ROLE=NAME, such as key=k, not {one}")
+        found.setdefault(role, []).extend(names.split(","))
+    return mapped_names(found)
+
+
 def _initial(text: str | None) -> Any:
     try:
         return None if text in (None, "nil") else json_text.loads(str(text))
@@ -175,10 +189,17 @@ def _model(
     return model_of(spec_model(name, instance, set_, flaws, unlogged or ()), initial)
 
 
+def _unread(name: str, error: UsageError) -> JudgedHistory:
+    return JudgedHistory(name, {"file": name, "verdict": "error", "error": str(error)})
+
+
 def _kept(found: HistoryResult) -> JudgedHistory:
     name, status, lines = found.history.name, found.verdict.status, [*found.lines(window().width)]
     about = f"{name} ({found.covered})"
-    return JudgedHistory(name, found.document(), found.word, status, about, found.omissions, lines)
+    processes = frozenset(one.process for one in found.history.operations)
+    return JudgedHistory(
+        name, found.document(), found.word, status, about, found.omissions, lines, processes
+    )
 
 
 def _result(judged: Sequence[JudgedHistory]) -> CommandResult[Sequence[JudgedHistory]]:
@@ -190,6 +211,9 @@ def _result(judged: Sequence[JudgedHistory]) -> CommandResult[Sequence[JudgedHis
     counts = Counter(one.word if one.about else "not read" for one in judged)
     outcome = ", ".join(f"{n:,} {word}" for word, n in sorted(counts.items()))
     omissions = tuple(each for one in judged for each in within(one.name, one.omissions))
+    every = [one.processes for one in judged]
+    if all(every) and len(frozenset().union(*every)) == sum(map(len, every)):
+        omissions += (OmissionKind.SEPARATE_FILES.of(),)
     status = gravest([one.status for one in judged])
     return CommandResult(status, outcome, "", judged, covered, omissions)
 

@@ -174,6 +174,17 @@ def _histories() -> list[str]:
             '{"process": 0, "type": "invoke", "f": "txn", "value": [["r", 1, null]], "time": 1}\n'
             '{"process": 0, "type": "ok", "f": "txn", "value": [["r", 1, [2]]], "time": 2}\n'
         ),
+        (
+            '[{"ClientId": 0, "Input": {"Op": "put", "Key": "a", "Value": 1},\n'
+            '  "Call": "1.5s", "Output": {"Value": null}, "Return": "1m2s"},\n'
+            ' {"ClientId": 0, "Input": {"Op": "get", "Key": "a"}, "Call": 62, "Return": 62}]\n'
+        ),
+        (
+            "client,op,k,value,result,status,start,end,host\n"
+            '1,cas,a,"[null, 2]",true,ok,2024-05-01 12:00:00.5 +0000 UTC,2024/05/01 12:00:01,n1\n'
+            "2,get,a,,2,ok,1714564801,1714564801.25,n2\n"
+            "2,put,b,[:x 1],,timeout,1714564801.25,,n2\n"
+        ),
     ]
 
 

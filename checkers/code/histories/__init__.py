@@ -1,5 +1,6 @@
 """Linearizability of the histories that clients record, against a built-in model or any spec.
 
+`reading` parses a file, `fields` finds the roles of its fields, and `history` pairs its events.
 `check` splits a history by key. `deciding` gives each part to `unique_writes` or to `search`, which
 drives `kernel`. `explaining` shrinks a "no".
 """

@@ -4,36 +4,41 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from itertools import chain, islice
 from operator import attrgetter
 from os import PathLike
 from typing import Any
 
 from ....support.errors import UsageError
 from ....support.limits import Limit, LimitReached
+from ....support.omissions import OmissionKind
 from ...result import Verdict
 from .deciding import FailingPrefixSearch, Linearizer, NoLinearization
 from .explaining import NonLinearizableExplainer
-from .history import NEVER, History, Operation, before
+from .fields import Fields
+from .history import NEVER, History, Operation, before, with_positions
 from .isolation.choice import TRANSACTIONS, TransactionModel, judge_transactions, level_for
 from .limits import HistoryBudget
 from .models import MODELS, BadOperation, SequentialModel
-from .reading import read_history
+from .reading import File, read_history
 from .recorder import Recorder
 from .result import HistoryResult
 from .values import shown
 
 Part = Sequence[Operation]
+Source = History | File | Iterable[File] | Iterable[Mapping[str, Any]]
 
 _FIRST_EFFORT = 2_000_000
 """Steps for each object in the first round, so that a hard one does not hide a wrong one."""
 _PREFIX_EFFORT = 50_000_000
+_TIE_EFFORT = 10_000_000
 
 
 def check_history(
-    history: History | Recorder | str | PathLike[str] | Iterable[Mapping[str, Any]],
+    history: Source | Recorder,
     model: str | type | SequentialModel | None = None,
     *,
     isolation: str | None = None,
@@ -42,15 +47,17 @@ def check_history(
     independent: bool = False,
     order: str | None = None,
     drop_cut_line: bool = False,
+    fields: Fields | None = None,
     time_limit: float | None = None,
     max_memory: int | None = None,
 ) -> HistoryResult:
     """Decide if a history is linearizable or, with `sequential`, sequentially consistent.
 
-    The history is a recorder, a file, or events with Jepsen's keys. The model is the name of a
-    built-in one, a spec class, or a `SpecModel`. `initial` is the first value of a register or
-    counter. With `independent`, each value is a pair of key and value. `order` and `drop_cut_line`
-    are the command's options. The limits are seconds, and bytes beyond those that the process has
+    The history is a recorder, a file, a list of the files of one run, or a list of events. The
+    model is the name of a built-in one, a spec class, or a `SpecModel`. `initial` is the first
+    value of a register or counter. With `independent`, each value is a pair of key and value.
+    `order` and `drop_cut_line` are the command's options, and `fields={"key": "k"}` is its
+    `--field key=k`. The limits are seconds, and bytes beyond those that the process has
     already. Raises UsageError for a wrong history.
 
     Transactions need no model. `isolation` names their level, such as `"serializable"`, and the
@@ -68,6 +75,7 @@ def check_history(
         independent=independent,
         order=order,
         drop_cut_line=drop_cut_line,
+        fields=fields,
     )
 
 
@@ -89,7 +97,7 @@ def model_of(model: str | type | SequentialModel, initial: Any = None) -> Sequen
 
 
 def judge_history(
-    source: History | str | PathLike[str] | Iterable[Mapping[str, Any]],
+    source: Source,
     model: SequentialModel,
     budget: HistoryBudget,
     *,
@@ -98,6 +106,7 @@ def judge_history(
     independent: bool = False,
     order: str | None = None,
     drop_cut_line: bool = False,
+    fields: Fields | None = None,
 ) -> HistoryResult:
     """Read and check a history within one budget. Raises UsageError."""
     began = time.perf_counter()
@@ -106,12 +115,8 @@ def judge_history(
     found = HistoryResult(history, model.name, Verdict.INCONCLUSIVE, sequential)
     with model.running(budget):
         try:
-            if isinstance(source, str | PathLike):
-                read_history(source, history, budget, order=order, drop_cut_line=drop_cut_line)
-            elif not isinstance(source, History):
-                history.fill(enumerate(source, 1), budget, order)
-                if not history.lines:
-                    raise UsageError("the history has no events")
+            if not isinstance(source, History):
+                _read(source, history, budget, model, order, fields, drop_cut_line=drop_cut_line)
         except LimitReached as stop:
             found = replace(found, reason=f"{stop} while reading")
         else:
@@ -123,6 +128,37 @@ def judge_history(
             else:
                 found = _LinearizabilityCheck(found, model, budget).run(independent=independent)
     return replace(found, configurations=budget.configurations, seconds=time.perf_counter() - began)
+
+
+def _read(
+    source: File | Iterable[Any],
+    history: History,
+    budget: HistoryBudget,
+    model: SequentialModel,
+    order: str | None,
+    fields: Fields | None,
+    *,
+    drop_cut_line: bool,
+) -> None:
+    items = iter([source] if isinstance(source, str | PathLike) else source)
+    first = list(islice(items, 1))
+    if not first:
+        raise UsageError("the history has no events")
+    actions = () if model.name in (*MODELS, *TRANSACTIONS) else model.names
+    if isinstance(first[0], str | PathLike):
+        read_history(
+            [*first, *items],
+            history,
+            budget,
+            order=order,
+            drop_cut_line=drop_cut_line,
+            fields=fields,
+            actions=actions,
+        )
+    else:
+        history.fill(
+            enumerate(chain(first, items), 1), budget, order, fields=fields, actions=actions
+        )
 
 
 class _LinearizabilityCheck:
@@ -138,7 +174,10 @@ class _LinearizabilityCheck:
             parts = self._model.parts(self._operations)
             judge = Linearizer(self._model.whole() if parts is None else self._model, self._budget)
             every = [self._operations] if parts is None else list(parts.values())
-            (self._sequential if self.found.sequential else self._linear)(judge, every)
+            if self.found.sequential:
+                self._sequential(judge, every)
+            else:
+                (self._with_ties if self.found.history.listed else self._linear)(judge, every)
         except LimitReached as stop:
             self._note(reason=str(stop))
         except KeyboardInterrupt:
@@ -163,7 +202,7 @@ class _LinearizabilityCheck:
                     admit(one)
                 except BadOperation as error:
                     at = one.end if error.answer and one.end != NEVER else one.call
-                    raise history.error(history.lines[at], str(error)) from None
+                    raise history.error_at(at, str(error)) from None
         self._note(unread=next(self._model.unread(self._budget.each(self._operations)), None))
 
     def _first_refuted(
@@ -227,6 +266,61 @@ class _LinearizabilityCheck:
         self._note(wrong=prefix.wrong)
         self._explain(judge, prefix.refuted, part)
 
+    def _holds_as_listed(self, judge: Linearizer, parts: Sequence[Part]) -> bool | None:
+        """True if it is linearizable with equal times in the order of their lines; None if hard."""
+        if listed := self.found.history.listed:
+            parts = [with_positions(one, listed, self._budget) for one in parts]
+        with suppress(LimitReached), self._budget.effort(_PREFIX_EFFORT + 100 * len(listed)):
+            return self._first_refuted(judge, parts) is None
+        return None
+
+    def _with_ties(self, judge: Linearizer, parts: Sequence[Part]) -> None:
+        """Decide a history with equal times.
+
+        The order of the lines demands too much, and the positions demand too little, since they
+        let operations of one process overlap. Both are quick, and mostly one of them decides.
+        """
+        history = self.found.history
+        if as_listed := self._holds_as_listed(judge, parts):
+            self._note(verdict=Verdict.HOLDS, right=len(history.lines))
+            return
+        ties = list(_own_overlaps(self._operations))
+        try:
+            self._linear(judge, parts)
+        finally:
+            if not self.found and any(one.answered < (self.found.right or 0) for _, one in ties):
+                self._note(right=None)
+        if self.found and ties:
+            self._in_own_order(replace(judge, own_order=True), parts, ties)
+        if self.found and as_listed is False and not history.by_time:
+            self._doubt(OmissionKind.EQUAL_TIMES)
+
+    def _in_own_order(
+        self, judge: Linearizer, parts: Sequence[Part], ties: Sequence[tuple[Operation, Operation]]
+    ) -> None:
+        """Search with the order of each process, which also binds objects to each other."""
+        part_of = {one: at for at, part in enumerate(parts) for one in part}
+        try:
+            with self._budget.effort(_TIE_EFFORT + 100 * len(part_of)):
+                first = self._first_refuted(
+                    judge, [one for one in parts if any(_own_overlaps(one))]
+                )
+            if first is None and any(part_of[one] != part_of[other] for one, other in ties):
+                judge = replace(judge, model=self._model.whole())
+                with self._budget.effort(_TIE_EFFORT):
+                    first = self._first_refuted(judge, [self._operations])
+        except LimitReached:
+            self._doubt(OmissionKind.OWN_ORDER)
+            return
+        if first:
+            self._note(verdict=Verdict.VIOLATED, right=None)
+            self._explain(judge, first[1], first[0])
+            self._note(why=["the operations of each process keep their order", *self.found.why])
+
+    def _doubt(self, kind: OmissionKind) -> None:
+        history = self.found.history
+        self._note(history=replace(history, omissions=[*history.omissions, kind.of()]))
+
     def _cut(self, part: Part, position: int) -> Part:
         """The part before a position, with the operations that have failed by then."""
         failed = [one for one in part if one.outcome == "fail" and one.end < position]
@@ -234,11 +328,13 @@ class _LinearizabilityCheck:
 
     def _sequential(self, judge: Linearizer, parts: Sequence[Part]) -> None:
         """Sequential consistency of each object is necessary, but not enough for the whole."""
-        if not _overlaps_itself(self._operations):
-            with suppress(LimitReached), self._budget.effort(_PREFIX_EFFORT):
-                if self._first_refuted(judge, parts) is None:
-                    self._note(verdict=Verdict.HOLDS)
-                    return
+        reading = self.found.history.reading
+        if reading and "process" not in reading.fields and not self.found.history.files:
+            problem = "sequential consistency needs processes: --field process=NAME names them"
+            raise UsageError(f"{self.found.history.name}: {problem}")
+        if self._holds_as_listed(judge, parts):
+            self._note(verdict=Verdict.HOLDS)
+            return
         judge, first = replace(judge, sequential=True), None
         if len(parts) > 1:
             with suppress(LimitReached), self._budget.effort(_PREFIX_EFFORT):
@@ -265,18 +361,17 @@ class _LinearizabilityCheck:
             try:
                 self._model.require_type(one)
             except BadOperation as error:
-                raise history.error(history.lines[one.end], str(error)) from None
+                raise history.error_at(one.end, str(error)) from None
 
 
-def _overlaps_itself(operations: Part) -> bool:
-    """True if equal times let two operations of one process overlap."""
-    last: dict[Any, int] = {}
+def _own_overlaps(operations: Part) -> Iterator[tuple[Operation, Operation]]:
+    """The operations that follow each other in a process, and whose positions overlap."""
+    last: dict[Any, Operation] = {}
     for one in operations:
-        if last.get(one.process, -1) > one.call:
-            return True
+        if one.process in last and last[one.process].answered > one.call:
+            yield last[one.process], one
         if one.answered != NEVER:
-            last[one.process] = one.answered
-    return False
+            last[one.process] = one
 
 
 def _unpair(one: Operation) -> None:

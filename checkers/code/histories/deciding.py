@@ -30,6 +30,8 @@ class Linearizer:
     model: SequentialModel
     budget: HistoryBudget
     sequential: bool = False
+    own_order: bool = False
+    """True if operations of one process keep their order although their positions overlap."""
 
     def refute(self, operations: Sequence[Operation]) -> NoLinearization | None:
         """None if the operations have an order. Raises LimitReached."""
@@ -38,9 +40,11 @@ class Linearizer:
         conflict = None if self.sequential else model.quickly(operations, cells, budget)
         if conflict is None and cells and not self.sequential:
             conflict = unwritten(operations, cells, model.cell_initial, budget)
-        if conflict is not None:
+        if conflict is not None and (conflict.operations or not self.own_order):
             return NoLinearization(operations, conflict) if conflict.operations else None
-        search = LinearizationSearch(model, operations, cells, budget, sequential=self.sequential)
+        search = LinearizationSearch(
+            model, operations, cells, budget, sequential=self.sequential, own_order=self.own_order
+        )
         if search.run():
             return None
         if model.failure:

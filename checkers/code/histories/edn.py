@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable, Iterator
-from functools import lru_cache
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import islice
 from typing import Any
 
 from .values import FALSE, TRUE, StrictEqualityValue, frozen
@@ -15,7 +15,14 @@ _REST_OF_TEXT = re.compile(r'(?:[^"\\]++|\\.)*+"', re.DOTALL)
 _TOKEN = re.compile(
     rf'#?"{_REST_OF_TEXT.pattern}|;.*|#_|#\{{|[()\[\]{{}}]|\\.{_WORD}*|#?".*|{_WORD}+|\\', re.DOTALL
 )
-_SIMPLE = r'([\w:+\-.]++|"[^"\\]*+"|\[[\w:+\-. ]*+\])'
+_PLAIN = re.compile(r"\s*+(?:#[a-z][\w.]*+ ?)?(\{[^\\#;()]*\})[\s,]*")
+_KEYWORD = re.compile(r":([a-zA-Z0-9_\-?!*+./:]++)")
+_AS_JSON = (
+    *((f"{sign} ", sign) for sign in "[{"),
+    *((f" {sign}", sign) for sign in "]}"),
+    *((f"{sign}nil", f"{sign}null") for sign in " [{"),
+    *((" ", ","), ("}", "]}")),
+)
 _INTEGER = re.compile(r"[+-]?[0-9]{1,4000}N?")
 _FLOAT = re.compile(r"[+-]?[0-9]+(\.[0-9]*)?([eE][+-]?[0-9]+)?M?")
 _CLOSERS = {"(": ")", "[": "]", "{": "}", "#{": "}"}
@@ -46,25 +53,46 @@ def _atom(token: str) -> Any:
     return _CONSTANTS.get(token, token)
 
 
-class _EdnAtomCache(dict[str, Any]):
-    """The values of texts that match `_SIMPLE`. Most of them come again and again."""
-
-    def __missing__(self, text: str) -> Any:
-        if 2 < len(text) < 20 and text.isdigit() and text.isascii():
-            return int(text)
-        if len(self) > 10_000:
-            self.clear()
-        value = tuple(map(_atom, text[1:-1].split())) if text[0] == "[" else _atom(text)
-        self[text] = value
-        return value
+def _map_of(holder: dict[str, list[Any]]) -> dict[Any, Any]:
+    items = holder[""]
+    found = dict(zip(items[::2], items[1::2], strict=True))
+    if 2 * len(found) < len(items):
+        raise ValueError("a map has a key twice")
+    return found
 
 
-@lru_cache(maxsize=64)
-def _shape(keys: tuple[Any, ...]) -> re.Pattern[str] | None:
-    """The pattern of a line that is one map with these keys and simple values."""
-    if len(keys) > 12 or not all(isinstance(one, str) and one.isidentifier() for one in keys):
+def _translated(lines: Sequence[str]) -> list[Any] | None:
+    """The map of each plain line, by way of JSON, whose parser is ten times as fast; or None.
+
+    The commas that JSON needs are put in, and `{a b}` becomes `{"":[a,b]}`. Whatever else the
+    lines hold is no JSON afterwards.
+    """
+    pieces = " ".join(lines).split('"')
+    text = '"%s"'.join(pieces[::2]).replace(",", " ").replace("  ", " ")
+    if not len(pieces) % 2 or text.count("%") != len(pieces) // 2 or "null" in text:
         return None
-    return re.compile(r" ?\{" + ",? ".join(f":{one} {_SIMPLE}" for one in keys) + r"\}\s*")
+    if "  " in text or "\t" in text:
+        text = " ".join(text.split())
+    for old, new in _AS_JSON:
+        text = text.replace(old, new)
+    text = '"'.join(_KEYWORD.split(text)).replace("{", '{"":[')
+    text = text % tuple(pieces[1::2]) if pieces[1:] else text
+    try:
+        found: list[Any] = json.loads(
+            f"[{text}]", object_hook=_map_of, parse_constant=int, strict=False
+        )
+    except (ValueError, TypeError, RecursionError):
+        return None
+    return found if len(found) == len(lines) else None
+
+
+def _with_maps(lines: Iterable[str]) -> Iterator[tuple[str, Any]]:
+    """Each line, with its map if it is a plain one, and otherwise None."""
+    lines = iter(lines)
+    while block := list(islice(lines, 200)):
+        plain = [found and found[1] for found in map(_PLAIN.fullmatch, block)]
+        maps = iter(_translated(list(filter(None, plain))) or ())
+        yield from zip(block, [one and next(maps, None) for one in plain], strict=True)
 
 
 class _EdnParser:
@@ -130,14 +158,14 @@ def first_value(text: str) -> Any:
 
 def events(lines: Iterable[str]) -> Iterator[tuple[int, Any]]:
     """The forms of a file or of lists around them, with their first lines. Raises BadLineError."""
-    parser, simple = _EdnParser(), _EdnAtomCache().__getitem__
+    parser = _EdnParser()
     stack, text = parser.open, list[str]()  # `text` is a string that goes on in the next line
     level = 1  # of the stack between two events
-    shape, keys, begun, latest, number = None, (), 0, 0, 0
-    for number, line in enumerate(lines, 1):
+    begun, latest, number = 0, 0, 0
+    for number, (line, plain) in enumerate(_with_maps(lines), 1):
         between = len(stack) == level and not text and not stack[-1][2]
-        if between and shape and (found := shape.fullmatch(line)):
-            yield number, dict(zip(keys, map(simple, found.groups()), strict=False))
+        if between and plain is not None:
+            yield number, plain
             continue
         begun = number if between else begun
         latest = number if line.lstrip().startswith("{") else latest
@@ -160,11 +188,7 @@ def events(lines: Iterable[str]) -> Iterator[tuple[int, Any]]:
             if len(stack) < level:
                 level, stack[0][2][:] = 1, ()
             elif len(stack) == level and (items := stack[-1][2]) and items[-1] is not _DISCARD:
-                event = items.pop()
-                if isinstance(event, dict):
-                    keys = tuple(event)
-                    shape = _shape(keys)
-                yield begun, event
+                yield begun, items.pop()
     if len(stack) > level or text:
         # If further events follow, a bracket is missing: leaving it out would lose them all.
         raise BadLineError(begun, "this event does not end", cut=latest <= begun)

@@ -2,36 +2,33 @@
 
 from __future__ import annotations
 
-import re
 from array import array
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
-from datetime import datetime
-from decimal import Decimal
 from itertools import islice
 from operator import attrgetter, le
 from typing import Any
 
 from ....support.errors import UsageError
+from ....support.memory import without_collector
 from ....support.omissions import Omission, OmissionKind
+from .edn import BadLineError
+from .fields import ASKING as ASKING
+from .fields import Event as Event
+from .fields import EventColumns, Fields, FieldTable, HistoryReading, parsed_times
 from .limits import HistoryBudget
-from .values import SCALARS, frozen, named, shown
+from .times import ambiguous_row, in_turn, overlapping
+from .values import named, shown
 
 NEVER = 1 << 60
 """The position of an event that does not come."""
 ORDERS = ("lines", "time")
-ASKING = ("read", "get", "dequeue")
-"""Operations whose answer is a value, even if it is null."""
+NEXT_FILE = 1 << 40
+"""A place is a line, plus this number for each file of the run that comes before its own."""
 
-Event = tuple[int, Mapping[str, Any]]
-"""The number of a line, and its fields."""
-
-_TYPES = {sign + name: name for name in ("invoke", "ok", "fail", "info") for sign in ("", ":")}
-_FRACTION = re.compile(r"[.,](\d+)")
-_NEEDED = "an event has process, type and f, and may have value, key and time"
-_STEPS = frozenset(sign + f for f in ("r", "read", "w", "write", "append") for sign in ("", ":"))
-_KNOWN = frozenset({"process", "type", "f", "key", "time", "index", "error", "node"})
-"""Any other field may be a misnamed `value`. If it were ignored, all would agree on null."""
+_STEPS = {sign + f: f for f in ("r", "read", "w", "write", "append") for sign in ("", ":")}
+_TAKING_ANY_VALUE = (*ASKING, "write", "put", "append", "enqueue", "add", "remove", "contains")
+_BY_LINES = "--order lines ignores times"
 
 
 @dataclass(slots=True, eq=False)
@@ -65,7 +62,11 @@ class Operation:
 
 @dataclass
 class History:
-    """The operations in the order of their calls, and the faults, each at its position."""
+    """The operations in the order of their calls, and the faults, each at its position.
+
+    An operation precedes another if it is `answered` before the other's `call`. Equal times may let
+    the positions of one process's operations overlap: these still keep the order of their calls.
+    """
 
     name: str
     operations: list[Operation] = field(default_factory=list)
@@ -75,132 +76,276 @@ class History:
     by_time: bool = False
     """True if the order of the events is that of their times, and not of their lines."""
     omissions: list[Omission] = field(default_factory=list)
+    reading: HistoryReading | None = None
+    files: Sequence[str] = ()
+    """The files of the run, if there are several."""
+    places: Sequence[int] = ()
+    """The place of the event at each position, if there are several files."""
+    unit: str = "line"
+    """`event` if the file is one line, so that `lines` counts events instead."""
+    listed: Sequence[int] = ()
+    """For each position, that in an order in which equal times overlap no more than their lines.
+
+    It is empty if it is the same order.
+    """
 
     @property
     def notes(self) -> list[str]:
         """The omissions in words."""
         return list(map(str, self.omissions))
 
+    def file_of(self, at: int) -> str:
+        """The file of the event at a position."""
+        return self.files[self.places[at] // NEXT_FILE] if self.files else self.name
+
     def where(self, at: int, end: int = NEVER) -> str:
-        """The place of the event at a position, or of two events: `line 5`, `lines 5-6`."""
+        """The place of the event at a position, or of two: `line 5`, `lines 5-6`, `a.edn:5-6`."""
         first = self.lines[at]
-        return f"line {first}" if end == NEVER else f"lines {first}-{self.lines[end]}"
+        if end != NEVER and self.file_of(end) != self.file_of(at):
+            return f"{self.where(at)}-{self.where(end)}"
+        last = "" if end == NEVER or self.lines[end] == first else f"-{self.lines[end]}"
+        unit = f"{self.file_of(at)}:" if self.files else f"{self.unit}{'s' * bool(last)} "
+        return f"{unit}{first}{last}"
 
     def error(self, line: int, message: str) -> UsageError:
-        """The error for a wrong line."""
-        return UsageError(f"{self.name}:{line}: {message}")
+        """The error for a wrong line, or place."""
+        name = self.files[line // NEXT_FILE] if self.files else self.name
+        unit = "" if self.unit == "line" else f" {self.unit} "
+        if self.reading and self.reading.unread and "--field" not in message:
+            unread = ", ".join(map(named, self.reading.unread[:20]))
+            message += f" (not read: {unread}; --field ROLE=NAME gives a field a role)"
+        return UsageError(f"{name}:{unit}{line % NEXT_FILE}: {message}")
+
+    def error_at(self, at: int, message: str) -> UsageError:
+        """The error for the event at a position."""
+        return self.error((self.places or self.lines)[at], message)
 
     def fill(
-        self, events: Iterable[Event], budget: HistoryBudget, order: str | None = None
+        self,
+        events: Iterable[Event],
+        budget: HistoryBudget,
+        order: str | None = None,
+        *,
+        fields: Fields | None = None,
+        actions: Collection[str] = (),
     ) -> None:
         """Pair the events of an empty history. Raises UsageError, LimitReached.
 
-        Without an `order`, it is that of the times, if all events have one and some go backwards.
+        Without an `order`, it is that of the times, if there are any. An operation that is one of
+        the `actions` of a spec is never taken for a transaction.
         """
         if order not in (None, *ORDERS):
             raise UsageError(f"unknown order {order!r} (allowed: {', '.join(ORDERS)})")
-        times = self._pair(events, budget)
-        if order == "lines" or (None in times and order is None):
-            return
-        if not {int, float}.issuperset(map(type, times)):
-            times = [self._time(at, one) for at, one in enumerate(budget.each(times))]
-        faults = {at for at, _ in self.faults}  # Their clock changes no verdict.
-        own = [one for at, one in enumerate(times) if at not in faults] if faults else times
-        if order == "time" or not all(map(le, own, islice(own, 1, None))):
-            self._sort(times, budget)
-            self.omissions.append(replace(OmissionKind.GUESSED_ORDER.of(), is_doubt=order is None))
+        reading = self.reading = self.reading or HistoryReading()
+        table = FieldTable(fields, reading, budget)
+        try:
+            with without_collector():
+                table.add(events)
+                if not table.lines:
+                    return
+                if len(table.lines) > 1 and table.lines[0] == table.lines[-1]:
+                    self.unit, table.lines = "event", array("q", range(1, len(table.lines) + 1))
+                _Pairing(self, reading, table.events(), budget).run(order)
+                self._name_transactions(actions, budget)
+        except BadLineError as error:
+            raise self.error(error.line, str(error)) from None
+        self.omissions += OmissionKind.UNREAD_FIELD.each(map(named, reading.unread[:20]))
 
-    def _pair(self, events: Iterable[Event], budget: HistoryBudget) -> list[Any]:
-        """Add the operations and faults, and return the time of each event."""
-        waiting: dict[Any, Operation] = {}
-        names: dict[str, str] = {}
-        times: list[Any] = []
-        for at, (line, event) in enumerate(events):
-            if not at & 4095:
-                budget.check()
+    def _name_transactions(self, actions: Collection[str], budget: HistoryBudget) -> None:
+        """Call each list of micro-operations `txn`, unless it is the argument of an operation."""
+        others = [one for one in self.operations if one.f != "txn"]
+        steps = [one for one in budget.each(others) if _is_transaction(one.value)]
+        are_all = len(steps) == len(others) and any(one.value for one in self.operations)
+        for one in steps:
+            is_argument = not are_all and (one.f in _TAKING_ANY_VALUE or not one.value)
+            if not one.f or not (one.f in actions or is_argument):
+                one.f = "txn"
+        for one in budget.each(self.operations):
+            if not one.f:
+                problem = (
+                    "no f, and the value is no transaction: --field f=NAME names the operation"
+                )
+                raise self.error_at(one.call, problem)
+            if one.f == "txn" and _has_keywords(one.value):
+                one.value, one.result = map(_without_keywords, (one.value, one.result))
+
+
+class _Pairing:
+    """Puts events in order, and adds their operations and faults to a history."""
+
+    def __init__(
+        self, history: History, reading: HistoryReading, events: EventColumns, budget: HistoryBudget
+    ) -> None:
+        self._history, self._reading, self._events, self._budget = history, reading, events, budget
+
+    def run(self, order: str | None) -> None:
+        """Raises BadLineError."""
+        events, history, fields = self._events, self._history, self._reading.fields
+        if "return" in fields and order == "lines":
+            raise UsageError(f"{history.name}: whole operations have no order but that of time")
+        if order == "time" and not fields.keys() & {"time", "return"}:
+            problem = (
+                "no time to order by: --field time=NAME names it, and --order lines needs none"
+            )
+            raise BadLineError(events.line[0], problem)
+        if order == "lines" or not fields.keys() & {"time", "return"}:
+            self._in_any_files(range(len(events.line)), has_ties=False)
+            return
+        self._reading.order = "time"
+        events.time = parsed_times(events.time, events.line, self._budget)
+        rows = self._by_time(order)
+        has_ties = len(set(events.time)) < len(events.time)
+        rows = self._in_any_files(rows, has_ties=has_ties)
+        if has_ties:
+            columns = (
+                [one[row] for row in rows] for one in (events.time, events.process, events.type)
+            )
+            self._move(overlapping(*columns))
+
+    def _by_time(self, order: str | None) -> Sequence[int]:
+        events, history, rows = self._events, self._history, range(len(self._events.line))
+        times, kinds = events.time, events.type
+        own = [x for x, kind in zip(times, kinds, strict=True) if x is not None and kind != "fault"]
+        untimed = [row for row in rows if times[row] is None]
+        needed = next((row for row in untimed if kinds[row] in ("invoke", "ok")), None)
+        is_whole = "return" in self._reading.fields
+        if order is None and not is_whole and all(map(le, own, islice(own, 1, None))):
+            if needed is not None:
+                history.omissions.append(
+                    OmissionKind.NO_TIME.of(f"{history.unit} {events.line[needed]}")
+                )
+            return rows
+        if needed is not None:
+            problem = f"no time, but the other events are ordered by theirs; {_BY_LINES}"
+            raise BadLineError(events.line[needed], problem)
+        last, now = dict[Any, Any](), min(own, default=0)
+        for row in rows if untimed else ():  # The times of these events change no verdict.
+            if times[row] is None:
+                times[row] = now if kinds[row] == "fault" else last.get(events.process[row], now)
+            now = last[events.process[row]] = times[row]
+        history.by_time = True
+        if not is_whole and not (history.files and order):
+            guess = OmissionKind.GUESSED_ORDER.of()
+            history.omissions.append(replace(guess, is_doubt=order is None))
+        self._budget.check(100 * len(times))
+        return sorted(rows, key=times.__getitem__)
+
+    def _in_any_files(self, rows: Sequence[int], *, has_ties: bool) -> Sequence[int]:
+        """Pair the rows. If that fails, each file may have numbered its own processes."""
+        events, files = self._events, self._history.files
+        is_named = bool(self._reading.fields.keys() & {"process", "return"})
+        if is_named or not files:
             try:
-                process, kind, f = event["process"], _TYPES[event["type"]], event.get("f")
-                value, key = event.get("value"), event.get("key")
-                if type(value) not in SCALARS:
-                    value = frozen(value)
-                if type(key) not in SCALARS or type(process) not in SCALARS:
-                    key, process = frozen(key), frozen(process)
-                if f is None and (_is_transaction(value) or process in waiting):
-                    f = "txn"
-                f = names.get(f) or names.setdefault(f, f.removeprefix(":"))
-            except (KeyError, TypeError, AttributeError, RecursionError) as error:
-                raise self.error(line, _malformed(event, error)) from None
-            self.lines.append(line)
-            times.append(event.get("time"))
-            if process == "nemesis" or process == ":nemesis":
-                self.faults.append((at, named(f) + ("" if value is None else f" {shown(value)}")))
-                if times[-1] is None:
-                    times[-1] = times[-2] if at else 0
+                return self._paired(rows, has_ties=has_ties)
+            except BadLineError:
+                if not files:
+                    raise
+        self._reading.remarks.append("each file has its own processes")
+        events.process = [
+            files[line // NEXT_FILE] + ("" if one is None else f"/{named(one)}")
+            for line, one in zip(events.line, events.process, strict=True)
+        ]
+        return self._paired(rows, has_ties=has_ties)
+
+    def _paired(self, rows: Sequence[int], *, has_ties: bool) -> Sequence[int]:
+        events, history = self._events, self._history
+        if has_ties:
+            columns = events.time, events.process, events.type
+            rows = list(in_turn(self._budget.each(rows), *columns))
+            if (row := ambiguous_row(self._budget.each(rows), *columns)) is not None:
+                problem = "two operations of this process have one time, and its lines are unsorted"
+                raise BadLineError(events.line[row], f"{problem}: put them in order")
+        self._place([events.line[row] for row in rows])
+        history.operations, history.faults = [], []
+        waiting: dict[Any, Operation] = {}
+        names = {one: self._name(one) for one in dict.fromkeys(events.f)}
+        roles = events.process, events.type, events.f, events.key, events.value, events.node
+        ordered = (x if isinstance(rows, range) else map(x.__getitem__, rows) for x in roles)
+        for at, (process, kind, given, key, value, node) in enumerate(zip(*ordered, strict=True)):
+            if not at & 4095:
+                self._budget.check()
+            f = names[given]
+            if kind == "fault":
+                history.faults.append(
+                    (at, named(f) + ("" if value is None else f" {shown(value)}"))
+                )
                 continue
-            lacks = value is None and "value" not in event and kind in ("invoke", "ok")
-            if lacks and (others := event.keys() - _KNOWN):
-                problem = f"rename {named(min(map(str, others)))} to value, or give value as null"
-                raise self.error(line, f"no value: {problem}")
             one = waiting.pop(process, None)
             if one is None and kind == "invoke":
-                waiting[process] = one = Operation(process, f, key, value, at)
-                self.operations.append(one)
-            elif one is None or kind == "invoke" or f != one.f or key not in (one.key, None):
-                raise self.error(line, self._unpaired(one, process, kind, f, key))
+                who = 0 if process is None else process
+                waiting[process] = one = Operation(who, f, key, value, at, node=node)
+                history.operations.append(one)
+            elif (
+                one is None
+                or kind == "invoke"
+                or f not in (one.f, "")
+                or key not in (one.key, None)
+            ):
+                problem = self._unpaired(one, process, kind, f, key)
+                raise BadLineError(events.line[rows[at]], problem)
             else:
-                one.end, one.outcome = at, kind
+                one.end, one.outcome, one.node = at, kind, one.node if node is None else node
                 if kind == "ok":
                     one.answered, one.result = at, value
-            one.node = frozen(event.get("node", one.node), repr)
-        return times
+        return rows
+
+    def _place(self, places: Iterable[int]) -> None:
+        history = self._history
+        history.lines = array("q", places)
+        if history.files:
+            history.places = history.lines
+            history.lines = array("q", (one % NEXT_FILE for one in history.places))
+
+    def _name(self, f: Any) -> str:
+        if not isinstance(f, str | None):
+            line = self._events.line[self._events.f.index(f)]
+            raise BadLineError(line, f"f is the name of an operation, not {shown(f)}")
+        return (f or "").removeprefix(":")
 
     def _unpaired(self, one: Operation | None, process: Any, kind: str, f: str, key: Any) -> str:
-        who = f"process {named(process)}"
+        fields, who = self._reading.fields, f"process {named(process)}"
+        earlier = one and f"{one} of {self._history.where(one.call)}"
+        if process is None:
+            return (
+                "no process, and calls and answers do not alternate: --field process=NAME names it"
+            )
+        if "return" in fields:
+            advice = f"if it may, add --field ignore={named(fields['process'][0])}"
+            return f"{who} calls before {earlier} has returned; {advice}"
+        hint = f" (in the order of time; {_BY_LINES})" * self._history.by_time
         if one is None:
-            return f"an answer without a call: {who} has no open operation, so only invoke may come"
-        earlier = f"{one} of line {self.lines[one.call]}"
+            return f"an answer without a call: {who} has no open operation{hint}"
         if kind == "invoke":
-            return f"two open operations of {who}: {earlier} needs its ok, fail or info first"
+            return f"two open operations of {who}: {earlier} needs its ok, fail or info first{hint}"
         this = named(f) + ("" if key is None else f" on key {shown(key)}")
         return f"an answer to {this}, but {who} waits for {earlier}: f and key must be the same"
 
-    def _time(self, at: int, given: Any) -> float | Decimal:
-        """A time with all its digits: rounding would let operations touch."""
-        try:
-            if not isinstance(given, str):
-                return given if type(given) is int else float(given)
-            if given.isdigit():
-                return int(given)
-            whole = datetime.fromisoformat(given).replace(microsecond=0).timestamp()
-            fraction = _FRACTION.search(given)
-            return int(whole) + Decimal(f"0.{fraction[1]}") if fraction else int(whole)
-        except (TypeError, ValueError, OverflowError):
-            problem = f"the time {shown(given)} is no number or ISO 8601 date"
-            raise self.error(self.lines[at], f"{problem}; --order lines ignores times") from None
-
-    def _sort(self, times: Sequence[float], budget: HistoryBudget) -> None:
-        """Order the events by time. Among equal times calls come first: such operations overlap."""
-        last: dict[Any, int] = {}
-        for one in budget.each(self.operations):
-            for at in (one.call,) if one.end == NEVER else (one.call, one.end):
-                if not times[at] >= times[before := last.get(one.process, at)]:
-                    problem = f"the time is before that of line {self.lines[before]}, of the same"
-                    raise self.error(self.lines[at], f"{problem} process; --order lines ignores it")
-                last[one.process] = at
-        budget.check(100 * len(times))
-        order = [one.call for one in self.operations]
-        order += [one.end for one in self.operations if one.end != NEVER]
-        order += [at for at, _ in self.faults]
-        order.sort(key=times.__getitem__)
-        moved = array("q", self.lines)
-        for new, old in enumerate(budget.each(order)):
+    def _move(self, listed: list[int]) -> None:
+        """Give the events new positions. `listed` has the old one for each."""
+        history = self._history
+        if all(map(le, listed, islice(listed, 1, None))):
+            return
+        moved = array("q", history.lines)
+        for new, old in enumerate(self._budget.each(listed)):
             moved[old] = new
-        for one in budget.each(self.operations):
-            one.call, one.end = moved[one.call], NEVER if one.end == NEVER else moved[one.end]
-            one.answered = one.end if one.outcome == "ok" else NEVER
-        self.operations.sort(key=attrgetter("call"))
-        self.faults = sorted((moved[at], text) for at, text in self.faults)
-        self.lines, self.by_time = array("q", map(self.lines.__getitem__, order)), True
+        history.operations = with_positions(history.operations, moved, self._budget)
+        history.faults = sorted((moved[at], text) for at, text in history.faults)
+        history.listed = array("q", listed)
+        self._place(map((history.places or history.lines).__getitem__, listed))
+
+
+def with_positions(
+    operations: Sequence[Operation], moved: Sequence[int], budget: HistoryBudget
+) -> list[Operation]:
+    """Copies of operations, in the order of their calls. `moved` has each position's new one."""
+    found = []
+    for x in budget.each(operations):
+        end = NEVER if x.end == NEVER else moved[x.end]
+        places = moved[x.call], end, end if x.outcome == "ok" else NEVER
+        found.append(
+            Operation(x.process, x.f, x.key, x.value, *places, x.outcome, x.result, x.node)
+        )
+    return sorted(found, key=attrgetter("call"))
 
 
 def _is_transaction(value: Any) -> bool:
@@ -209,16 +354,20 @@ def _is_transaction(value: Any) -> bool:
     )
 
 
-def _malformed(event: Any, error: Exception) -> str:
-    if not isinstance(event, Mapping):
-        return f"not a map: {_NEEDED}"
-    if missing := [name for name in ("process", "type", "f") if name not in event]:
-        return f"no {' and no '.join(missing)}: {_NEEDED}"
-    if not isinstance(event["type"], str) or event["type"] not in _TYPES:
-        return f"unknown type {shown(event['type'])} (allowed: invoke, ok, fail, info)"
-    if not isinstance(event["f"], str):
-        return f"f is the name of an operation, not {shown(event['f'])}"
-    return "a value is nested too deeply" if isinstance(error, RecursionError) else str(error)
+def _has_keywords(value: Any) -> bool:
+    """True if the first micro-operation is written as JSON keeps a keyword, with its colon."""
+    first = value[0] if type(value) is tuple and value else None
+    return type(first) is tuple and first[:1] in (
+        (":r",),
+        (":read",),
+        (":w",),
+        (":write",),
+        (":append",),
+    )
+
+
+def _without_keywords(value: Any) -> Any:
+    return tuple((_STEPS[f], *rest) for f, *rest in value) if _is_transaction(value) else value
 
 
 def before(

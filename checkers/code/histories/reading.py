@@ -1,23 +1,28 @@
-"""Reads a history from a file: JSON lines, EDN or Jepsen's log, known by their first line."""
+"""Reads a history from a file: JSON, EDN, CSV or Jepsen's log, known by how it begins."""
 
 from __future__ import annotations
 
+import csv
+import gzip
 import io
 import json
 import re
 import sys
-from collections.abc import Iterable, Iterator
-from contextlib import ExitStack
+import zlib
+from collections.abc import Collection, Generator, Iterable, Iterator, Sequence
+from contextlib import ExitStack, closing, contextmanager, suppress
+from functools import lru_cache
 from itertools import chain, count
 from os import PathLike, fspath
-from typing import Any, TextIO
+from typing import Any, BinaryIO, TextIO, cast
 
 from ....support.errors import UsageError
 from ....support.files import decoded
 from ....support.omissions import OmissionKind
 from . import edn
 from .edn import BadLineError
-from .history import Event, History
+from .fields import Event, Fields, HistoryReading
+from .history import NEXT_FILE, History
 from .limits import HistoryBudget
 
 _BLOCK = 1 << 18
@@ -30,34 +35,75 @@ _LIKE_LOGGED = re.compile(
     r"(?:^\s*|jepsen\.(?:util|print)(?: -|:)?\s+)(?:\d+|:nemesis)\s+:|:invoke\s+:\w+\t"
 )
 _LOG_FORM = "a line of a log ends in process, :type, :f and value, as in `0 :invoke :write 3`"
-_FORMS = "JSON lines or EDN maps with process, type, f and value, or Jepsen's log"
+_FORMS = "JSON, EDN, CSV with a header, or Jepsen's log; also in gzip"
 _NO_EVENT = f"not an event (allowed: {_FORMS})"
+_HEADER = re.compile(r'"?[^\W\d]?[\w :.@-]{0,60}+"?([,;\t|])(?: ?"?[\w :.@-]{1,60}+"?\1?){2,}+')
+_BLANK = re.compile(r"[\s,]*+")
+_CELLS = {"": None, "nil": None, "None": None, "NULL": None, "True": True, "False": False}
+_CELLS |= {"TRUE": True, "FALSE": False}
+
+File = str | PathLike[str]
 
 
 def read_history(
-    file: str | PathLike[str],
+    file: File | Sequence[File],
     history: History,
     budget: HistoryBudget,
     *,
     order: str | None = None,
     drop_cut_line: bool = False,
+    fields: Fields | None = None,
+    actions: Collection[str] = (),
 ) -> None:
-    """Fill a history from a file, or from stdin for `-`. Raises UsageError, LimitReached."""
-    history.name = "stdin" if file == "-" else fspath(file)
+    """Fill a history from a file, the files of one run, or stdin for `-`.
+
+    Raises UsageError, LimitReached.
+    """
+    files = [file] if isinstance(file, str | PathLike) else file
+    names = ["stdin" if one == "-" else fspath(one) for one in files]
+    history.name = " + ".join(names) if len(names) < 4 else f"{names[0]} + {len(names) - 1} more"
+    if len(names) > 1:
+        history.files, order = names, order or "time"
+    forms: dict[str, None] = {}
+    reading = history.reading = HistoryReading()
+
+    def events() -> Generator[Event, None, None]:
+        for at, (one, name) in enumerate(zip(files, names, strict=True)):
+            with _opened(one, name) as (text, packing):
+                try:
+                    form, found = _events(_LineReader(text, budget))
+                    forms[form + packing] = None
+                    reading.form = " and ".join(forms)
+                    yield from ((at * NEXT_FILE + n, x) for n, x in found) if at else found
+                except BadLineError as error:
+                    _leave_out(history, error, at, drop=drop_cut_line)
+
+    with closing(events()) as every:
+        history.fill(every, budget, order, fields=fields, actions=actions)
+    if not history.lines:
+        raise UsageError(f"{history.name}: no line is an event (allowed: {_FORMS})")
+
+
+@contextmanager
+def _opened(file: File, name: str) -> Iterator[tuple[TextIO, str]]:
+    """The text of a file, and the words for its compression. Raises UsageError."""
     try:
         with ExitStack() as stack:
             raw = sys.stdin.buffer if file == "-" else stack.enter_context(open(file, "rb"))
-            text = stack.enter_context(decoded(raw))
+            buffered = io.BufferedReader(cast(io.RawIOBase, raw))
+            stack.callback(buffered.detach)
+            is_packed = buffered.peek(2).startswith(b"\x1f\x8b")
+            data = stack.enter_context(gzip.open(buffered)) if is_packed else buffered
+            text = stack.enter_context(decoded(cast(BinaryIO, data)))
             assert isinstance(text, io.TextIOWrapper)
             text.reconfigure(errors="surrogateescape")
-            events = _until_cut(history, _LineReader(text, budget), drop_cut_line)
-            history.fill(events, budget, order)
+            yield text, " in gzip" * is_packed
+    except (EOFError, zlib.error, gzip.BadGzipFile) as error:
+        raise UsageError(f"{name}: the gzip file is cut off or damaged: {error}") from None
     except OSError as error:
-        raise UsageError(f"{history.name}: {error.strerror or error}") from None
+        raise UsageError(f"{name}: {error.strerror or error}") from None
     except UnicodeError as error:
-        raise UsageError(f"{history.name}: not a text: {error}") from None
-    if not history.lines:
-        raise UsageError(f"{history.name}: no line is an event (allowed: {_FORMS})")
+        raise UsageError(f"{name}: not a text: {error}") from None
 
 
 class _LineReader:
@@ -90,19 +136,20 @@ class _LineReader:
             yield [last]
 
 
-def _until_cut(history: History, lines: _LineReader, drop: bool) -> Iterator[Event]:
-    try:
-        yield from _events(lines)
-    except BadLineError as error:
-        if not error.cut:
-            raise history.error(error.line, str(error)) from None
-        if not drop:
-            advice = "--drop-cut-line leaves out what is unfinished"
-            raise history.error(error.line, f"the file is cut off: {error}; {advice}") from None
-        history.omissions.append(OmissionKind.CUT_LINE.of(str(error.line)))
+def _leave_out(history: History, error: BadLineError, file: int, *, drop: bool) -> None:
+    """Note a line that is cut off, if it may be dropped. Raises UsageError."""
+    place = file * NEXT_FILE + error.line
+    if not error.cut:
+        raise history.error(place, str(error)) from None
+    if not drop:
+        advice = "--drop-cut-line leaves out what is unfinished"
+        raise history.error(place, f"the file is cut off: {error}; {advice}") from None
+    which = f" of {history.files[file]}" if history.files else ""
+    history.omissions.append(OmissionKind.CUT_LINE.of(f"{error.line}{which}"))
 
 
-def _events(lines: _LineReader) -> Iterator[Event]:
+def _events(lines: _LineReader) -> tuple[str, Iterator[Event]]:
+    """The name of a file's form, and its events."""
     blocks, first, start = lines.blocks(), [], ""
     for block in blocks:
         first += block
@@ -111,15 +158,83 @@ def _events(lines: _LineReader) -> Iterator[Event]:
             break
     blocks = chain([first], blocks)
     if re.match(r'\[\s*\{\s*"|\{\s*\n\s*"', start):
-        raise BadLineError(1, "JSON needs one event a line, as `jq -c` writes (`.[]` for a list)")
+        return "JSON", _json_document("\n".join(chain.from_iterable(blocks)))
     if re.match(r"""\{\s*["']""", start):
-        return _json(blocks)
+        return "JSON lines", _json(blocks)
     if re.match(r"[\[(]?\s*(\{|;|#[\w._]|[\])]|$)", start):
-        return edn.events(chain.from_iterable(blocks))
+        return "EDN", edn.events(chain.from_iterable(blocks))
     has_map = re.search(r'^\{(":?|:)(process|type|index)', start, re.MULTILINE)
     if has_map and not _LOGGED.search(start):
         raise BadLineError(1 + next(at for at, one in enumerate(first) if one.strip()), _NO_EVENT)
-    return _logged(chain.from_iterable(blocks), lines)
+    header = _HEADER.fullmatch(start.partition("\n")[0].rstrip())
+    if header and not _LOGGED.search(start):
+        return "CSV", _csv(chain.from_iterable(blocks), header[1], lines)
+    return "Jepsen's log", _logged(chain.from_iterable(blocks), lines)
+
+
+def _json_document(text: str) -> Iterator[Event]:
+    """The objects in a list, or one after the other, however they are spread over lines."""
+    decode, line, counted, at = json.JSONDecoder().raw_decode, 1, 0, 0
+    is_open = False
+    while (at := cast(re.Match[str], _BLANK.match(text, at)).end()) < len(text):
+        line, counted = line + text.count("\n", counted, at), at
+        if text[at] == "[]"[is_open]:
+            is_open, at = not is_open, at + 1
+            continue
+        try:
+            event, at = decode(text, at)
+        except json.JSONDecodeError as error:
+            # Only a word, a number or a string that the end has cut can stand behind the error.
+            cut = bool(re.fullmatch(r'(?:"(?:[^"\\]|\\.?)*+|[\\\w.+-]*+)\s*', text[error.pos :]))
+            said = error.msg.removesuffix(" at").removesuffix(" starting")
+            raise BadLineError(
+                line if cut else error.lineno, f"not JSON ({said})", cut=cut
+            ) from None
+        except (ValueError, RecursionError):
+            raise BadLineError(line, "not JSON (a value is too large)") from None
+        yield line, event
+    if is_open:
+        raise BadLineError(line, "the list is not closed", cut=True)
+
+
+def _csv(lines: Iterable[str], delimiter: str, source: _LineReader) -> Iterator[Event]:
+    """The rows below a header. An empty cell is null."""
+    csv.field_size_limit(max(csv.field_size_limit(), _LONGEST))
+    ended = (line + "\n" for line in lines)
+    rows = csv.reader(ended, delimiter=delimiter, skipinitialspace=True, strict=True)
+    header, line = list[str](), 0
+    try:
+        for row in rows:
+            begun, line = line + 1, rows.line_num
+            cells = [one.strip() for one in row]
+            if not any(cells) or cells == header:  # Files that are joined repeat their header.
+                continue
+            if not header:
+                header = cells
+                if len(set(header)) < len(header):
+                    raise BadLineError(begun, "the header has a name twice")
+            elif len(cells) == len(header):
+                yield begun, dict(zip(header, map(_cell, cells), strict=True))
+            else:
+                problem = f"{len(cells)} cells, but the header has {len(header)}"
+                cut = line == source.unended and len(cells) < len(header)
+                raise BadLineError(begun, problem, cut=cut)
+    except csv.Error as error:
+        cut = line + 1 == source.unended
+        raise BadLineError(line + 1, f"not CSV ({error})", cut=cut) from None
+
+
+@lru_cache(maxsize=4096)
+def _cell(text: str) -> Any:
+    """The value of a cell: JSON, a list of EDN, or else text, as is a number that would change."""
+    if text in _CELLS:
+        return _CELLS[text]
+    with suppress(ValueError, RecursionError):
+        value = json.loads(text)
+        return value if type(value) is not float or repr(value) == text else text
+    with suppress(ValueError):
+        return edn.first_value(text) if text[0] + text[-1] == "[]" else text
+    return text
 
 
 def _json(blocks: Iterator[list[str]]) -> Iterator[Event]:

@@ -61,7 +61,9 @@ class Recorder:
         if node is not None:
             event["node"] = _data(node)
         with self._lock:
-            self._events.append(event | {"time": time.monotonic_ns()})
+            # A coarse clock repeats itself, and equal times would let operations overlap.
+            least = self._events[-1]["time"] + 1 if self._events else 0
+            self._events.append(event | {"time": max(time.monotonic_ns(), least)})
 
     @contextmanager
     def call(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from ....support.escaping import plain
@@ -15,6 +15,7 @@ from .values import named, thawed
 
 _ROWS = 20
 _FAULTS = 3
+_MISREAD = OmissionKind.GUESSED_ORDER, OmissionKind.UNREAD_FIELD, OmissionKind.NO_TIME
 
 
 @dataclass(frozen=True)
@@ -75,10 +76,10 @@ class HistoryResult:
         return OmissionKind.UNREAD_ARGUMENT.of(subject), *self._omissions()
 
     def _omissions(self) -> tuple[Omission, ...]:
-        """Of the history's own doubts, only another order could undo a violation."""
+        """Of the history's own doubts, only those of order and fields could undo a violation."""
         found = self.history.omissions
         if self.verdict is Verdict.VIOLATED:
-            order = [one for one in found if one.kind is OmissionKind.GUESSED_ORDER]
+            order = [one for one in found if one.kind in _MISREAD]
             return *order, *as_limits(one for one in found if one not in order)
         if not self:
             return *found, OmissionKind.STOPPED.of(self.reason)
@@ -94,6 +95,8 @@ class HistoryResult:
 
     def summary(self) -> Iterator[str]:
         """The limits, and the prefix that is right."""
+        if self.history.reading and self.history.reading.is_news:
+            yield str(self.history.reading)
         limits = (one for one in self.omissions if one.kind is not OmissionKind.STOPPED)
         yield from (str(one) for one in limits if not one.is_doubt)
         if self.verdict is Verdict.INCONCLUSIVE:
@@ -101,9 +104,9 @@ class HistoryResult:
             yield self.reason + (searched if self.configurations else "")
         elif self.reason:
             yield f"the explanation is not complete: {self.reason}"
-        if self.right is not None and self.right < len(lines := self.history.lines):
+        if self.right is not None and self.right < len(self.history.lines):
             answers = sum(one.answered < self.right for one in self.history.operations)
-            first = f"the {counted(self.right, 'event')} before line {lines[self.right]}"
+            first = f"the {counted(self.right, 'event')} before {self.history.where(self.right)}"
             longest, known = "the longest linearizable prefix is", "known to be linearizable:"
             prefix = longest if self.right == self.wrong else known
             yield f"{prefix} {first}, with {counted(answers, 'answered operation')}"
@@ -130,14 +133,14 @@ class HistoryResult:
         places |= {at for at, _ in faults}
         step = max(1, min(5, width // 3 // len(places)))
         column = {at: step * number for number, at in enumerate(sorted(places))}
-        size, lines = step * len(column), self.history.lines
-        rows = [(at, "nemesis", " " * column[at] + "↯", f"line {lines[at]}", x) for at, x in faults]
+        size, place = step * len(column), self.history.where
+        rows = [(at, "nemesis", " " * column[at] + "↯", place(at), x) for at, x in faults]
         for one, end in ends.items():
-            start, where = column[one.call], f"line {lines[one.call]}"
+            start, where = column[one.call], place(one.call)
             bar, text = "├" + "┄" * (size - start), f"{one}, {'open' if end == NEVER else 'failed'}"
             if end != NEVER:
                 bar = "├" + "─" * (column[end] - start - 1) + "┤"
-                where = f"lines {lines[one.call]}-{lines[end]}"
+                where = place(one.call, end)
             text = str(one) if one.outcome == "ok" else text
             rows.append((one.call, f"process {named(one.process)}", " " * start + bar, where, text))
         who, bars, wheres = (max(len(str(row[at])) for row in rows) for at in (1, 2, 3))
@@ -158,6 +161,7 @@ class HistoryResult:
             "limit": self.reason or None,
             "operations": len(self.history.operations),
             "order": "time" if self.history.by_time else "lines",
+            "reading": self.history.reading and asdict(self.history.reading),
             "right_events": self.right,
             "right_before_line": line(self.right),
             "wrong_with_line": line(self.wrong),
@@ -165,6 +169,7 @@ class HistoryResult:
                 {name: thawed(getattr(one, name)) for name in ("process", "f", "key", "value")}
                 | {"type": one.outcome, "result": thawed(one.result)}
                 | {"call_line": line(one.call), "end_line": line(one.end)}
+                | {"file": self.history.file_of(one.call)}
                 for one in self.conflict
             ],
             "minimal": self.minimal,

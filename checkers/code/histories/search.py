@@ -46,10 +46,13 @@ class LinearizationSearch:
         budget: HistoryBudget,
         *,
         sequential: bool = False,
+        own_order: bool = False,
     ) -> None:
+        """With `own_order`, the order keeps that of each process as well as that of time."""
         from .native import load  # LLVM takes a tenth of a second to load
 
-        self._model, self._budget, self._sequential = model, budget, sequential
+        self._model, self._budget = model, budget
+        self._sequential, self._timed = sequential or own_order, not sequential
         self._kernel, self._trie, self._text = load(), array("q", [3, 0, 0]), b""
         self._states, self._numbers = [model.initial], {model.initial: 0}
         self._asked: list[Operation] = []
@@ -146,7 +149,7 @@ class LinearizationSearch:
         self._closed, self._heads, self._ops = len(closed), array("q"), array("q", _END)
         self._rows: dict[Operation, int] = {}
         chain_of = {operations[chain[0]].process: at for at, chain in enumerate(closed)}
-        ops, timed = self._ops, not self._sequential
+        ops, timed = self._ops, self._timed
         for chain in (*closed, *opened):
             self._heads.append(len(ops))
             for at in self._budget.each(chain):

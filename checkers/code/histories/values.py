@@ -10,6 +10,7 @@ from enum import Enum
 from typing import Any
 
 SCALARS = frozenset({int, str, type(None)})
+_SEQUENCES = list, tuple
 
 
 class StrictEqualityValue(Enum):
@@ -37,10 +38,12 @@ def truth(holds: bool) -> StrictEqualityValue:
 
 def frozen(value: Any, other: Callable[[Any], str] | None = None) -> Any:
     """The value for a Python object. A part that is no data goes to `other`, or is a TypeError."""
+    if isinstance(value, _SEQUENCES):
+        if SCALARS.issuperset(map(type, value)):
+            return tuple(value)
+        return tuple([one if type(one) in SCALARS else frozen(one, other) for one in value])
     if type(value) in SCALARS or isinstance(value, StrictEqualityValue | HashableMap):
         return value
-    if isinstance(value, list | tuple):
-        return tuple([one if type(one) in SCALARS else frozen(one, other) for one in value])
     if isinstance(value, bool):
         return truth(value)
     if isinstance(value, Enum):

@@ -353,6 +353,7 @@ class _StressRun:
                     history, model, Verdict.INCONCLUSIVE, reason=str(stop)
                 )
             return []
+        history.reading = None  # The file is the run's own.
         operations, judged = history.operations, HistoryResult(history, "", Verdict.HOLDS)
         if level := self._target.level:
             judged = judge_history(history, model_of("transactions"), budget, isolation=level)

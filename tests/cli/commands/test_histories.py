@@ -35,6 +35,20 @@ def test_the_gravest_status_counts_and_every_file_is_judged(quorate: Quorate) ->
     assert [one["call_line"] for one in told["conflict"]] == [1, 4]
 
 
+def test_the_files_of_one_run(quorate: Quorate) -> None:
+    Path("a").write_text("who,op,value,start,end\nann,write,1,1,2\n")
+    Path("b").write_text("who,op,value,start,end\nbob,read,,3,4\n")
+    words = "histories", "a", "b", "--model", "register", "--field", "process=who"
+    alone, together = quorate(*words), quorate(*words, "--one-run")
+    assert (alone.status, together.status) == (0, 1)
+    assert "add --one-run" in alone.out
+    assert "read as CSV: process from who, f from op, value, call from start" in together.out
+    assert "b:2" in together.out
+    (told,) = quorate(*words, "--one-run", "--json", "-").json["histories"]
+    assert [(one["file"], one["call_line"]) for one in told["conflict"]] == [("a", 2), ("b", 2)]
+    assert quorate(*words, "--field", "key").status == 2
+
+
 def test_the_help_names_the_models_and_statuses(quorate: Quorate) -> None:
     words = quorate("histories", "--help").out.replace("-\n", "-").split()
     assert all(name in "".join(words) for name in MODELS)

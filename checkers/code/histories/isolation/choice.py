@@ -71,7 +71,7 @@ def judge_transactions(
         found = IsolationCheck(history.operations, model.initial, budget).result(asked)
     except NoDependencyGraph as error:
         if is_asked:
-            raise history.error(history.lines[error.at], str(error)) from None
+            raise history.error_at(error.at, str(error)) from None
         return None
     if found.verdict is Verdict.INCONCLUSIVE and not is_asked and not budget.is_over:
         return None

@@ -150,7 +150,8 @@ def stale(*times):
 
 def test_the_clock_of_the_nemesis_changes_no_verdict():
     fault = {"process": "nemesis", "type": "info", "f": "start", "time": 0}
-    assert check_history([*stale(1, 2, 2, 3), fault], "register").word == "not linearizable"
+    assert check_history([*stale(1, 2, 3, 4), fault], "register").word == "not linearizable"
+    assert not check_history([*stale(1, 2, 3, 4), fault], "register").omissions
 
 
 @pytest.mark.parametrize("form", ["2020-01-01T00:00:00.00000000{}Z", "170000000000000000{}"])

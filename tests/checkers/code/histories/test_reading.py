@@ -1,5 +1,6 @@
 """All forms of a file give the same history, and a wrong one is refused at its line."""
 
+import gzip
 import json
 from pathlib import Path
 from random import Random
@@ -38,8 +39,18 @@ def as_logged(one):
     )
 
 
+def as_row(one, between):
+    value = "" if one["value"] is None else f'"{json.dumps(one["value"])}"'
+    return between.join([str(one["process"]), one["type"], one["f"], value]) + "\n"
+
+
 FORMS = {
     "json": "".join(json.dumps(one) + "\n" for one in EVENTS),
+    "array": json.dumps(EVENTS),
+    "indented": json.dumps(EVENTS, indent=2),
+    "jq": "".join(json.dumps(one, indent=2) + "\n" for one in EVENTS),
+    "csv": "process,type,f,value\n" + "".join(as_row(one, ",") for one in EVENTS),
+    "tsv": "Client ID\tEvent\tOp\tVal\n" + "".join(as_row(one, "\t") for one in EVENTS),
     "edn": "".join(as_map(one) + "\n" for one in EVENTS),
     "records": "".join(f"#jepsen.history.Op{as_map(one)}\n" for one in EVENTS),
     "one line": f"({' '.join(map(as_map, EVENTS))})\n",
@@ -67,7 +78,12 @@ def lines(*events, **more):
 def test_every_form_reads_alike_however_it_was_saved(form, tmp_path):
     text, clean = FORMS[form], facts(check_history(EVENTS, "cas-register"))
     saved = [text, text.replace("\n", "\r\n"), "\n" + text.replace("\n", "\n \n")]
-    for content in (*saved, text.encode("utf-8-sig"), text.encode("utf-16")):
+    for content in (
+        *saved,
+        text.encode("utf-8-sig"),
+        text.encode("utf-16"),
+        gzip.compress(text.encode()),
+    ):
         assert facts(judged(tmp_path, content)) == clean
 
 
@@ -81,6 +97,16 @@ def test_a_last_line_that_is_cut_anywhere_is_refused_or_left_out(form, tmp_path)
             judged(tmp_path, text + last[:size])
         kept = judged(tmp_path, text + last[:size], drop_cut_line=True)
         assert kept.history.operations[-1].outcome == "open"
+
+
+def test_a_list_that_is_cut_anywhere_keeps_its_whole_events(tmp_path):
+    call = {"process": 0, "type": "invoke", "f": "read", "value": None}
+    first, last = f"[{json.dumps(call)}", ",\n" + json.dumps(call | {"type": "ok", "value": "é"})
+    for size in range(len(last)):
+        with pytest.raises(UsageError, match="the file is cut off"):
+            judged(tmp_path, first + last[:size])
+        kept = judged(tmp_path, first + last[:size], drop_cut_line=True)
+        assert [one.outcome for one in kept.history.operations] == ["open"]
 
 
 def test_a_cut_may_split_a_character(tmp_path):
@@ -105,18 +131,24 @@ def test_a_broken_line_in_the_middle_is_never_left_out(broken, tmp_path):
         (lines((0, "invoke", "cas", 3)), r":1: the value of cas is \[old, new\]"),
         (lines((0, "invoke", "write", 3), (0, "ok", "write", False)), ":2: .* its type is fail"),
         (lines((0, "invoke", "read", [1, None])), ":1: .*--independent"),
-        (lines((0, "invoke", "read", None, 5), (0, "ok", "read", None, 4)), ":2: the time is"),
-        ('{"type": "ok"}\n', ":1: no process and no f"),
+        (lines((0, "invoke", "read", None, 5), (0, "ok", "read", None, 4)), ":2: an answer .*time"),
+        ('{"type": "ok"}\n', ":1: no process, .*--field process="),
+        ('{"process": 0, "f": "read"}\n', ":1: no type: .*--field type="),
+        ('{"process": 0, "type": "invoke", "value": 1}\n', ":1: no f, .*--field f="),
         ('{"process": 0,\n' + FORMS["json"], ":1: not JSON"),
-        (json.dumps(EVENTS), ":1: JSON needs one event a line"),
+        (json.dumps([EVENTS[0], EVENTS[0]]), ": event 2: two open operations.*event 1"),
+        ('[{"process": 0},\n{"process" 1}]', ":2: not JSON"),
+        ("process,type,f\n0,invoke,read,1\n", ":2: 4 cells, but the header has 3"),
+        ("f,start,end\nread,2,1\n", ":2: the return is before the call"),
+        ("f,start,end\nread,soon,1\n", ':2: the time "soon" is no number'),
+        ("f,pid,start,end\nread,1,1,5\nread,1,2,3\n", ":3: process 1 calls .*ignore=pid"),
         ("{:process 0 :type}\n", ":1: not EDN"),
         ("0 :invoke :read nil\n0 :okay :read 1\n", ":2: a line of a log ends in"),
-        (b"\x1f\x8b\x08\0\0\0\0\0\0", ":1: not a text"),
+        (b"\x1f\x8b\x08\0\0\0\0\0\0", "gzip file is cut off"),
+        (b"\x89PNG\0\0", ":1: not a text"),
         ("# run 3\n" + FORMS["json"], ":1: not an event"),
         ('{"process": 0,}', ":1: not JSON"),
-        (lines((0, "invoke", "write"), payload=1), ":1: no value: rename payload to value"),
-        (lines((0, "invoke", "write"), val=1), ":1: no value: rename val to value"),
-        (lines((0, "invoke", "read")) + lines((0, "ok", "read"), result=1), ":2: .*rename result"),
+        (lines((0, "invoke", "write"), payload=1), ":1: no value, .*--field value=payload"),
         (str(EVENTS[0]) + "\n", ":1: not JSON .*double quotes"),
         ("0 :invoke :read nil\nINFO jepsen.print 0 :okay :read 1\n", ":2: a line of a log"),
         ("0 :invoke :read nil\nINFO jepsen.util: 0 :okay :read 1\n", ":2: a line of a log"),
@@ -193,6 +225,28 @@ def test_edn_gives_back_what_was_printed():
     assert [frozen(one) for _, one in read] == [frozen(one) for one in maps]
     odd = ['{:a #{1 2N} #_ :gone :b #inst "x', 'y" :c \\a :d 1.5M} ; end']
     assert list(edn.events(odd)) == [(1, {"a": {1, 2}, "b": "x\ny", "c": "a", "d": 1.5})]
+
+
+def test_plain_lines_of_edn_read_as_the_parser_reads_them():
+    chance = Random(0)
+    plain = ":a :nil :a/b? 1 -0 07 1.5 1e3 2N nil true null NaN x [ ] [ ] {} { } , % %s"
+    words = plain.split()
+    words += ['"a, nil"', '":b]"', '""', '"', "[1 nil]", "{:a 1}", "{1 2 true 3}", "{[1] 2}"]
+
+    def read(lines):
+        try:
+            return [(line, frozen(one)) for line, one in edn.events(lines)]
+        except edn.BadLineError as error:
+            return error.line
+
+    for _ in range(by_depth(2000, 200_000)):
+        lines = []
+        for _ in range(chance.randint(1, 2)):
+            some = chance.choices(words, k=chance.randrange(4))
+            inner = "".join(one + chance.choice([" ", " ", "  ", ", ", ""]) for one in some)
+            lines.append(f"{{:v [{inner}{chr(34) * (inner.count(chr(34)) % 2)}]}}")
+        slowly = read(f"{one};" for one in lines)  # No line with a comment is plain.
+        assert read(lines) == slowly, lines
 
 
 @pytest.mark.skipif(not PUBLIC.is_dir(), reason="the public histories are not beside the clone")

@@ -1,0 +1,163 @@
+"""Every field is read in its role, or named."""
+
+import json
+
+import pytest
+
+from quorate.checkers.code.histories import check_history
+from quorate.language import Spec, request
+from quorate.support.errors import UsageError
+
+
+def events(*calls, names=("process", "type", "f", "key", "value", "time"), **more):
+    """A call and an answer for each (f, key, value), one after the other. `more` has lists."""
+    found = []
+    for at, (f, key, value) in enumerate(calls):
+        own = {name: values[at] for name, values in more.items()}
+        rows = (at, "invoke", f, key, value, 2 * at), (at, "ok", f, key, value, 2 * at + 1)
+        found += [dict(zip(names, row, strict=False)) | own for row in rows]
+    return found
+
+
+TWO_KEYS = ("put", "a", 1), ("put", "b", 2), ("get", "a", 1)
+STALE = ("put", "a", 1), ("get", "a", None)
+
+
+def doubts(found):
+    return [str(one) for one in found.omissions if one.is_doubt]
+
+
+@pytest.mark.parametrize(
+    "names",
+    ["client_id event op k val timestamp", "ThreadID Kind OpName Key Input time_ns"],
+)
+def test_usual_names_are_understood_and_shown(names):
+    found = check_history(events(*TWO_KEYS, names=names.split()), "key-value")
+    assert found
+    assert not doubts(found)
+    assert f"key from {names.split()[3]}" in str(found)
+    assert found.document()["reading"]["fields"]["time"] == names.split()[-1:]
+    assert not check_history(events(*STALE, names=names.split())[::-1], "key-value")
+
+
+def test_another_name_is_a_doubt_until_it_is_mapped():
+    history = events(*TWO_KEYS, names=("process", "type", "f", "slot", "value"))
+    with pytest.raises(UsageError, match=r"no key.*not read: slot; --field"):
+        check_history(history, "key-value")
+    found = check_history(history, "register")
+    assert not found
+    assert "doubt: fields that were not read: slot; give each a role, as in --field" in str(found)
+    assert check_history(history, "key-value", fields={"key": "slot"})
+    assert not doubts(check_history(history, "register", fields={"ignore": ["slot"]}))
+    with pytest.raises(UsageError, match=r"no field slit.*there are: process, type, f, slot"):
+        check_history(history, "key-value", fields={"key": "slit"})
+    with pytest.raises(UsageError, match="unknown role"):
+        check_history(history, "key-value", fields={"kee": "slot"})
+
+
+@pytest.mark.parametrize(
+    ("name", "values", "is_doubt"),
+    [
+        ("table", "xyx", True),
+        ("table", "xxx", False),
+        ("success", [False] * 3, True),
+        ("error", [None, "timeout", None], True),
+        ("error", ["", None, ""], False),
+        ("index", [1, 2, 3], False),
+        ("index", [3, 1, 2], True),
+        ("latency_ms", [3, 1, 2], False),
+        ("ts", [None, 7, 3], True),
+    ],
+)
+def test_only_a_field_that_could_matter_is_a_doubt(name, values, is_doubt):
+    history = events(*TWO_KEYS, names=("process", "type", "f", "key", "value"), **{name: values})
+    found = check_history(history, "key-value")
+    assert doubts(found) == [f"fields that were not read: {name}"] * is_doubt
+
+
+def test_several_fields_make_one_key_or_value():
+    history = events(("put", 1, 5), ("get", 1, None), table="xy")
+    assert check_history(history, "key-value", fields={"key": ["table", "key"]})
+    history = events(("put", 1, 5), ("cas", 1, 6), ("get", 1, 6), old=[None, 5, None])
+    assert check_history(history, "key-value", fields={"value": ["old", "value"]})
+
+
+def test_an_answer_may_have_a_field_of_its_own():
+    calls = ("put", "a", 1), ("get", "a", None)
+    assert check_history(events(*calls, result=[None, 1]), "key-value")
+    found = check_history(events(("put", "a", 1), ("get", "a", 1), result=[7, None]), "key-value")
+    assert found
+    assert doubts(found) == ["fields that were not read: result"]
+
+
+@pytest.mark.parametrize(("seen", "right"), [(1, True), (None, False)])
+def test_operations_as_porcupine_has_them(seen, right):
+    history = [
+        {"ClientId": 1, "Input": {"Op": "get", "Key": "a"}, "Output": {"Value": seen}, "Call": 3},
+        {"ClientId": 0, "Input": {"Op": "put", "Key": "a", "Value": 1}, "Output": {}, "Call": 1},
+    ]
+    found = check_history([one | {"Return": one["Call"] + 1} for one in history], "key-value")
+    assert bool(found) is right
+    assert not doubts(found)
+
+
+@pytest.mark.parametrize(
+    ("outcome", "right"),
+    [({"end": None}, True), ({"error": "timeout"}, True), ({"status": "fail"}, False)],
+)
+def test_a_whole_operation_may_have_no_answer(outcome, right):
+    write = {"type": "write", "value": 1, "start": 1, "end": 2} | outcome
+    reads = [{"type": "read", "value": x, "start": t, "end": t} for t, x in ((3, None), (4, 1))]
+    assert bool(check_history([write, *reads], "register")) is right
+    with pytest.raises(UsageError, match="needs processes"):
+        check_history([write, *reads], "register", sequential=True)
+
+
+@pytest.mark.parametrize("f", [None, "transaction", ":txn", "write"])
+@pytest.mark.parametrize("sign", ["", ":"])
+def test_micro_operations_are_a_transaction_under_any_name(f, sign):
+    history = events((f, None, [[f"{sign}append", 1, 7]]), (f, None, [[f"{sign}r", 1, [7]]]))
+    found = check_history(history, "key-value")
+    assert found
+    assert [(one.f, one.result[0][0]) for one in found.history.operations] == [
+        ("txn", "append"),
+        ("txn", "r"),
+    ]
+
+
+class Batches(Spec):
+    count: int = 0
+
+    @request
+    def batch(self, steps: tuple[tuple[str, int, int], ...]) -> None:
+        self.count += len(steps)
+
+
+def test_the_argument_of_an_operation_is_no_transaction():
+    steps = [["w", 1, 2]]
+    history = events(("write", None, steps), ("read", None, steps), ("write", None, 1))
+    assert check_history(history, "register")
+    assert check_history(events(("batch", None, steps)), Batches)
+
+
+def saved(folder, **files):
+    for name, rows in files.items():
+        (folder / name).write_text("".join(json.dumps(one) + "\n" for one in rows))
+    return [folder / name for name in files]
+
+
+def test_the_files_of_one_run_are_one_history(tmp_path, check_history):
+    history = events(*STALE)
+    files = saved(tmp_path, b=history[2:], a=history[:2])
+    with pytest.raises(pytest.fail.Exception, match="not linearizable"):
+        check_history(files, "key-value")
+    assert check_history(files, "key-value", order="lines")
+
+
+def test_each_file_may_number_its_own_processes(tmp_path):
+    put, get = ([x | {"process": 0} for x in events(one)] for one in STALE)
+    found = check_history(saved(tmp_path, a=put, b=get), "key-value")
+    assert found
+    assert len({one.process for one in found.history.operations}) == 2
+    with pytest.raises(UsageError, match="b:2: unknown type"):
+        check_history(saved(tmp_path, a=put, b=[get[0], get[1] | {"type": "x"}]), "key-value")
