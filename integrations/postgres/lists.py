@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ...checkers.code.stress import Endpoint, NodeClusterView, Refused
+from ...checkers.code.stress import Aborted, Endpoint, NodeClusterView, Refused
 from ...checkers.code.stress.workloads import TransactionStep
 from ...support.errors import UsageError
 from ...support.suggestions import unknown
@@ -42,14 +42,17 @@ class ListClient:
 
     def txn(self, steps: Iterable[TransactionStep]) -> list[TransactionStep]:
         """Run the steps in one transaction. Only a commit can have an unknown outcome."""
+        done = None
         try:
             done = [self._step(*step) for step in steps]
-        except psycopg.Error as error:
-            raise _refusal(error) from None
-        try:
             self._link.commit()
-        except psycopg.errors.SerializationFailure as error:
-            raise _refusal(error) from None
+        except (psycopg.errors.SerializationFailure, psycopg.errors.DeadlockDetected) as error:
+            self._link.rollback()
+            raise Aborted(error.diag.message_primary) from None
+        except psycopg.Error as error:
+            if done is None:
+                raise Refused(error) from None
+            raise
         return done
 
     def _step(self, f: str, key: int, value: int | None) -> TransactionStep:
@@ -63,10 +66,5 @@ class ListClient:
         return f, key, value
 
     def close(self) -> None:
-        """Close the connection, which ends a transaction that has failed."""
+        """Close the connection."""
         self._link.close()
-
-
-def _refusal(error: psycopg.Error) -> Refused:
-    """The reason without its details, which differ each time."""
-    return Refused(error.diag.message_primary or error)

@@ -6,11 +6,12 @@ injects them into a `cluster`, whose links are `proxies` or the router of `maels
 """
 
 from ..histories.history import Operation
-from .calls import Calls, ClientCall, Endpoint, Refused, Workload, WrongAnswer
+from .calls import Aborted, Calls, ClientCall, Endpoint, Refused, Workload, WrongAnswer
 from .http_client import JsonClient
 from .templates import NodeClusterView
 
 __all__ = [
+    "Aborted",
     "ClientCall",
     "Calls",
     "Endpoint",

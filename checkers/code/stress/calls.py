@@ -19,6 +19,10 @@ class Refused(Exception):
     """
 
 
+class Aborted(Refused):
+    """Raised by a client: a transaction has lost a conflict, and the connection is still good."""
+
+
 class WrongAnswer(ValueError):
     """Raised by a workload, with the form that it expects: the client's result has another.
 

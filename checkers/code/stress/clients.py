@@ -19,7 +19,7 @@ from typing import Any
 from ....support.errors import UsageError
 from ....support.lifeline import tied_forks
 from ....support.limits import Deadline
-from .calls import ClientCall, Refused, Workload, WrongAnswer
+from .calls import Aborted, ClientCall, Refused, Workload, WrongAnswer
 from .cluster import NodeProcess, ProcessCluster
 from .loopback import NonLoopbackAddress, confined
 from .target import NodeClient
@@ -131,7 +131,7 @@ class _ClientSession:
         journal = self._clients.journal
         known = {"key": call.key, "value": call.value, "node": self._node.place.name}
         position = journal.write(self.number, "invoke", call.f, **known)
-        result = None
+        result, stays = None, True
         try:
             result = self._client.perform(call)
             result = self._understood(call, result)
@@ -142,13 +142,14 @@ class _ClientSession:
             raise UsageError(f"an error in the client: {shown}; expected is {expected}") from None
         except Exception as error:  # noqa: BLE001 - as above
             call.outcome = "fail" if isinstance(error, Refused) else "info"
+            stays = isinstance(error, Aborted) or (call.outcome == "fail" and call.f == "cas")
             is_usual = call.f == "cas" and result is False
             known["error"] = str(error) if is_usual else journal.blame(error, call.f)
         else:
             call.outcome, call.result, known["value"] = "ok", result, result
         journal.write(self.number, call.outcome, call.f, **known)
         # After an unknown outcome a late answer could be taken for that of the next call.
-        if call.outcome == "info" or (call.outcome == "fail" and call.f != "cas"):
+        if not stays:
             self.move()
             time.sleep(_BREATH)
         return position

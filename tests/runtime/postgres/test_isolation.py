@@ -79,19 +79,21 @@ def test_a_commit_without_an_answer_is_unknown(port):
 
 
 @pytest.mark.parametrize(
-    ("level", "shown", "never"),
-    when_deep(
-        ("read-committed", {"G-single"}, {"G0", "G1a", "G1b", "G1c"}),
-        ("repeatable-read", {"G2"}, {"G0", "G1a", "G1b", "G1c", "G-single"}),
-        ("serializable", set(), {"G2"}),
-    ),
+    ("level", "faults", "shown", "never"),
+    [
+        ("read-committed", [], {"G-single"}, {"G0", "G1a", "G1b", "G1c"}),
+        *when_deep(
+            ("repeatable-read", [], {"G2"}, {"G0", "G1a", "G1b", "G1c", "G-single"}),
+            ("serializable", [crash("n1", 0.2)], set(), {"G2"}),
+        ),
+    ],
 )
 @pytest.mark.usefixtures("running")
-def test_a_whole_run_with_a_crash(level, shown, never, tmp_path, monkeypatch):
+def test_a_whole_run(level, faults, shown, never, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    for seconds in (2, 4, 8, 16, 32):
+    for seconds in (0.5, 2, 8, 32):
         settings = f"begin={level}", "patience=60", "rate=1000"
-        found = strike("postgres", [crash("n1", 0.5)], seconds, *settings)
+        found = strike("postgres", faults, seconds, *settings)
         assert not anomalies(found.judgement) & never
         if shown <= anomalies(found.judgement):
             break

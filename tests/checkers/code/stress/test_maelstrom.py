@@ -137,7 +137,9 @@ def test_the_definite_errors_are_maelstroms():
         ("js/echo.js", "echo"),
         ("js/gossip.js", "broadcast"),
         ("js/crdt_pn_counter.js", "g-counter"),
+        ("js/multi_key_txn.js", "txn-list-append"),
         ("ruby/lin_kv_proxy.rb", "lin-kv"),
+        ("ruby/datomic_list_append.rb", "txn-list-append"),
     ],
 )
 def test_maelstroms_own_nodes(demo, workload):
