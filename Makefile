@@ -39,7 +39,10 @@ pytest: bytecode
 test-deep: bytecode browser $(if $(QUORATE_TLC),,$(TLC))
 	@sh .ci/system-package java default-jre-headless
 	@sh .ci/system-package etcd etcd-server
+	@sh .ci/system-package qemu-aarch64 qemu-user
+	@sh .ci/make-arm $(VENV)/arm $(BIN)/python
 	if command -v java >/dev/null; then export QUORATE_TLC="$${QUORATE_TLC:-$(CURDIR)/$(TLC)}"; fi; \
+		QUORATE_ARM="$(CURDIR)/$(VENV)/arm/python" \
 		$(BIN)/python -m pytest -n 2 --dist worksteal -rfEs --deep
 
 test-long: test-deep

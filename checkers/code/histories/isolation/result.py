@@ -130,6 +130,7 @@ class IsolationResult(HistoryResult):
             "transactions": [
                 {"name": f"T{at + 1}", "process": thawed(one.process), "node": thawed(one.node)}
                 | {"type": one.outcome, "call_line": lines[one.call]}
+                | {"file": self.history.file_of(one.call)}
                 | {"value": thawed(one.result if one.outcome == "ok" else one.value)}
                 for at, one in enumerate(anomaly.transactions)
             ],
