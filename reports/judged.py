@@ -89,6 +89,8 @@ class JobResult:
     unsaved: str = ""
     in_memory: Mapping[str, ItfDocument] = field(default_factory=dict)
     roles: Mapping[str, str] = field(default_factory=dict)
+    spec_errors: tuple[dict[str, object], ...] = ()
+    """The `problem` as JSON data, if it is in the spec."""
     breaks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     lines: tuple[CodeLine, ...] = ()
     details: tuple[str, ...] = ()

@@ -9,6 +9,7 @@ from __future__ import annotations
 import ast
 import importlib
 import importlib.util
+import linecache
 import os
 import re
 import sys
@@ -17,7 +18,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from ...language.base.diagnostics import Code, Diagnostic, SpecErrors
+from ...language.base.diagnostics import Code, Diagnostic, ImportFailure, SpecErrors
 from ...language.declare.computed import advice_at
 from ...language.ir.nodes import SourceSpan
 from ...support.errors import UsageError
@@ -190,19 +191,32 @@ def _import_error(error: BaseException, what: str) -> Exception:
     own = [f for f in frames if not f.filename.startswith("<") and f.filename != __file__]
     own = [f for f in own if f"{os.sep}importlib{os.sep}" not in f.filename]
     authors = [f for f in own if _is_authors(f.filename)] or own
-    if isinstance(error, UsageError) and (not own or f"{authors[-1].filename}:" in str(error)):
-        return error
-    if not own:
-        return UsageError(f"{what} cannot be imported: {error}")
-    file, number, text = authors[-1].filename, authors[-1].lineno or 0, authors[-1].line or ""
-    place = f"\n  at {file}:{number}" + (f"\n  {text}" if text else "")
-    if re.search(r"\bpart\([\w.]+(\[.*\])?\(", text):
-        place += "\n  help: part() takes a class, not an instance: leave out the inner parentheses"
-    elif not isinstance(error, UsageError) and (advice := advice_at(file, number)):
-        place += f"\n  help: {advice}"
+    if own:
+        return _failure_at(authors[-1], error, what)
     if isinstance(error, UsageError):
-        return UsageError(f"{error}{place}")
-    return UsageError(f"{what} cannot be imported: {type(error).__name__}: {error}{place}")
+        return error
+    return UsageError(f"{what} cannot be imported: {error}")
+
+
+def _failure_at(frame: traceback.FrameSummary, error: BaseException, what: str) -> ImportFailure:
+    """The failure of an import, at the last line of the user's that ran."""
+    file, number, text = frame.filename, frame.lineno or 0, frame.line or ""
+    ours = isinstance(error, UsageError)
+    message, advice = str(error) if ours else f"{type(error).__name__}: {error}", ""
+    if ours and (own := re.search(rf"{re.escape(file)}:(\d*)", message)):  # it names its place
+        number, told = int(own[1] or number), message
+    else:
+        if re.search(r"\bpart\([\w.]+(\[.*\])?\(", text):
+            advice = "part() takes a class, not an instance: leave out the inner parentheses"
+        elif not ours:
+            advice = advice_at(file, number) or ""
+        first = message if ours else f"{what} cannot be imported: {message}"
+        lines = first, f"at {file}:{number}", text, advice and f"help: {advice}"
+        told = "\n  ".join(filter(None, lines))
+    whole_line = SourceSpan(file, number, 1, number, len(linecache.getline(file, number)) or 1)
+    failure = ImportFailure(told)
+    failure.diagnostic = Diagnostic(Code.IMPORT, message, whole_line, advice)
+    return failure
 
 
 def _is_authors(file: str) -> bool:

@@ -339,6 +339,11 @@ def find(text: str, folder: Path = Path()) -> Model:
 
     Raises UsageError where there is none, SpecErrors where the file is not Python.
     """
+    if text.lower().endswith(".tla"):
+        raise UsageError(
+            f"{text}: Quorate does not read TLA+, since its specs are Python classes\n"
+            "  help: docs/from-tla.md shows how to write each idiom of TLA+ in Python"
+        )
     if ":" in text:
         return _from_code(text)
     if text.endswith(".py"):

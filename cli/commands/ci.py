@@ -36,6 +36,7 @@ from ..terminal import options
 from ..terminal.detail import is_verbose
 from ..terminal.outputs import JsonOutput, OutputTarget
 from ..terminal.screen import ScreenSection, more, present, to_copy, window
+from ..terminal.spec_errors import note_spec_errors
 from ..terminal.status import guarded, say, tolerating_closed_output
 
 _MODELS = 12
@@ -91,6 +92,7 @@ class _CiOutputWriters:
                     output.write_text(text(result.evidence))
                 except Exception as fault:  # noqa: BLE001 - raised below
                     faults.append(fault)
+        note_spec_errors(entry for one in result.evidence for entry in one.spec_errors)
         self._json.write(_document(result.evidence, result.status), result.omissions)
         if faults:
             raise faults[0]

@@ -24,6 +24,7 @@ from ..terminal.detail import is_verbose
 from ..terminal.options import MODEL_HELP, JsonOption
 from ..terminal.outputs import JsonOutput
 from ..terminal.screen import ScreenSection, heading, more, publish, window
+from ..terminal.spec_errors import entries_of, note_spec_errors
 from ..terminal.status import guarded, say
 
 
@@ -51,6 +52,7 @@ def list_models(*, json: str | None = None) -> CommandResult[Mapping[str, Manife
             documents.append(describe(find(name)))
         except (UsageError, SpecErrors) as error:
             problems.append(f"{name}: {error}")
+            note_spec_errors(entries_of(error))
     protocols = [_protocol(one) for one in known.values()]
     own, built_in = protocols.count(""), counted(len({*protocols} - {""}), "protocol")
     outcome = f"{counted(own, 'model')} in this project, and " * bool(own)

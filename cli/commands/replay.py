@@ -32,6 +32,7 @@ from ..terminal.hash_seed import with_hash_seed
 from ..terminal.options import AGAINST_HELP, JsonOption, TracedOption, path_argument, text_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.screen import present
+from ..terminal.spec_errors import entries_of, note_spec_errors
 from ..terminal.stages import shown
 from ..terminal.status import guarded, say
 
@@ -122,6 +123,7 @@ def _outcomes(
             # Every trace would repeat a wrong --against.
             if all(one.reason != str(error) for one in outcomes):
                 say(str(error) if isinstance(error, SpecErrors) else f"error: {error}")
+            note_spec_errors(entries_of(error))
             outcomes.append(ReplayedFile(path, Status.USAGE, str(error), "error"))
     return outcomes
 

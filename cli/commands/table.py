@@ -17,6 +17,7 @@ from ...support.results import Status
 from ...support.version import VERSION
 from ..terminal.interrupts import is_quorate_command
 from ..terminal.options import with_detail, with_plain_conversion
+from ..terminal.outputs import with_spec_errors
 from ..terminal.status import outcome, prepare_process, quit_with, say
 from ..watch_mode.option import with_watch
 
@@ -97,7 +98,8 @@ def load_command(name: str) -> Any:
     single = typer.Typer(add_completion=False, rich_markup_mode=None)
     module = importlib.import_module(f".{COMMANDS[name].module}", __package__)
     epilog = getattr(module, "EPILOG", None)
-    function = module.command if name in _WITHOUT_VERDICT else with_detail(module.command)
+    function = with_spec_errors(module.command)
+    function = function if name in _WITHOUT_VERDICT else with_detail(function)
     function = with_watch(function) if COMMANDS[name].watches else function
     single.command(name, cls=_Command, epilog=epilog, context_settings=_HELP)(function)
     return typer.main.get_command(single)

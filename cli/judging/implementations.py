@@ -41,6 +41,7 @@ from ..running.instances import CORRECT
 from ..running.lifts import lift_of
 from ..running.saving import in_memory
 from ..running.second_opinion import budget
+from ..terminal.spec_errors import entries_of
 from .code_lines import lines_in, raced_lines
 
 REPLAY = "replay"
@@ -132,7 +133,7 @@ def judge_code(
         if source is not None and source == _source(model, case.code.name):
             _keep(_key(case, model, limits, source), found)
     except (UsageError, SpecErrors, SpecProblem) as error:
-        return case.failed(str(error))
+        return replace(case.failed(str(error)), spec_errors=entries_of(error))
     except CapacityLimitReached as limit:
         return case.unanswered(str(limit))
     return found

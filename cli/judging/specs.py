@@ -39,6 +39,7 @@ from ..running.engines import EXPLORE, CheckLimits
 from ..running.instances import build, runnable
 from ..running.results import CheckReport
 from ..running.saving import in_memory
+from ..terminal.spec_errors import entries_of
 
 
 @dataclass(frozen=True)
@@ -120,9 +121,9 @@ def judge(
     except SpecErrors as error:
         span = error.diagnostics[0].span
         place = None if span is None else SourceLine(relative(span.file), span.line)
-        return case.failed(str(error), place)
+        return replace(case.failed(str(error), place), spec_errors=entries_of(error))
     except (UsageError, SpecProblem) as error:
-        return case.failed(str(error))
+        return replace(case.failed(str(error)), spec_errors=entries_of(error))
     limited = report.result.verdict is Verdict.INCONCLUSIVE
     found = () if limited else tuple(unmet_expectations(case.entry, report.result))
     # A busy machine may be their obstacle.

@@ -6,11 +6,12 @@ A failed write is reported, but affects neither the other outputs nor the exit s
 from __future__ import annotations
 
 import contextlib
+import functools
 import json
 import os
 import sys
 import tempfile
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +20,7 @@ from ...support.escaping import plain
 from ...support.files import write_whole
 from ...support.omissions import Omission, omission_keys
 from .interrupts import answered
+from .spec_errors import collecting_spec_errors, take_spec_errors
 from .stages import erase
 from .status import result_is_in, say, tolerating_closed_output
 
@@ -95,7 +97,25 @@ class JsonOutput(OutputTarget):
 
     def write(self, document: dict[str, Any], omissions: Iterable[Omission] = ()) -> bool:
         """Write the one object with its doubts and limits, as `write_text` does."""
-        return self.write_text(json.dumps(document | omission_keys(omissions), indent=2) + "\n")
+        whole = document | take_spec_errors() | omission_keys(omissions)
+        return self.write_text(json.dumps(whole, indent=2) + "\n")
+
+
+def with_spec_errors(command: Callable[..., None]) -> Callable[..., None]:
+    """Make a command write its JSON object even if an error in the spec has left it no result."""
+
+    @functools.wraps(command)
+    def run(**given: Any) -> None:
+        with collecting_spec_errors() as unwritten:
+            try:
+                command(**given)
+            finally:
+                if unwritten and given.get("json"):
+                    JsonOutput(given["json"], excused=UsageError).write({"verdict": "error"})
+                    with tolerating_closed_output():
+                        sys.stdout.flush()
+
+    return run
 
 
 @contextlib.contextmanager

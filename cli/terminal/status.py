@@ -21,6 +21,7 @@ from ...support.memory import is_out_of_memory
 from ...support.results import CommandResult, Status
 from .detail import is_quiet
 from .interrupts import answered, began, is_quorate_command, release
+from .spec_errors import entries_of, note_spec_errors
 from .stages import begin, end, erase, seen
 
 P = ParamSpec("P")
@@ -148,15 +149,11 @@ def outcome(command: Callable[[], Status]) -> Status:
     debug = bool(os.environ.get("QUORATE_DEBUG"))
     try:
         return command()
-    except SpecErrors as error:
+    except (SpecErrors, UsageError, SpecProblem) as error:
         if debug:
             traceback.print_exc()
-        say(str(error))
-        return Status.USAGE
-    except (UsageError, SpecProblem) as error:
-        if debug:
-            traceback.print_exc()
-        say(f"error: {error}")
+        say(str(error) if isinstance(error, SpecErrors) else f"error: {error}")
+        note_spec_errors(entries_of(error))
         return Status.USAGE
     except KeyboardInterrupt:
         say("interrupted: inconclusive")

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from enum import Enum
 from functools import lru_cache
 
+from ...support.errors import UsageError
 from ...support.escaping import plain
 from ...support.files import lines_of, read_python
 from .kinds import SourceSpan
@@ -21,6 +22,7 @@ class Code(Enum):
 
     SYNTAX = "Q101"  # the file does not parse
     SOURCE = "Q102"  # the source of a class or function cannot be read
+    IMPORT = "Q103"  # the file raises an exception when it is imported
     SUBSET = "Q201"  # Python that is outside the language
     EFFECT = "Q202"  # an effect where only a value is allowed, or the other way round
     ALIAS = "Q203"  # a local keeps a collection that changes under it
@@ -51,6 +53,12 @@ class SpecErrors(Exception):
     def __init__(self, diagnostics: list[Diagnostic]) -> None:
         self.diagnostics = tuple(diagnostics)
         super().__init__("\n\n".join(render(d) for d in self.diagnostics))
+
+
+class ImportFailure(UsageError):
+    """A file of the user's raised an exception when it was imported, at the `diagnostic`."""
+
+    diagnostic: Diagnostic
 
 
 class DiagnosticSink:

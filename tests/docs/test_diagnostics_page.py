@@ -19,7 +19,10 @@ PAGE = (Path(__file__).parents[2] / "docs" / "diagnostics.md").read_text(encodin
 def test_every_code_has_its_row() -> None:
     listed = re.findall(r"^\| (Q\d+) \|", PAGE, re.MULTILINE)
     assert listed == [code.value for code in Code]
-    assert {*listed} - EXAMPLES.keys() == {"Q102"}  # what has no source stands in no file
+    assert {*listed} - EXAMPLES.keys() == {
+        "Q102",
+        "Q103",
+    }  # neither reaches the compiler from a file
 
 
 @pytest.mark.parametrize("code", EXAMPLES)
