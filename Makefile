@@ -76,7 +76,7 @@ kernels: install
 browser-test: browser
 	$(BIN)/python -m pytest tests/reports/test_browser.py
 
-# The README's picture of the stepper.
+# The manual's picture of the stepper.
 picture: browser
 	$(BIN)/python -m quorate.tests.reports.chromium docs/stepper.png
 

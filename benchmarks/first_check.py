@@ -30,7 +30,7 @@ SMALL = "two-phase-commit"
 COMMANDS = (
     "--help",
     "list",
-    "check lease.py --set clients=3",  # the first one of the README
+    "check lease.py --set clients=3",  # the first one of docs/language.md
     "check lease.py --set clients=3 --flaw impatient",
     f"check {SMALL}",  # 288 states
     f"check {SMALL} --flaw missing_vote",

@@ -13,6 +13,7 @@ import pytest
 
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.built_in import CODE_PACKAGES
+from quorate.tests.cli.documents import EXAMPLE
 from quorate.tests.meta.repository import imports_of, module_name, python_files
 
 ROOT = Path(__file__).parents[1]
@@ -77,7 +78,7 @@ def neighbours(graph, path):
     if path.suffix == ".md":
         pages = [*ROOT.glob("tests/docs/test_*.py")]
         examples = graph[ROOT / "tests/cli/documents.py"]
-        return [*pages, *examples] if path == ROOT / "README.md" else pages
+        return [*pages, *examples] if path in EXAMPLE else pages
     if path.name.startswith("test_"):
         return [path]
     mirror = ROOT / "tests" / path.parent.relative_to(ROOT)

@@ -55,7 +55,7 @@ class InstanceChooser:
         return ChosenInstance(settings, replace(explored, name=_name(settings)), opinion)
 
     def listed(self, against: str, flaws: Sequence[str], *, single: bool) -> list[ChosenInstance]:
-        """The instances for an implementation, smallest first. See docs/conformance.md.
+        """The instances for an implementation, smallest first. See docs/reference/campaign.md.
 
         With `single`, only that of `small_instance`.
         """

@@ -1,4 +1,4 @@
-"""The examples of docs/implementations.md and docs/conformance.md, run as a user would."""
+"""The examples of docs/implementations.md and docs/reference/campaign.md, run as a user would."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import write
 
 DOCS = Path(__file__).parents[2] / "docs"
-PAGE = (DOCS / "implementations.md").read_text() + (DOCS / "conformance.md").read_text()
+PAGE = (DOCS / "implementations.md").read_text() + (DOCS / "reference/campaign.md").read_text()
 MIRROR = ("mirror.py:Mirror", "--set", "servers=2")
 TURNS = ("turns.py:Turns", "--set", "clients=3", "--against", "turns_adapter.py:Adapter")
 

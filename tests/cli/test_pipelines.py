@@ -22,7 +22,7 @@ CI, PYTEST = ROOT / "docs/ci.md", ROOT / "docs/pytest.md"
 
 
 def put_project(folder: Path) -> None:
-    """The README's model, as the documents want it."""
+    """The manual's model, as the documents want it."""
     write(folder, "pyproject.toml", block("file", "pyproject.toml", CI)[1])
     write(folder, "specs/lease.py", block("spec")[1])
     for name in ("manifest.toml", "my_adapter.py", "lock_server.py"):

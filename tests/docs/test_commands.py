@@ -15,6 +15,7 @@ from quorate.cli.commands.table import load_command
 from quorate.cli.running.engines import ENGINES
 from quorate.cli.running.instances import build
 from quorate.cli.running.lifts import lift_of
+from quorate.tests.docs import test_pages
 
 ROOT = Path(__file__).parents[2]
 PAGES = [ROOT / "README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob("models/*/*.md")]
@@ -22,11 +23,13 @@ PAGES = [ROOT / "README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob("models/*/*.
 
 def commands() -> list[str]:
     """The lines that are commands about the suite's own models."""
+    executed = {(test_pages.DOCS / page).resolve() for page in test_pages.PAGES}
     lines = [
         line.partition("  #")[0].strip()
         for path in PAGES
         for line in path.read_text(encoding="utf-8").splitlines()
         if re.match(r"(    |\$ )quorate ", line) and ".py" not in line
+        if not (line.startswith("$") and path.resolve() in executed)
     ]
     found = sorted({line.removeprefix("$ ") for line in lines})
     return [line for line in found if not {*line.split()} & models_of_documents()]

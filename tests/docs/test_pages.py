@@ -3,6 +3,10 @@
 `<!-- file: NAME -->` stands above a file's text. In a block of the kind `console`, lines that begin
 with `$` are commands, and below each is what it prints: `...` stands for any lines, figures that
 differ from run to run are not compared, and a command that does not end with status 0 says so.
+
+Other marks above a block: `append: NAME` adds to a file, and `from: NAME` quotes one.
+`change: NAME` applies a diff, and `mistake: NAME` does so until the end of the next commands.
+Commands that are marked `slow` run only in the deep suite.
 """
 
 from __future__ import annotations
@@ -13,7 +17,9 @@ import os
 import re
 import runpy
 import shlex
+import shutil
 import sys
+import textwrap
 from collections.abc import Iterator
 from contextlib import redirect_stdout
 from pathlib import Path
@@ -21,13 +27,13 @@ from pathlib import Path
 import pytest
 
 from quorate.tests.cli.conftest import Quorate, own_imports, quorate
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, when_deep
 
 __all__ = ["own_imports", "quorate"]
 
 DOCS = Path(__file__).parents[2] / "docs"
 BLOCK = re.compile(
-    r"(?:<!-- (?:file|spec): (\S+) -->\n)?^```(\w+)\n(.*?)^```", re.DOTALL | re.MULTILINE
+    r"(?:<!-- (\w+)(?:: (\S+))? -->\n)?^```(\w+)\n(.*?)^```", re.DOTALL | re.MULTILINE
 )
 SAMPLED = r"(?<= transitions, )\d(?:.|\n  (?!\S+: ))*"  # of a campaign, whose counts are small here
 MEASURED = re.compile(rf"\d[\d.,]* ?(?:s|[MG]iB|steps/s|/s)\b|{SAMPLED}")
@@ -35,8 +41,8 @@ MEASURED = re.compile(rf"\d[\d.,]* ?(?:s|[MG]iB|steps/s|/s)\b|{SAMPLED}")
 
 def files(page: str) -> Iterator[tuple[str, str]]:
     """The files of a page, in order."""
-    for name, _, text in BLOCK.findall((DOCS / page).read_text(encoding="utf-8")):
-        if name:
+    for mark, name, _, text in BLOCK.findall((DOCS / page).read_text(encoding="utf-8")):
+        if mark in ("file", "spec"):
             yield name, text
 
 
@@ -46,13 +52,30 @@ def write(name: str, text: str) -> None:
     place.parent.mkdir(parents=True, exist_ok=True)
     place.write_text(text, encoding="utf-8")
     linecache.checkcache()
-    here = str(Path.cwd())
-    for module in [name for name, one in sys.modules.items() if _folder_of(one) == here]:
+    folders = str(Path.cwd()), str(place.absolute().parent)
+    for module in [name for name, one in sys.modules.items() if _folder_of(one) in folders]:
         del sys.modules[module]
 
 
 def _folder_of(module: object) -> str:
     return str(getattr(module, "__file__", "")).rpartition(os.sep)[0]
+
+
+def edit(mark: str, name: str, text: str) -> None:
+    """Do what a marked block says about a file."""
+    if mark in ("file", "spec"):
+        write(name, text)
+        return
+    old = Path(name).read_text(encoding="utf-8")
+    if mark == "append":
+        write(name, f"{old}\n{text}")
+    elif mark == "from":
+        assert any(textwrap.indent(text, " " * depth) in old for depth in range(0, 24, 4)), text
+    else:
+        lines = text.splitlines(keepends=True)
+        was, new = ("".join(one[1:] for one in lines if one[0] != sign) for sign in "+-")
+        assert old.count(was) == 1, was
+        write(name, old.replace(was, new))
 
 
 def commands(block: str) -> Iterator[tuple[str, int, str]]:
@@ -76,6 +99,11 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
     if program == "quorate":
         ran = quorate(*words)
         return ran.status, ran.out
+    if program == "cd":
+        if (DOCS.parent / words[0]).is_dir() and not Path(words[0]).exists():  # of the clone
+            shutil.copytree(DOCS.parent / words[0], words[0])
+        os.chdir(words[0])
+        return 0, ""
     assert program == "python"
     with pytest.MonkeyPatch.context() as patch, redirect_stdout(io.StringIO()) as printed:
         patch.setattr(sys, "argv", words)
@@ -84,39 +112,59 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
     return 0, printed.getvalue()
 
 
-@pytest.mark.parametrize(
-    ("page", "before"),
-    [
-        ("../README.md", None),
-        ("tutorial.md", None),
-        ("interleaving.md", "../README.md"),
-        ("threads.md", None),
-        ("how-to/read-a-counterexample.md", "tutorial.md"),
-        ("reference/api.md", "../README.md"),
-        ("disks.md", None),
-        ("processes.md", None),
-        ("progress.md", None),
-        ("implementations.md", None),
-        ("histories.md", None),
-        ("isolation.md", None),
-        ("measure.md", None),
-    ],
-)
-def test_a_page_is_true(page: str, before: str | None, quorate: Quorate, monkeypatch) -> None:
+LEASE = ("language.md", "how-to/attach-your-code.md")
+PAGES = {  # each with the pages whose files it continues
+    "../README.md": (),
+    "start.md": (),
+    "tutorial.md": (),
+    "test-your-code.md": LEASE,
+    "kafka.md": (),
+    "from-tla.md": (),
+    "language.md": (),
+    "conformance.md": (),
+    "interleaving.md": (),
+    "threads.md": (),
+    "how-to/add-a-protocol.md": ("ci.md",),
+    "how-to/attach-your-code.md": ("language.md",),
+    "how-to/read-a-counterexample.md": ("tutorial.md",),
+    "reference/api.md": ("language.md",),
+    "diagnostics.md": (),
+    "disks.md": (),
+    "processes.md": (),
+    "progress.md": (),
+    "implementations.md": (),
+    "histories.md": (),
+    "isolation.md": (),
+    "measure.md": (),
+}
+
+
+@pytest.mark.parametrize("page", PAGES)
+def test_a_page_is_true(page: str, quorate: Quorate, monkeypatch) -> None:
     monkeypatch.delenv("QUORATE_CONFIRM")
     monkeypatch.delenv("COLUMNS")
     monkeypatch.setenv("QUORATE_COUNTS", by_depth("runs=0,crashes=20,schedules=40", ","))
-    for name, text in files(before) if before else ():
-        write(name, text)
-    executed = 0
-    for name, kind, text in BLOCK.findall((DOCS / page).read_text(encoding="utf-8")):
-        if name:
+    for before in PAGES[page]:
+        for name, text in files(before):
             write(name, text)
-        for command, status, output in commands(text) if kind == "console" else ():
+    executed, wrong, repairs = 0, [], {}
+    for mark, name, kind, text in BLOCK.findall((DOCS / page).read_text(encoding="utf-8")):
+        if mark == "mistake":
+            repairs.setdefault(name, Path(name).read_text(encoding="utf-8"))
+        if mark in ("file", "spec", "append", "from", "change", "mistake"):
+            edit(mark, name, text)
+        if kind != "console":
+            continue
+        for command, status, output in (
+            when_deep(*commands(text)) if mark == "slow" else commands(text)
+        ):
             ended, printed = run(command, quorate)
-            assert ended == status, f"{command}\n{printed}"
-            assert same(output, printed), f"{command}\n{printed}"
+            if ended != status or not same(output, printed):
+                wrong.append(f"$ {command}  # exit status {ended}\n{printed}")
             executed += 1
+        while repairs:
+            write(*repairs.popitem())
+    assert not wrong, "\n".join(wrong)
     assert executed > 0
 
 

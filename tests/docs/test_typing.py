@@ -1,4 +1,4 @@
-"""A type checker understands the README's spec in a user's folder, with Quorate as installed."""
+"""A type checker understands the manual's spec in a user's folder, with Quorate as installed."""
 
 import shutil
 import subprocess

@@ -16,7 +16,7 @@ def test_a_change_reaches_its_dependents_only():
     elections = {"bully", "chang-roberts", "ring-leader-election", "ring-leader-election-progress"}
     assert models("models/leader_election/ring.manifest.toml") == elections
     assert "paxos-system" in models("implementations/paxos/acceptor.py")
-    assert ROOT / "tests/cli/test_readme.py" in reached("README.md")
+    assert ROOT / "tests/cli/test_lease_example.py" in reached("docs/language.md")
     assert ROOT / "tests/reports/test_html.py" in reached("reports/page/page.css")
     assert ROOT / "tests/language/tla/test_tla.py" not in reached("models/raft/README.md")
     assert ROOT / "tests/cli/test_attaching.py" in reached("docs/implementations.md")

@@ -1,4 +1,4 @@
-"""A headless Chromium that stays off the network. As a program, it takes the README's picture."""
+"""A headless Chromium that stays off the network. As a program, it takes the manual's picture."""
 
 from __future__ import annotations
 

@@ -19,7 +19,7 @@ LEASE = ("lease.py:Lease", "--set", "clients=3", "--flaw", "impatient")
 
 @pytest.fixture(autouse=True)
 def files(quorate: Quorate) -> None:
-    """The README's spec and the page's trace, in the folder that the test is in."""
+    """The manual's spec and the page's trace, in the folder that the test is in."""
     write(Path(), *block("spec"))
     (found,) = re.findall(r"<!-- file: (\S+) -->\n```json\n(.*?)```", PAGE, re.DOTALL)
     write(Path(), *found)

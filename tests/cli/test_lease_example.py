@@ -1,4 +1,4 @@
-"""The README's spec, the code beside it, and what the commands print of them."""
+"""The manual's spec of a lease, the code beside it, and what the commands print of them."""
 
 from __future__ import annotations
 
@@ -36,10 +36,9 @@ def test_the_adapter_and_the_manifest(quorate: Quorate) -> None:
     for name in ("lock_server.py", "my_adapter.py"):
         write(Path(), *block("file", name))
     assert quorate("check", *block("output")[0].split()).status == 1
-    words, output = block("output of replay")
-    ran = quorate("replay", *words.split())
-    assert (ran.status, ran.out.partition("\n\n")[0] + "\n") == (1, output)
-    flawed = quorate("replay", *words.removesuffix("/correct").split())
+    against = ("replay", "quorate-traces", "--against")
+    assert quorate(*against, "my_adapter.py:Adapter/correct").status == 1
+    flawed = quorate(*against, "my_adapter.py:Adapter")
     assert (flawed.status, flawed.err) == (0, "")
     assert "reproduced on my_adapter.py:Adapter" in flawed.out
 
