@@ -155,9 +155,8 @@ def test_a_page_is_true(page: str, quorate: Quorate, monkeypatch) -> None:
             edit(mark, name, text)
         if kind != "console":
             continue
-        for command, status, output in (
-            when_deep(*commands(text)) if mark == "slow" else commands(text)
-        ):
+        quick, slow = ((), commands(text)) if mark == "slow" else (commands(text), ())
+        for command, status, output in [*quick, *when_deep(*slow)]:
             ended, printed = run(command, quorate)
             if ended != status or not same(output, printed):
                 wrong.append(f"$ {command}  # exit status {ended}\n{printed}")
