@@ -14,6 +14,7 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 from random import Random
+from typing import Any
 
 from ...checkers.code.histories import check_history
 from ...tests.checkers.code.histories.isolation import databases
@@ -32,7 +33,7 @@ CASES = [
 
 def _seconds(path: Path, level: str, values: str, size: int) -> tuple[float, bool]:
     """The time, and whether the strongest level that holds is that of the database."""
-    options = {"clients": 10, "keys": 10, "lists": values == "lists", "lost": 0.001}
+    options: dict[str, Any] = {"clients": 10, "keys": 10, "lists": values == "lists", "lost": 0.001}
     with path.open("w", encoding="utf-8") as file:
         for at, event in enumerate(databases.history(Random(1), level, size, **options)):
             line = json.dumps({**event, "time": 1000 * at, "index": at})

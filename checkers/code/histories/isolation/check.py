@@ -129,9 +129,9 @@ class IsolationCheck:
 
     def _cycles(self, graph: InferredDependencies) -> list[Anomaly]:
         search = CycleSearch(graph, self._budget)
-        found = [of_cycles([cycle], graph.transactions) for cycle in search.cycles()]
+        cycles = search.cycles(is_serializable=self._strongest >= _SERIALIZABLE)
         self._is_shortest = self._is_shortest and search.is_complete
-        return found
+        return [of_cycles([cycle], graph.transactions) for cycle in cycles]
 
 
 def _wrong_reads(graph: InferredDependencies) -> list[Anomaly]:

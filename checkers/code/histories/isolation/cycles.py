@@ -44,13 +44,12 @@ class CycleSearch:
                     self._outgoing[one.source][one.target] = one
         self._steps = 0
 
-    def cycles(self) -> list[Cycle]:
+    def cycles(self, *, is_serializable: bool) -> list[Cycle]:
         """The shortest of each kind. Real time counts only if there is no cycle without it."""
         everyone = range(len(self._outgoing))
-        cyclic = self._components(self._edges(everyone, WW, WR, RW))
+        cyclic = {} if is_serializable else self._components(self._edges(everyone, WW, WR, RW))
         if not cyclic:
-            cyclic = self._components([*self._edges(everyone, *_STRENGTH), *self._real_time()])
-            return list(self._shortest(_BACK_IN_TIME, cyclic))
+            return self._back_in_time()
         forks = self._without_rw_in_a_row(cyclic)
         flows = self._components(self._edges(forks, WW, WR))
         found = [
@@ -61,6 +60,15 @@ class CycleSearch:
         found = found or list(self._shortest(_G_NONADJACENT, forks))
         kinds = set(map(kind_of, found))
         return found + [one for one in self._shortest(_G2, cyclic) if kind_of(one) not in kinds]
+
+    def _back_in_time(self) -> list[Cycle]:
+        """A cycle with real time. Most have two transactions, and need no components."""
+        everyone = dict.fromkeys(range(len(self._outgoing)), 0)
+        for start in self._budget.each(range(len(everyone))):
+            if pair := self._from(start, _BACK_IN_TIME, everyone, 2):
+                return [pair]
+        cyclic = self._components([*self._edges(everyone, *_STRENGTH), *self._real_time()])
+        return list(self._shortest(_BACK_IN_TIME, cyclic))
 
     def _edges(self, among: Collection[int], *kinds: str) -> Iterator[tuple[int, int]]:
         for source in among:

@@ -1,33 +1,37 @@
 """Histories of clients of a simulated database, which keeps one level or none."""
 
+from collections.abc import Generator, Iterator
 from itertools import count
+from random import Random
+from typing import Any
 
 KINDS = ("dirty", "read-committed", "snapshot-isolation", "serializable", "strict-serializable")
+Event = dict[str, Any]
 
 
 class Database:
     """Keeps every version. A transaction takes one step at a time, among those of the others."""
 
-    def __init__(self, random, kind, *, lists):
+    def __init__(self, random: Random, kind: str, *, lists: bool) -> None:
         self.random, self.kind, self.lists = random, kind, lists
-        self.versions, self.clock = {}, 0
+        self.versions, self.clock = dict[int, list[tuple[int, Any]]](), 0
 
-    def value(self, key, moment):
+    def value(self, key: int, moment: int) -> Any:
         for written, value in reversed(self.versions.get(key, ())):
             if written <= moment:
                 return value
         return [] if self.lists else None
 
-    def install(self, key, values):
+    def install(self, key: int, values: list[int]) -> None:
         value = [*self.value(key, self.clock), *values] if self.lists else values[-1]
         self.versions.setdefault(key, []).append((self.clock, value))
 
-    def run(self, steps):
+    def run(self, steps: list[Any]) -> Generator[None, None, list[Any] | None]:
         """Yields between the steps. Returns the answer, or None if the transaction aborts."""
         is_atomic, start = self.kind.endswith("serializable"), self.clock
         if self.kind == "serializable" and all(f == "r" for f, _, _ in steps):
             start -= self.random.randrange(4)
-        own, answer = {}, []
+        own, answer = dict[int, list[int]](), []
         for f, key, value in steps:
             if not is_atomic:
                 yield
@@ -56,22 +60,31 @@ class Database:
         return answer
 
 
-def history(random, kind, size, *, clients=4, keys=2, lists=True, lost=0.0, writes=32):
-    """Yield the events of `size` transactions. A key is replaced after so many `writes`."""
+def history(
+    random: Random,
+    kind: str,
+    size: int,
+    *,
+    clients: int = 4,
+    keys: int = 2,
+    lists: bool = True,
+    lost: float = 0.0,
+) -> Iterator[Event]:
+    """Yield the events of `size` transactions. A key is replaced after 32 writes."""
     database, names = Database(random, kind, lists=lists), count(keys)
-    active, written = list(range(keys)), {}
+    active, written = list(range(keys)), dict[int, int]()
 
-    def step():
+    def step() -> list[Any]:
         at = random.randrange(keys)
         key = active[at]
         if random.random() < 0.5:
             return ["r", key, None]
         written[key] = written.get(key, 0) + 1
-        if written[key] == writes:
+        if written[key] == 32:
             active[at] = next(names)
         return ["append" if lists else "w", key, written[key]]
 
-    def client(process):
+    def client(process: int) -> Iterator[Event | None]:
         nonlocal size
         while size > 0:
             size -= 1
@@ -88,14 +101,13 @@ def history(random, kind, size, *, clients=4, keys=2, lists=True, lost=0.0, writ
     running = [client(process) for process in range(clients)]
     while running:
         one = random.choice(running)
-        event = next(one, StopIteration)
-        if event is StopIteration:
+        try:
+            yield from filter(None, [next(one)])
+        except StopIteration:
             running.remove(one)
-        elif event:
-            yield event
 
 
-def disturbed(random, events):
+def disturbed(random: Random, events: list[Event]) -> list[Event]:
     """The events with one answer changed: a read of other written values, or a failure."""
     events = [{**one, "value": [list(step) for step in one["value"]]} for one in events]
     answers = [one for one in events if one["type"] == "ok"]
@@ -116,9 +128,9 @@ def disturbed(random, events):
     return events
 
 
-def tangled(random, size, keys):
+def tangled(random: Random, size: int, keys: int) -> list[Event]:
     """Overlapping transactions on registers, which read recent writes of a hidden order."""
-    calls, answers, written = [], [], {key: [] for key in range(keys)}
+    calls, answers, written = [], [], {key: list[int]() for key in range(keys)}
     for process in range(size):
         chosen = random.sample(range(keys), min(keys, random.randint(2, 4)))
         reads = chosen[: random.randint(0, 2)]
