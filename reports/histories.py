@@ -10,9 +10,9 @@ from pathlib import Path
 from typing import Any
 
 from ..checkers.code.histories import HistoryResult
+from ..checkers.code.histories.differences import OperationLabels, client
 from ..checkers.code.histories.history import NEVER, Operation
 from ..checkers.code.histories.isolation.result import IsolationResult
-from ..checkers.code.histories.values import named
 from ..support.escaping import plain
 from ..support.omissions import Omission, doubt_lines
 from .anomalies import anomalies_html
@@ -35,7 +35,11 @@ def drawing(found: HistoryResult) -> dict[str, Any]:
         every = [one for one in every if one in near]
         notes.append(f"{len(every):,} of the operations are drawn")
     anomalies = anomalies_html(found) if isinstance(found, IsolationResult) else ""
-    lanes, lines = _lanes(every), history.lines
+    lanes, lines, short = _lanes(every), history.lines, OperationLabels()
+
+    def label(one: Operation) -> str:
+        return found.labels(one) if one in conflict else short(one) if one.f == "txn" else str(one)
+
     return {
         "headline": plain(found.headline),
         "verdict": found.verdict.value,
@@ -49,8 +53,9 @@ def drawing(found: HistoryResult) -> dict[str, Any]:
             [
                 *(one.call, -1 if one.end == NEVER else one.end, lanes[one.process]),
                 *(_OUTCOMES.index(one.outcome), int(one in conflict), lines[one.call]),
-                *(plain(named(one.process)), plain(str(one))),
+                *(plain(client(one).removeprefix("process ")), plain(label(one))),
                 -1 if one.end == NEVER else lines[one.end],
+                *([plain(history.file_of(one.call))] if history.files else ()),
             ]
             for one in every
         ],

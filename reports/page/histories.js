@@ -2,17 +2,22 @@
 "use strict";
 const $ = (id) => document.getElementById(id);
 const histories = JSON.parse($("data").textContent);
-const [CALL, END, LANE, OUTCOME, CONFLICT, LINE, PROCESS, TEXT, END_LINE] = Array(9).keys();
+const [CALL, END, LANE, OUTCOME, CONFLICT, LINE, PROCESS, TEXT, END_LINE, FILE] = Array(10).keys();
 const WORDS = ["answered", "failed", "outcome unknown", "never returned"];
 const COLOURS = ["#b6d7ff", "#e1e4e8", "#ffe08a", "#ffe08a"];
+const FONT = "12px system-ui, sans-serif";
 const canvas = $("bars");
 let whole, shown, lanes, conflict, left, span, row, picked, dragged;
 let onDraw = () => {}; // for a script that draws more on the same axis
 
 const endOf = (one) => (one[END] < 0 ? shown.events : one[END]);
-const where = (one) => (one[END] < 0 ? `line ${one[LINE]}` : `lines ${one[LINE]}-${one[END_LINE]}`);
+const where = (one) =>
+  (one[END] < 0 ? `line ${one[LINE]}` : `lines ${one[LINE]}-${one[END_LINE]}`) +
+  (one[FILE] ? ` of ${one[FILE]}` : "");
 const told = (one) =>
   `${where(one)}, process ${one[PROCESS]}: ${one[TEXT]}, ${WORDS[one[OUTCOME]]}`;
+
+const titled = (one) => `${one[PROCESS]}: ${one[TEXT]}`;
 
 function element(tag, text) {
   const made = document.createElement(tag);
@@ -20,7 +25,7 @@ function element(tag, text) {
   return made;
 }
 
-// The conflict and the latest faults before its end, without the events and lanes between them.
+// The conflict, a lane for each, and the latest faults before its end, without the events between.
 function squeezed() {
   const some = whole.operations.filter((one) => one[CONFLICT]);
   const ranks = (all) => new Map([...new Set(all)].sort((a, b) => a - b).map((x, at) => [x, at]));
@@ -28,9 +33,7 @@ function squeezed() {
   const last = events.reduce((most, at) => Math.max(most, at), 0);
   const faults = whole.faults.filter(([at]) => at < last).slice(-3);
   const place = ranks([...events, ...faults.map(([at]) => at), whole.right ?? last]);
-  const lane = ranks(some.map((one) => one[LANE]));
-  const moved = ([call, end, from, ...rest]) =>
-    [place.get(call), place.get(end) ?? -1, lane.get(from), ...rest];
+  const moved = ([call, end, , ...rest], lane) => [place.get(call), place.get(end) ?? -1, lane, ...rest];
   return {
     events: place.size,
     right: place.get(whole.right) ?? null,
@@ -44,7 +47,6 @@ function arrange(only) {
   shown = only ? squeezed() : whole;
   conflict = shown.operations.filter((one) => one[CONFLICT]);
   lanes = shown.operations.reduce((most, one) => Math.max(most, one[LANE] + 1), 1);
-  row = Math.min(24, 8000 / (lanes + 1)); // browsers limit the height of a canvas
   picked = null;
   $("place").max = shown.events;
 }
@@ -66,9 +68,15 @@ function show(number) {
     }),
   );
   $("focus").disabled = $("only").disabled = !conflict.length;
-  // Among many other bars, those of the conflict would be too small, or out of view.
-  if (conflict.length && (lanes > 12 || conflict.at(-1)[CALL] - conflict[0][CALL] > 60)) arrange(true);
   toConflict();
+  // Among many other bars, those of the conflict would be out of view, or too small for their labels.
+  const pen = canvas.getContext("2d");
+  const room = (one) => ((Math.min(endOf(one), left + span) - one[CALL]) / span) * canvas.clientWidth;
+  const isCut = (one) => one[CALL] < left || pen.measureText(titled(one)).width + 6 > room(one);
+  if (conflict.length && (lanes > 12 || conflict.some(isCut))) {
+    arrange(true);
+    toConflict();
+  }
 }
 
 function toConflict() {
@@ -99,32 +107,62 @@ function zoom(factor, share = 0.5) {
   view(left + span * share * (1 - factor), span * factor);
 }
 
+// A label of the conflict, in as many lines as the width needs.
+function wrapped(pen, one, width) {
+  const lines = [""];
+  const text = `process ${titled(one)}${one[OUTCOME] ? `, ${WORDS[one[OUTCOME]]}` : ""}`;
+  for (const part of text.split(/(?<=[,:] )/)) {
+    if (lines.at(-1) && pen.measureText(lines.at(-1) + part).width > width - 10) lines.push("");
+    lines[lines.length - 1] += part;
+  }
+  return lines;
+}
+
 function draw() {
+  const [pen, width] = [canvas.getContext("2d"), canvas.clientWidth];
+  const only = $("only").checked && lanes <= 100; // Then each label stands above its bar, in full.
+  pen.font = FONT;
+  const deepest = only ? Math.max(...conflict.map((one) => wrapped(pen, one, width).length)) : 0;
+  row = Math.min(only ? 26 + 15 * deepest : 24, 8000 / (lanes + 1)); // browsers limit a canvas
   const height = (lanes + 1) * row + 2;
   canvas.style.height = `${height}px`;
-  const width = canvas.clientWidth;
   const ratio = Math.min(window.devicePixelRatio || 1, 2);
   [canvas.width, canvas.height] = [width * ratio, height * ratio];
-  const pen = canvas.getContext("2d");
   const x = (at) => Math.max(-5, Math.min(((at - left) / span) * width, width + 5));
   pen.scale(ratio, ratio);
-  pen.font = "12px system-ui, sans-serif";
+  pen.font = FONT;
   pen.textBaseline = "middle";
-  const label = (text, from, size, top, colour) => {
+  // The first of the texts that fits; else the start of the last, unless that would say nothing.
+  const label = (texts, from, size, middle, colour) => {
     if (size < 24 || row < 14) return;
-    const most = Math.floor(size / 6.5);
+    const fits = (text) => pen.measureText(text).width <= size - 6;
+    let text = texts.find(fits) ?? texts.at(-1);
+    for (let most = Math.floor(size / 5); !fits(text); most -= 1) {
+      if (most < 6) return;
+      text = `${texts.at(-1).slice(0, most)}…`;
+    }
     pen.fillStyle = colour;
-    const short = text.length > most ? `${text.slice(0, most - 1)}…` : text;
-    pen.fillText(short, from + 3, top + row / 2, size - 5);
+    pen.fillText(text, from + 3, middle);
   };
   const bar = (one) => {
     const [from, top] = [Math.max(0, x(one[CALL])), (one[LANE] + 1) * row];
-    const size = Math.max(x(endOf(one)) - from, one[CONFLICT] ? 3 : 1);
-    pen.fillStyle = one[CONFLICT] ? "#b3261e" : COLOURS[one[OUTCOME]];
+    const size = Math.max(Math.min(x(endOf(one)), width) - from, one[CONFLICT] ? 3 : 1);
+    const [upper, tall] = only ? [top + row - 20, 14] : [top + 2, Math.max(1, row - 6)];
+    pen.fillStyle = one[CONFLICT] && (!only || !one[OUTCOME]) ? "#b3261e" : COLOURS[one[OUTCOME]];
     if (one[OUTCOME] > 1) pen.fillRect(from, top + row - 3, width - from, 1);
-    pen.fillRect(from, top + 2, size, Math.max(1, row - 6));
-    if (one === picked) pen.strokeRect(from, top + 2, size, row - 6);
-    label(`${one[PROCESS]}: ${one[TEXT]}`, from, size, top - 1, one[CONFLICT] ? "#fff" : "#1c2128");
+    pen.fillRect(from, upper, size, tall);
+    if (one === picked) pen.strokeRect(from, upper, size, tall);
+    if (only) {
+      wrapped(pen, one, width).forEach((text, number, lines) => {
+        const [size, middle] = [pen.measureText(text).width + 8, upper - 15 * (lines.length - number) + 6];
+        const start = lines.length > 1 ? 0 : Math.max(0, Math.min(from - 3, width - size));
+        pen.fillStyle = "#fff"; // over the lines of faults
+        pen.fillRect(start, middle - 8, size, 15);
+        label([text], start, width - start, middle, "#1c2128");
+      });
+    } else {
+      label([titled(one), one[TEXT]], from, size, top + row / 2 - 1, one[CONFLICT] ? "#fff" : "#1c2128");
+    }
     return from + size;
   };
   const inView = (one) => one[CALL] <= left + span && (one[OUTCOME] > 1 || endOf(one) >= left);
@@ -136,14 +174,18 @@ function draw() {
   shown.faults.forEach(([at, text], number) => {
     if (at < left || at > left + span) return;
     pen.fillStyle = "#8250df";
-    pen.fillRect(x(at), 0, 1, height);
-    label(text, x(at), x(shown.faults[number + 1]?.[0] ?? Infinity) - x(at), 0, "#8250df");
+    pen.fillRect(x(at), only ? 13 * number : 0, 1, height);
+    // Among the conflict, the labels of the three faults stand below each other.
+    const end = only ? width : Math.min(x(shown.faults[number + 1]?.[0] ?? Infinity), width);
+    const start = only ? Math.max(0, Math.min(x(at), width - pen.measureText(text).width - 8)) : x(at);
+    label([text], start, end - start, only ? 7 + 13 * number : row / 2, "#8250df");
   });
-  [...conflict, ...(picked ? [picked] : [])].filter(inView).forEach(bar);
   if (shown.right !== null) {
     pen.setLineDash([5, 4]);
-    pen.strokeRect(x(shown.right), -2, 0.1, height + 4);
+    pen.stroke(new Path2D(`M ${x(shown.right)} 0 V ${height}`));
+    pen.setLineDash([]);
   }
+  [...conflict, ...(picked ? [picked] : [])].filter(inView).forEach(bar);
   onDraw();
 }
 

@@ -307,6 +307,28 @@ def test_a_crowded_history_opens_with_its_conflict_in_view(page: Any, tmp_path: 
     assert not page.locator("#only").is_checked()
 
 
+def test_the_labels_of_a_conflict_are_drawn_in_full(page: Any, tmp_path: Any) -> None:
+    steps = [["w", f"a key with the number {n}", 1] for n in range(12)]
+    events = [
+        {"process": 0, "type": kind, "f": "txn", "value": value, "node": "n2"}
+        for value in (steps, steps, [["r", steps[0][1], None]])
+        for kind in ("invoke", "ok")
+    ]
+    file = tmp_path / "history.html"
+    file.write_text(histories.render([histories.drawing(check_history(events, "key-value"))]))
+    page.goto(file.as_uri())
+    drawn = page.evaluate(
+        """() => {
+            const texts = [];
+            CanvasRenderingContext2D.prototype.fillText = (text) => texts.push(text);
+            draw();
+            return texts.join("");
+        }"""
+    )
+    assert all(word in drawn for word in ("via n2", *(key for _, key, _ in steps)))
+    assert "…" not in drawn
+
+
 def test_a_fault_run_is_drawn_by_time(page: Any, tmp_path: Any) -> None:
     lines = [
         {"process": 0, "type": kind, "f": "write", "value": 1, "time": time}

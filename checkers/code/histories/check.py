@@ -17,7 +17,7 @@ from ....support.limits import Limit, LimitReached
 from ....support.omissions import OmissionKind
 from ...result import Verdict
 from .deciding import FailingPrefixSearch, Linearizer, NoLinearization
-from .explaining import NonLinearizableExplainer
+from .explaining import ConflictSentences, NonLinearizableExplainer
 from .fields import Fields
 from .history import NEVER, History, Operation, before, with_positions
 from .isolation.choice import TRANSACTIONS, TransactionModel, judge_transactions, level_for
@@ -350,11 +350,14 @@ class _LinearizabilityCheck:
         try:
             told.work()
         finally:
-            calls = {one.call for one in (*told.core, *told.sources)}
+            sentences = ConflictSentences(told, judge, self.found.history)
+            calls = {one.call for one in told.listed}
             self._note(
                 conflict=[one for one in self._operations if one.call in calls],
                 minimal=told.minimal,
-                why=[*told.reasons, *self._model.remarks(self._operations)],
+                why=[*sentences, *self._model.remarks(self._operations)],
+                earlier=told.earlier,
+                labels=sentences.labels,
             )
         history = self.found.history
         for one in self.found.conflict:

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ....support.limits import Limit, LimitReached
+from . import queues
+from .appends import revealed
 from .history import NEVER, Operation, before
 from .limits import HistoryBudget
-from .models import SequentialModel
+from .models import QueueModel, SequentialModel
 from .search import LinearizationSearch
-from .unique_writes import ConflictingOps, unwritten
+from .unique_writes import Cell, ConflictingOps, unwritten
 
 
 @dataclass(frozen=True)
@@ -21,6 +23,8 @@ class NoLinearization:
     operations: Sequence[Operation]
     conflict: ConflictingOps | None = None
     search: LinearizationSearch | None = None
+    is_revealed: bool = False
+    """True if both rest on the order of appends that the reads reveal, and so on all reads."""
 
 
 @dataclass(frozen=True)
@@ -36,21 +40,37 @@ class Linearizer:
     def refute(self, operations: Sequence[Operation]) -> NoLinearization | None:
         """None if the operations have an order. Raises LimitReached."""
         model, budget = self.model, self.budget
+        if simpler := revealed(model, operations, budget):
+            refuted = replace(self, model=simpler).refute(operations)
+            return refuted and replace(refuted, is_revealed=True)
         cells = model.cells(operations, budget)
         conflict = None if self.sequential else model.quickly(operations, cells, budget)
         if conflict is None and cells and not self.sequential:
             conflict = unwritten(operations, cells, model.cell_initial, budget)
         if conflict is not None and (conflict.operations or not self.own_order):
             return NoLinearization(operations, conflict) if conflict.operations else None
-        search = LinearizationSearch(
-            model, operations, cells, budget, sequential=self.sequential, own_order=self.own_order
-        )
+        search = self.search(operations, cells)
         if search.run():
             return None
         if model.failure:
             done = 0 if self.sequential else search.reached
             raise LimitReached(model.failure, Limit.METHOD, done)
         return NoLinearization(operations, search=search)
+
+    def search(
+        self, operations: Sequence[Operation], cells: Sequence[Cell] | None
+    ) -> LinearizationSearch:
+        """A search for this kind of order."""
+        kind = {"sequential": self.sequential, "own_order": self.own_order}
+        return LinearizationSearch(self.model, operations, cells, self.budget, **kind)
+
+    def order(self, operations: Sequence[Operation]) -> Sequence[Operation]:
+        """One order of linearizable operations. Raises LimitReached."""
+        if isinstance(self.model, QueueModel):
+            return queues.order(operations, self.budget) or ()
+        model = revealed(self.model, operations, self.budget) or self.model
+        search = replace(self, model=model).search(operations, model.cells(operations, self.budget))
+        return search.order() if search.run() else ()
 
 
 class FailingPrefixSearch:
@@ -101,7 +121,11 @@ class FailingPrefixSearch:
             return bisect_left(self._ends, search.stuck) - (search.stuck > search.reached)
         assert conflict is not None
         few = conflict.operations
-        if conflict.closed and 2 * len(few) < len(self._operations):
+        if (
+            conflict.closed
+            and not self.refuted.is_revealed
+            and 2 * len(few) < len(self._operations)
+        ):
             inner = FailingPrefixSearch(self._judge, few, NoLinearization(few, conflict))
             inner.narrow()
             return bisect_left(self._ends, inner.wrong) - 1

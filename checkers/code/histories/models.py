@@ -42,7 +42,7 @@ Outcome = tuple[Any, Any]
 NOTHING = object()
 """The result of an operation whose answer says only that it has happened."""
 
-_READS = ("read", "get", "r")
+READS = ("read", "get", "r")
 _WRITES = ("write", "put", "w")
 SWAPS = ("cas", "compare-and-set", "compare_and_set")
 _IDLE = ANY, None, KEEP, None
@@ -107,7 +107,7 @@ class SequentialModel:
 
     def reads(self, one: Operation) -> bool:
         """True if an operation with this answer changes no state."""
-        return one.f in _READS
+        return one.f in READS
 
     def identity(self, one: Operation) -> Hashable:
         """All of a call that `outcomes` looks at."""
@@ -120,6 +120,10 @@ class SequentialModel:
     def describe(self, state: Any) -> str:
         """A state, for people."""
         return shown(state)
+
+    def claim(self, one: Operation) -> str:
+        """Words for what an answered operation has used up, so that no other can; or none."""
+        return ""
 
     def remarks(self, operations: Sequence[Operation]) -> Iterable[str]:
         """Assumptions that may have caused a "no"."""
@@ -134,7 +138,7 @@ class SequentialModel:
 
     def whole(self) -> SequentialModel:
         """The model of all keys together."""
-        return _MultiKeyModel(self)
+        return MultiKeyModel(self)
 
     def cells(self, operations: Sequence[Operation], budget: HistoryBudget) -> list[Cell] | None:
         """The operations as the kernel can take them by itself, from `cell_initial`; or None."""
@@ -170,7 +174,7 @@ class RegisterModel(SequentialModel):
     def admit(self, one: Operation) -> None:
         """Also refuse a key in the place of a value."""
         SequentialModel.admit(self, one)
-        if one.value is not None and (one.f in _READS or one.f == "delete"):
+        if one.value is not None and (one.f in READS or one.f == "delete"):
             if type(one.value) is tuple and len(one.value) == 2 and one.value[1] is None:
                 problem = f"a {one.f} is given [key, null]: --independent reads such pairs"
                 raise BadOperation(problem)
@@ -180,11 +184,17 @@ class RegisterModel(SequentialModel):
 
     def outcomes(self, state: Any, one: Operation) -> Iterable[Outcome]:
         """Exactly one."""
-        if one.f in _READS:
+        if one.f in READS:
             return [(state, state)]
         if one.f in _WRITES:
             return [(NOTHING, one.value)]
         return [(TRUE, one.value[1]) if self._is(state, one.value[0]) else (FALSE, state)]
+
+    def claim(self, one: Operation) -> str:
+        """The old value of a compare-and-set, or a key that is deleted."""
+        if one.f in SWAPS and one.result is not FALSE:
+            return f"succeeded from {shown(one.value[0])}"
+        return "found the key" if one.f == "delete" and one.result is TRUE else ""
 
     def _is(self, state: Any, seen: Any) -> bool:
         return bool(state == seen) or (state is None and seen in self._unwritten)
@@ -199,7 +209,7 @@ class RegisterModel(SequentialModel):
         """A cell for every operation."""
         return [
             ((IS, one.result, KEEP, None) if one.answered != NEVER else _IDLE)
-            if one.f in _READS
+            if one.f in READS
             else (ANY, None, SET if one.f in _WRITES else APPEND, one.value)
             if one.f not in SWAPS
             else (IS_NOT, one.value[0], KEEP, None)
@@ -232,11 +242,9 @@ class KeyValueModel(RegisterModel):
             return
         if [step[:2] for step in one.result] != [step[:2] for step in one.value]:
             raise BadOperation("the answer to a txn has the steps of its call", answer=True)
-        for (f, key, value), (_, _, answer) in zip(one.value, one.result, strict=True):
-            if f not in _READS and answer != value:
-                step = Operation(one.process, f, key, value, 0, result=answer)
-                if not is_acknowledged(step):
-                    raise answers_otherwise(step, DONE.words)
+        for step in steps(one) if one.result != one.value else ():
+            if step.f not in READS and not is_acknowledged(step):
+                raise answers_otherwise(step, DONE.words)
 
     def unread(self, operations: Iterable[Operation]) -> Iterator[tuple[str, Operation]]:
         """Also the key of a transaction whose steps have others."""
@@ -267,14 +275,16 @@ class KeyValueModel(RegisterModel):
         """By key, unless there are transactions."""
         return None if any(one.f == "txn" for one in operations) else super().parts(operations)
 
+    def plain_cells(self, operations: Sequence[Operation], budget: HistoryBudget) -> list[Cell]:
+        """A cell for every operation, with its values as they are."""
+        cells = zip(operations, super().cells(operations, budget) or (), strict=True)
+        return [_deletion(one) if one.f == "delete" else cell for one, cell in cells]
+
     def cells(self, operations: Sequence[Operation], budget: HistoryBudget) -> list[Cell] | None:
         """Cells, unless they would confuse null with an empty value, or append to lists."""
-        found = super().cells(operations, budget) or []
+        found = self.plain_cells(operations, budget)
         kinds, appends = {type(self.initial)}, False
         for at, (test, expected, effect, value) in enumerate(budget.each(found)):
-            if effect == APPEND and operations[at].f == "delete":
-                found[at] = _deletion(operations[at])
-                continue
             if value in self._unwritten or (effect == APPEND and value is None):
                 return None
             if expected is None or expected in self._unwritten:
@@ -300,23 +310,38 @@ def _deletion(one: Operation) -> Cell:
     return (IS_NOT, None, SET, None) if one.result is TRUE else (IS, None, KEEP, None)
 
 
-class _MultiKeyModel(SequentialModel):
+def steps(one: Operation) -> Sequence[Operation]:
+    """The steps of a transaction, as operations at its time; any other operation alone."""
+    if one.f != "txn":
+        return (one,)
+    time = one.call, one.end, one.answered, one.outcome
+    answers = [None] * len(one.value) if one.answered == NEVER else [x[2] for x in one.result]
+    return [
+        Operation(one.process, f, key, None if f in READS else value, *time, answer)
+        for (f, key, value), answer in zip(one.value, answers, strict=True)
+    ]
+
+
+class MultiKeyModel(SequentialModel):
     """A state is the set of keys, with their states, that are not as they were at the start."""
 
     def __init__(self, each: SequentialModel) -> None:
-        self._each, self.name, self.initial = each, each.name, frozenset()
+        self.each, self.name, self.initial = each, each.name, frozenset()
 
     @property
     def failure(self) -> str:  # type: ignore[override]
-        return self._each.failure
+        """That of the model of one key."""
+        return self.each.failure
 
     def outcomes(self, state: Any, one: Operation) -> Iterator[Outcome]:
-        each, states = self._each, dict(state)
+        """Those of the key, or of each step of a transaction in turn."""
+        each, states = self.each, dict(state)
         if one.f == "txn" and isinstance(each, KeyValueModel):
             results = []
-            for step in self._steps(one, one.value):
-                state_of_key = states.get(step.key, each.initial)
-                ((result, states[step.key]),) = each.outcomes(state_of_key, step)
+            for step in steps(one):
+                if not (found := [*each.outcomes(states.get(step.key, each.initial), step)]):
+                    return
+                result, states[step.key] = found[0]
                 results.append((step.f, step.key, step.value if result is NOTHING else result))
             yield tuple(results), self._packed(states)
             return
@@ -324,28 +349,34 @@ class _MultiKeyModel(SequentialModel):
             yield result, self._packed(states | {one.key: after})
 
     def _packed(self, states: Mapping[Any, Any]) -> Hashable:
-        return frozenset(item for item in states.items() if item[1] != self._each.initial)
-
-    def _steps(self, one: Operation, steps: Any) -> list[Operation]:
-        return [Operation(one.process, f, key, value, 0, result=value) for f, key, value in steps]
+        return frozenset(item for item in states.items() if item[1] != self.each.initial)
 
     def fits(self, one: Operation, result: Any) -> bool:
-        if one.f == "txn" and isinstance(self._each, KeyValueModel):
-            pairs = zip(self._steps(one, one.result), result, strict=True)
-            return all(self._each.fits(step, got[2]) for step, got in pairs if step.f in _READS)
-        return self._each.fits(one, result)
+        """Of a transaction, only the reads count."""
+        if one.f == "txn" and isinstance(self.each, KeyValueModel):
+            pairs = zip(steps(one), result, strict=True)
+            return all(self.each.fits(step, got[2]) for step, got in pairs if step.f in READS)
+        return self.each.fits(one, result)
 
     def answer(self, result: Any, /) -> Any:
-        return self._each.answer(result)
+        """As for one key."""
+        return self.each.answer(result)
 
     def reads(self, one: Operation) -> bool:
-        return self._each.reads(one)
+        """As for one key."""
+        return self.each.reads(one)
+
+    def claim(self, one: Operation) -> str:
+        """As for one key."""
+        return self.each.claim(one)
 
     def identity(self, one: Operation) -> Hashable:
-        return one.key, self._each.identity(one)
+        """The key always counts."""
+        return one.key, self.each.identity(one)
 
     def describe(self, state: Any) -> str:
-        found = sorted(f"{shown(key)}: {self._each.describe(one)}" for key, one in state)
+        """The first keys, with their states."""
+        found = sorted(f"{shown(key)}: {self.each.describe(one)}" for key, one in state)
         return f"{{{', '.join(found[:8])}{', …' if found[8:] else ''}}}"
 
 
@@ -376,6 +407,12 @@ class SetModel(SequentialModel):
     def reads(self, one: Operation) -> bool:
         """True for read and contains."""
         return one.f in ("read", "contains")
+
+    def claim(self, one: Operation) -> str:
+        """A change of the set."""
+        if self.reads(one) or not _tells(one) or one.result is FALSE:
+            return ""
+        return f"found {shown(one.value)} {'missing' if one.f == 'add' else 'in the set'}"
 
     def parts(self, operations: Sequence[Operation]) -> Mapping[Any, Sequence[Operation]] | None:
         """By key; and by element too, where the whole set is never read."""
@@ -430,6 +467,14 @@ class QueueModel(SequentialModel):
         """True for a dequeue that has found nothing."""
         return one.f == "dequeue" and one.answered != NEVER and one.result is None
 
+    def claim(self, one: Operation) -> str:
+        """The item of a dequeue."""
+        return f"took {shown(one.result)}" if one.f == "dequeue" and not self.reads(one) else ""
+
+    def describe(self, state: Any) -> str:
+        """The oldest items."""
+        return shown(state[:5]) + (f" with {len(state) - 5:,} more behind" if state[5:] else "")
+
     def quickly(
         self, operations: Sequence[Operation], cells: Sequence[Cell] | None, budget: HistoryBudget
     ) -> ConflictingOps | None:
@@ -464,6 +509,12 @@ class CounterModel(SequentialModel):
         other = copy.copy(self)
         other.initial = other.cell_initial = value
         return other
+
+    def claim(self, one: Operation) -> str:
+        """The count that an addition has found."""
+        if one.f == "add" or not (amount := self._amount(one)):
+            return ""
+        return f"counted on from {one.result - amount * (one.f == 'add-and-get')}"
 
     def _amount(self, one: Operation) -> int:
         return 0 if one.f == "read" else 1 if one.value is None else int(one.value)
@@ -514,6 +565,12 @@ class LockModel(SequentialModel):
         """Free or held."""
         return str(state)
 
+    def claim(self, one: Operation) -> str:
+        """The lock, or the right to release it."""
+        if one.f == "release":
+            return "released the lock"
+        return "" if one.result is FALSE else "acquired the lock, with no release between them"
+
     def cells(self, operations: Sequence[Operation], budget: HistoryBudget) -> list[Cell] | None:
         """A cell for every operation."""
         return [
@@ -526,10 +583,10 @@ class LockModel(SequentialModel):
         ]
 
 
-def _are_steps(steps: Any) -> bool:
-    return type(steps) is tuple and all(
-        type(step) is tuple and len(step) == 3 and step[0] in (*_READS, *_WRITES, "append")
-        for step in steps
+def _are_steps(value: Any) -> bool:
+    return type(value) is tuple and all(
+        type(step) is tuple and len(step) == 3 and step[0] in (*READS, *_WRITES, "append")
+        for step in value
     )
 
 

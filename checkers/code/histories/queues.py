@@ -10,12 +10,16 @@ dequeues so far were called before the front of the enqueues.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import accumulate
 from operator import attrgetter
 from typing import Any, NamedTuple
 
 from ....support.limits import LimitReached
 from .history import NEVER, Operation
 from .limits import HistoryBudget
+
+Pair = tuple[Operation | None, Operation]
+"""A dequeue behind the enqueue of its item, if it finds one."""
 
 _COST = 100
 """The time of a configuration, in steps of the kernel."""
@@ -43,31 +47,52 @@ class _PendingQueueOps(NamedTuple):
 
 def has_order(operations: Sequence[Operation], budget: HistoryBudget) -> bool:
     """True if some operations, none of them failed, are linearizable. Raises LimitReached."""
+    return _pairs(operations, budget) is not None
+
+
+def order(operations: Sequence[Operation], budget: HistoryBudget) -> list[Operation] | None:
+    """An order of such operations, in which each dequeue comes as early as it can; or None."""
+    if (pairs := _pairs(operations, budget)) is None:
+        return None
+    puts = [put for put, _ in pairs if put]
+    left = {one for one in operations if one.f == "enqueue" and one.answered != NEVER} - {*puts}
+    puts += sorted(left, key=_URGENCY)
+    fronts = [*accumulate((one.answered for one in reversed(puts)), min, initial=NEVER)][::-1]
+    found, done, needed = [], 0, 0
+    for put, take in pairs:
+        needed += put is not None
+        while done < needed or fronts[done] < take.call:
+            found.append(puts[done])
+            done += 1
+        found.append(take)
+    return found + puts[done:]
+
+
+def _pairs(operations: Sequence[Operation], budget: HistoryBudget) -> list[Pair] | None:
     puts = [one for one in budget.each(operations) if one.f == "enqueue"]
     takes = [one for one in budget.each(operations) if one.f != "enqueue"]
-    todo = [(_PendingQueueOps().without(None, puts), _PendingQueueOps().without(None, takes), -1)]
-    seen, reached = set(todo), 0
+    first = _PendingQueueOps().without(None, puts), _PendingQueueOps().without(None, takes), -1
+    todo, seen, reached, path = [(first, 0, list[Pair]())], {first}, 0, list[Pair]()
     try:
         while todo:
-            coming, going, latest = todo.pop()
+            (coming, going, latest), depth, pair = todo.pop()
+            path[depth:] = pair
             if (reached := max(reached, going.front)) == NEVER:
-                return True
+                return path
             budget.configurations += 1
             for put, take in reversed([*_next(coming, going, latest)]):
                 budget.spend(_COST)
                 left = coming.without(put, puts), going.without(take, takes)
                 if (after := (*left, max(latest, take.call))) not in seen:
                     seen.add(after)
-                    todo.append(after)
+                    todo.append((after, len(path), [(put, take)]))
     except LimitReached as stop:
         stop.done = reached
         raise
-    return False
+    return None
 
 
-def _next(
-    coming: _PendingQueueOps, going: _PendingQueueOps, latest: int
-) -> Iterator[tuple[Operation | None, Operation]]:
+def _next(coming: _PendingQueueOps, going: _PendingQueueOps, latest: int) -> Iterator[Pair]:
     """The pairs worth trying, the likeliest first. `latest` is the last call of a used dequeue."""
     answered = [one for one in going.ready if one.answered != NEVER]
     for take in answered:

@@ -10,6 +10,7 @@ from ....support.escaping import plain
 from ....support.omissions import Omission, OmissionKind, as_limits, doubt_lines
 from ....support.plurals import counted
 from ...result import Verdict
+from .differences import OperationLabels, client
 from .history import NEVER, History, Operation
 from .values import named, thawed
 
@@ -39,6 +40,9 @@ class HistoryResult:
     why: Sequence[str] = ()
     configurations: int = 0
     seconds: float = 0.0
+    earlier: Sequence[Operation] = field(default=(), repr=False)
+    """The operations that are taken as given, in their order, if the conflict rests on its past."""
+    labels: OperationLabels = field(default=OperationLabels(), repr=False, compare=False)
     unread: tuple[str, Operation] | None = field(default=None, repr=False)
     """A field of a call that the model does not read, with the first such call."""
 
@@ -91,7 +95,8 @@ class HistoryResult:
         """The words above the operations of the conflict."""
         size = len(self.conflict)
         those = "this operation" if size == 1 else f"these {size:,} operations"
-        return f"{those} cannot be ordered{'' if self.minimal else ' (fewer may do)'}"
+        given = ", given the earlier ones" if self.earlier else ""
+        return f"{those} cannot be ordered{given}{'' if self.minimal else ' (fewer may do)'}"
 
     def summary(self) -> Iterator[str]:
         """The limits, and the prefix that is right."""
@@ -137,12 +142,12 @@ class HistoryResult:
         rows = [(at, "nemesis", " " * column[at] + "↯", place(at), x) for at, x in faults]
         for one, end in ends.items():
             start, where = column[one.call], place(one.call)
-            bar, text = "├" + "┄" * (size - start), f"{one}, {'open' if end == NEVER else 'failed'}"
+            bar, text = "├" + "┄" * (size - start), self.labels(one)
             if end != NEVER:
                 bar = "├" + "─" * (column[end] - start - 1) + "┤"
                 where = place(one.call, end)
-            text = str(one) if one.outcome == "ok" else text
-            rows.append((one.call, f"process {named(one.process)}", " " * start + bar, where, text))
+            text += "" if one.outcome == "ok" else ", open" if end == NEVER else ", failed"
+            rows.append((one.call, client(one), " " * start + bar, where, text))
         who, bars, wheres = (max(len(str(row[at])) for row in rows) for at in (1, 2, 3))
         for _, name, bar, where, text in sorted(rows):
             yield f"    {name:<{who}}  {bar:<{bars}}  {where:<{wheres}}  {text}"
@@ -167,12 +172,13 @@ class HistoryResult:
             "wrong_with_line": line(self.wrong),
             "conflict": [
                 {name: thawed(getattr(one, name)) for name in ("process", "f", "key", "value")}
-                | {"type": one.outcome, "result": thawed(one.result)}
+                | {"type": one.outcome, "result": thawed(one.result), "node": thawed(one.node)}
                 | {"call_line": line(one.call), "end_line": line(one.end)}
                 | {"file": self.history.file_of(one.call)}
                 for one in self.conflict
             ],
             "minimal": self.minimal,
+            "earlier_call_lines": [line(one.call) for one in self.earlier],
             "why": list(self.why),
             "notes": self.history.notes,
             "configurations": self.configurations,

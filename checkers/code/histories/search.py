@@ -57,7 +57,7 @@ class LinearizationSearch:
         self._states, self._numbers = [model.initial], {model.initial: 0}
         self._asked: list[Operation] = []
         self._targets: dict[tuple[int, int], list[int]] = {}
-        self._initial = 0
+        self._initial, self._path = 0, array("q")
         self.reached = 0
         """The events before this position have an order."""
         self.stuck = 0
@@ -236,6 +236,7 @@ class LinearizationSearch:
             if status not in (k.FOUND, k.EXHAUSTED):
                 budget.spend(0)
             budget.steps += _SLICE - c[k.FUEL] + 50
+        self._path = stack[k.TAKEN : c[k.DEPTH] * k.FRAME : k.FRAME]
         return status == k.FOUND
 
     def _extend(self, words: array[int], more: int) -> None:
@@ -259,6 +260,15 @@ class LinearizationSearch:
         slot, cache = c[k.SLOT], self._cache
         cache[slot], cache[slot + 1] = state, c[k.ASKED]
         cache[slot + 2] = targets[choice - 1] if choice <= len(targets) else k.NONE
+
+    def begin_in(self, state: Any) -> None:
+        """Take another initial state, before the first run of a search without cells."""
+        self._states, self._numbers = [state], {state: 0}
+
+    def order(self) -> list[Operation]:
+        """The order that the last run has found."""
+        by_row = {row: one for one, row in self._rows.items()}
+        return [by_row[row] for row in self._path]
 
     def states_before(self, operation: Operation) -> list[Any]:
         """The states in which the model was asked about an operation."""

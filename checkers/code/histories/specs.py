@@ -374,6 +374,12 @@ class SpecModel(SequentialModel):
         """Not known of an action."""
         return False
 
+    def claim(self, one: Operation) -> str:
+        """The same call with the same answer."""
+        given = "" if one.value is None else f" with {shown(one.value)}"
+        told = "succeeded" if is_acknowledged(one) else f"answered {shown(one.result)}"
+        return f"{told}{given}"
+
     def describe(self, state: Any) -> str:
         """The variables."""
         if state == _START:

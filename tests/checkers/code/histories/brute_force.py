@@ -31,7 +31,7 @@ def step(model, state, f, value, answered, answer):
         return new if not answered or not isinstance(answer, bool) or answer == right else NO
     blank = model == "key-value" and state is None
     if f == "read":
-        return state if not answered or answer == state or (blank and answer == "") else NO
+        return state if not answered or answer == state or (blank and answer in ("", [])) else NO
     if f == "delete" and answered and isinstance(answer, bool) and answer == (state is None):
         return NO
     if f == "cas":
@@ -39,7 +39,25 @@ def step(model, state, f, value, answered, answer):
         if answered and matches == (answer is False):
             return NO
         return value[1] if matches else state
-    return (state or "") + value if f == "append" else None if f == "delete" else value
+    if f == "append":
+        return (state or "") + value if isinstance(value, str) else [*(state or ()), value]
+    return None if f == "delete" else value
+
+
+def taken(model, states, call):
+    """The states after a call, which may be a transaction; NO if it cannot have its answer."""
+    _, end, event, answer = call
+    steps = [(event["f"], event.get("key"), event["value"], answer)]
+    if event["f"] == "txn":
+        steps = [
+            (*one, told[2])
+            for one, told in zip(event["value"], answer or event["value"], strict=True)
+        ]
+    for f, key, value, told in steps:
+        states = states | {key: step(model, states.get(key), f, value, bool(end), told)}
+        if states[key] is NO:
+            return NO
+    return states
 
 
 def calls_of(events):
@@ -57,8 +75,11 @@ def calls_of(events):
     return found
 
 
-def has_order(events, model, *, sequential=False, required=None):
-    """True if some order is right. With `required`, only the calls at these positions must be."""
+def has_order(events, model, *, sequential=False, required=None, first=()):
+    """True if some order is right. With `required`, only the calls at these positions must be.
+
+    The order begins with the calls at the positions `first`.
+    """
 
     def precedes(first, second):
         same = first[2]["process"] == second[2]["process"]
@@ -67,18 +88,18 @@ def has_order(events, model, *, sequential=False, required=None):
     def must(call):
         return call[1] is not None and (required is None or call[0] in required)
 
-    def go_on(left, states):
-        if not any(map(must, left)):
+    def go_on(left, states, first):
+        if not first and not any(map(must, left)):
             return True
         for call in left:
-            if any(must(other) and precedes(other, call) for other in left):
+            if first[:1] not in ([], [call[0]]):
                 continue
-            _, end, event, answer = call
-            key = event.get("key")
-            after = step(model, states.get(key), event["f"], event["value"], bool(end), answer)
+            if any((first or must(other)) and precedes(other, call) for other in left):
+                continue
+            after = taken(model, states, call)
             rest = [other for other in left if other is not call and not precedes(other, call)]
-            if after is not NO and go_on(rest, states | {key: after}):
+            if after is not NO and go_on(rest, after, first[1:]):
                 return True
         return False
 
-    return go_on(calls_of(events), {})
+    return go_on(calls_of(events), {}, [*first])

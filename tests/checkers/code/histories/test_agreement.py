@@ -148,9 +148,14 @@ def test_the_prefix_is_the_longest_and_the_conflict_is_one(
             assert has_order(events[: found.right], model), events
             prefix, calls = events[: found.right + 1], {one.call for one in found.conflict}
             assert not has_order(prefix, model), events
-            ends = calls | {one.end for one in found.conflict}
-            assert not has_order([x for at, x in enumerate(prefix) if at in ends], model), events
-            assert model == "set" or not has_order(prefix, model, required=calls), events
+            ends, first = (
+                calls | {one.end for one in found.conflict},
+                [x.call for x in found.earlier],
+            )
+            alone = [x for at, x in enumerate(prefix) if at in ends]
+            assert first or not has_order(alone, model), events
+            is_whole = model == "set" and not first
+            assert is_whole or not has_order(prefix, model, required=calls, first=first), events
             assert found.minimal
             assert "cannot be ordered" in str(found)
 
