@@ -7,7 +7,7 @@ from array import array
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
-from itertools import chain, compress, islice
+from itertools import chain, compress, islice, repeat
 from typing import Any
 
 from ....support.errors import UsageError
@@ -132,6 +132,12 @@ def _kind(given: Any) -> str | None:
     return _TYPES.get(given.removeprefix(":").lower()) if isinstance(given, str) else None
 
 
+def _as_dict(line: int, event: Any) -> dict[str, Any]:
+    if not isinstance(event, Mapping):
+        raise BadLineError(line, f"not a map: {_NEEDED}")
+    return {str(name): one for name, one in event.items()}
+
+
 def _frozen(column: Column, lines: Sequence[int]) -> Column:
     if SCALARS.issuperset(map(type, column)):
         return column
@@ -158,22 +164,20 @@ class FieldTable:
         events = iter(events)
         while block := list(islice(events, 2048)):
             self._budget.check()
-            lines, rows = zip(*block, strict=True)
-            for line, row in () if set(map(type, rows)) == {dict} else block:
-                if not isinstance(row, Mapping):
-                    raise BadLineError(line, f"not a map: {_NEEDED}")
-            present = {str(name): name for name in dict.fromkeys(chain.from_iterable(rows))}
-            for name in present:
-                if name not in self._words:
-                    self._add_column(name, _word(name), [None] * len(self.lines))
+            lines, given = zip(*block, strict=True)
+            rows = given if set(map(type, given)) == {dict} else list(map(_as_dict, lines, given))
+            if not self._words.keys() >= (names := set().union(*rows)):
+                rows = rows if set(map(type, names)) == {str} else list(map(_as_dict, lines, rows))
+                for name in dict.fromkeys(chain.from_iterable(rows)):
+                    if name not in self._words:
+                        self._add_column(name, [None] * len(self.lines))
             for name, column in self._columns.items():
-                given = present.get(name, name)
-                part = [row.get(given) for row in rows]
+                part: Column = list(map(dict.get, rows, repeat(name)))
                 column += _frozen(part, lines) if name == "value" else part  # to save memory
             self.lines.extend(lines)
 
-    def _add_column(self, name: str, word: str, column: Column) -> None:
-        self._words[name] = word
+    def _add_column(self, name: str, column: Column, word: str = "") -> None:
+        word = self._words[name] = word or _word(name)
         is_wanted = word in _WORDS or any(name in names for names in self._mapped.values())
         if is_wanted or len(self._columns) < _MOST_COLUMNS:
             self._columns[name] = column
@@ -194,7 +198,7 @@ class FieldTable:
             word = _word(str(inner))
             if self._words[name] in _NAMES["result"] and word in _NAMES["value"]:
                 word = "result"
-            self._add_column(f"{name}.{inner}", word, [one.get(inner) for one in maps])
+            self._add_column(f"{name}.{inner}", [one.get(inner) for one in maps], word)
 
     def _find_mapped(self) -> None:
         for role, names in self._mapped.items():
@@ -253,6 +257,8 @@ class FieldTable:
         if is_whole and None in kinds:
             guesses = zip(kinds, ends, self._take("error"), strict=True)
             kinds = [x or ("info" if end is None or error else "ok") for x, end, error in guesses]
+            if "info" in kinds:
+                self._reading.remarks.append(f"{kinds.count('info'):,} with an unknown outcome")
         for row, one in enumerate(process):
             if one == "nemesis" or one == ":nemesis":
                 kinds[row] = "fault"
@@ -356,7 +362,7 @@ class FieldTable:
             process = row if whole.process[row] is None else whole.process[row]
             end = calls[row] if ends[row] is None else ends[row]
             if end < calls[row]:
-                raise BadLineError(line, "the return is before the call")
+                raise BadLineError(line, "the return is before the call: if none came, write null")
             key, node = whole.key[row], whole.node[row]
             if kind != "fault":
                 given = None if answers is whole.value and f in ASKING else value

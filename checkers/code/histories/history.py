@@ -255,7 +255,7 @@ class _Pairing:
             if (row := ambiguous_row(self._budget.each(rows), *columns)) is not None:
                 problem = "two operations of this process have one time, and its lines are unsorted"
                 raise BadLineError(events.line[row], f"{problem}: put them in order")
-        self._place([events.line[row] for row in rows])
+        self._place(events.line if isinstance(rows, range) else map(events.line.__getitem__, rows))
         history.operations, history.faults = [], []
         waiting: dict[Any, Operation] = {}
         names = {one: self._name(one) for one in dict.fromkeys(events.f)}
@@ -273,7 +273,8 @@ class _Pairing:
             one = waiting.pop(process, None)
             if one is None and kind == "invoke":
                 who = 0 if process is None else process
-                waiting[process] = one = Operation(who, f, key, value, at, node=node)
+                waiting[process] = one = Operation(who, f, key, value, at)
+                one.node = node
                 history.operations.append(one)
             elif (
                 one is None

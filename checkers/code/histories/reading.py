@@ -12,7 +12,7 @@ import zlib
 from collections.abc import Collection, Generator, Iterable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager, suppress
 from functools import lru_cache
-from itertools import chain, count
+from itertools import chain, count, islice
 from os import PathLike, fspath
 from typing import Any, BinaryIO, TextIO, cast
 
@@ -38,6 +38,7 @@ _LOG_FORM = "a line of a log ends in process, :type, :f and value, as in `0 :inv
 _FORMS = "JSON, EDN, CSV with a header, or Jepsen's log; also in gzip"
 _NO_EVENT = f"not an event (allowed: {_FORMS})"
 _HEADER = re.compile(r'"?[^\W\d]?[\w :.@-]{0,60}+"?([,;\t|])(?: ?"?[\w :.@-]{1,60}+"?\1?){2,}+')
+_ABOVE_CSV = re.compile(r"#|sep=.$|\s*$")
 _BLANK = re.compile(r"[\s,]*+")
 _CELLS = {"": None, "nil": None, "None": None, "NULL": None, "True": True, "False": False}
 _CELLS |= {"TRUE": True, "FALSE": False}
@@ -166,9 +167,12 @@ def _events(lines: _LineReader) -> tuple[str, Iterator[Event]]:
     has_map = re.search(r'^\{(":?|:)(process|type|index)', start, re.MULTILINE)
     if has_map and not _LOGGED.search(start):
         raise BadLineError(1 + next(at for at, one in enumerate(first) if one.strip()), _NO_EVENT)
-    header = _HEADER.fullmatch(start.partition("\n")[0].rstrip())
+    above = next((at for at, one in enumerate(first) if not _ABOVE_CSV.match(one)), 0)
+    header = _HEADER.fullmatch(first[above].strip()[:4000])
     if header and not _LOGGED.search(start):
-        return "CSV", _csv(chain.from_iterable(blocks), header[1], lines)
+        return "CSV", _csv(
+            islice(chain.from_iterable(blocks), above, None), above, header[1], lines
+        )
     return "Jepsen's log", _logged(chain.from_iterable(blocks), lines)
 
 
@@ -197,15 +201,15 @@ def _json_document(text: str) -> Iterator[Event]:
         raise BadLineError(line, "the list is not closed", cut=True)
 
 
-def _csv(lines: Iterable[str], delimiter: str, source: _LineReader) -> Iterator[Event]:
-    """The rows below a header. An empty cell is null."""
+def _csv(lines: Iterable[str], above: int, delimiter: str, source: _LineReader) -> Iterator[Event]:
+    """The rows below a header, which has some lines `above` it. An empty cell is null."""
     csv.field_size_limit(max(csv.field_size_limit(), _LONGEST))
     ended = (line + "\n" for line in lines)
     rows = csv.reader(ended, delimiter=delimiter, skipinitialspace=True, strict=True)
-    header, line = list[str](), 0
+    header, line = list[str](), above
     try:
         for row in rows:
-            begun, line = line + 1, rows.line_num
+            begun, line = line + 1, above + rows.line_num
             cells = [one.strip() for one in row]
             if not any(cells) or cells == header:  # Files that are joined repeat their header.
                 continue

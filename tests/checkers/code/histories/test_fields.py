@@ -108,7 +108,9 @@ def test_operations_as_porcupine_has_them(seen, right):
 def test_a_whole_operation_may_have_no_answer(outcome, right):
     write = {"type": "write", "value": 1, "start": 1, "end": 2} | outcome
     reads = [{"type": "read", "value": x, "start": t, "end": t} for t, x in ((3, None), (4, 1))]
-    assert bool(check_history([write, *reads], "register")) is right
+    found = check_history([write, *reads], "register")
+    assert bool(found) is right
+    assert ("1 with an unknown outcome" in str(found)) is right
     with pytest.raises(UsageError, match="needs processes"):
         check_history([write, *reads], "register", sequential=True)
 

@@ -139,7 +139,7 @@ def test_a_broken_line_in_the_middle_is_never_left_out(broken, tmp_path):
         (json.dumps([EVENTS[0], EVENTS[0]]), ": event 2: two open operations.*event 1"),
         ('[{"process": 0},\n{"process" 1}]', ":2: not JSON"),
         ("process,type,f\n0,invoke,read,1\n", ":2: 4 cells, but the header has 3"),
-        ("f,start,end\nread,2,1\n", ":2: the return is before the call"),
+        ("# run 3\nsep=;\nf;start;end\nread;2;1\n", ":4: the return is before the call"),
         ("f,start,end\nread,soon,1\n", ':2: the time "soon" is no number'),
         ("f,pid,start,end\nread,1,1,5\nread,1,2,3\n", ":3: process 1 calls .*ignore=pid"),
         ("{:process 0 :type}\n", ":1: not EDN"),
