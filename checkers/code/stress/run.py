@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field
 from functools import cached_property
+from importlib import import_module
 from pathlib import Path
 from typing import Any
 
@@ -209,6 +210,8 @@ class _StressRun:
             raise UsageError(f"{setup.target.name}: the client has no {' and no '.join(lacks)}")
         if self._workload.model:
             model_of(self._workload.model)
+        if setup.target.level:
+            import_module("networkx")  # Beside busy clients, this would outlast a first judgement.
         self._eventual = type(self._workload).unsettled is not Workload.unsettled
         self._last: dict[str, list[int]] = {}
         self._judged = -1

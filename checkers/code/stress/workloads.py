@@ -274,7 +274,7 @@ class TransactionWorkload(Workload):
 
     isolation, needs = "strict-serializable", ("txn",)
     WRITE = "w"
-    BUSY, WRITES_PER_KEY, MOST_STEPS, KEYS_PER_LAST_READ = 4, 16, 4, 32
+    BUSY, WRITES_PER_KEY, MOST_STEPS, KEYS_PER_LAST_READ = 4, 16, 4, 8
 
     def __init__(self) -> None:
         self._numbers, self._busy = count(1), [*range(self.BUSY)]
