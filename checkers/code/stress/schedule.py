@@ -76,7 +76,8 @@ USUAL: Mapping[str, float] = {
     "slow": 0.05,
     "duplicate": 0.02,
     "aimed": 0.4,
-    **dict.fromkeys(OF_OPERATORS, 0.15),
+    **dict.fromkeys(OF_OPERATORS, 0.05),
+    "old_folder": 0.15,
 }
 """The rate or chance of each fault that is named without one."""
 
