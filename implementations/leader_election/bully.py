@@ -169,7 +169,7 @@ class BullyElector(BaseCore[object]):
         match message:
             case Halt(epoch) if sender in self.higher:
                 return self._halt(epoch) if sender == self.favourite else ()
-            case Ack(epoch, incarnation) if sender in self.lower:
+            case Ack(epoch, incarnation) if sender in self.lower and incarnation >= 0:
                 return self._count(sender, incarnation) if epoch == self.incarnation else ()
             case Coordinator() if sender in self.higher:
                 if self._expects(message):

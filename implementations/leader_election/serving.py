@@ -13,7 +13,7 @@ from ...runtime.node.node import NodeRuntime
 from ...runtime.node.request import HttpError, HttpRequest
 from ...runtime.node.service import NodeService, route
 from .heartbeats import HeartbeatElector
-from .ring import RingElector
+from .ring import Elected, RingElector, Token
 
 
 @dataclass(frozen=True)
@@ -57,10 +57,19 @@ class ElectionService(NodeService):
         if node.settings.ring:
             self.require_flaws("duplicate_ids", "no_comparison", "lost_token")
             self._hosted = node.host(RingElector)
+            self._hosted.admits = self._has_an_end
         else:
             self.require_flaws("bully_async", "bully_no_recovery_check", "leader_without_epoch")
             self._hosted = node.host(_LoggingElector, options={"patience": 10, **node.options})
             self._hosted.describe = self._hosted.core.describe
+
+    def _has_an_end(self, message: Token | Elected) -> bool:
+        """False for a message that no node would take for its own: it would go round for ever."""
+        if isinstance(message, Elected):
+            return message.leader in self.node.founders
+        if message.candidate == self.node.name:
+            return bool(message == self._hosted.core.token)
+        return message.candidate in self.node.founders
 
     def is_ready(self) -> bool:
         """True if the node knows a leader."""

@@ -70,10 +70,10 @@ class LockDatabase:
         for session in change.opened:
             self.sessions[session] = set()
         for session in change.closed:
-            del self.sessions[session]
+            self.sessions.pop(session, None)
         for lock in change.locks:
             for session in self.sessions.keys() & self.lock(lock.name).users:
-                self.sessions[session].remove(lock.name)
+                self.sessions[session].discard(lock.name)
             for session in self.sessions.keys() & lock.users:
                 self.sessions[session].add(lock.name)
             self.locks[lock.name] = lock

@@ -19,6 +19,13 @@ _RAFT = raft.RaftOptions(
 )
 
 
+def _check(payload: raft.Command | raft.Snapshot) -> None:
+    try:
+        CODEC.decode(payload.data)
+    except contract.DamagedRecordError as error:
+        raise contract.RemoteError(f"it holds no change of the cell: {error}") from None
+
+
 @dataclass
 class _DeferredReplies:
     """Messages that wait until the log is applied up to `index`, and a majority has `confirmed`."""
@@ -50,6 +57,7 @@ class LockReplica(contract.BaseCore[object]):
     ) -> None:
         """Use `recover`, which also applies the stored state."""
         self.raft, self.options, self.now = server, options, now
+        server.check_payloads(_check)
         self.database = LockDatabase()
         """The committed state."""
         self.master: LockMaster | None = None

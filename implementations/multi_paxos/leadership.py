@@ -12,6 +12,8 @@ from .ledger import PaxosLedger
 from .messages import Noop, Promise, Value, Vote
 from .options import MultiPaxosFlaw
 
+_WIDEST_GAP = 4096  # slots; one wrong number in a message must not take all time and memory
+
 
 @dataclass
 class LeaderState:
@@ -19,7 +21,7 @@ class LeaderState:
 
     Invariants: 1. Until it leads there are no proposals. 2. `proposals` are the slots in which it
     has asked for votes and knows of no choice; `acks` has the same slots. 3. Every slot from
-    `next_slot` on is free.
+    `next_slot` on is free, or in `distant`.
     """
 
     ballot: Ballot
@@ -34,6 +36,8 @@ class LeaderState:
     proposals: dict[int, Value] = field(default_factory=dict)
     acks: dict[int, set[str]] = field(default_factory=dict)
     next_slot: int = 1
+    distant: dict[int, Value] = field(default_factory=dict)
+    """Reported values beyond a gap too wide to fill. Each is proposed when its slot is next."""
 
     def count(self, sender: str, promise: Promise) -> None:
         """Take in a promise; one that is there already changes nothing."""
@@ -53,7 +57,11 @@ class LeaderState:
         """
         switch_to_flawed(self, flaws)
         floor = max(ledger.prefix, self.checkpoint)
-        top = max(floor, max(self.reported, default=0), max(ledger.chosen, default=0))
+        top = floor
+        for slot in sorted({*self.reported, *ledger.chosen}):
+            if slot <= top + _WIDEST_GAP:
+                top = max(top, slot)
+        self.distant = {slot: one.value for slot, one in self.reported.items() if slot > top}
         self.next_slot = top + 1
         slots = [slot for slot in range(floor + 1, top + 1) if slot not in ledger.chosen]
         return self._no_ops(slots) | self._reproposals(slots)
@@ -68,7 +76,7 @@ class LeaderState:
 
     def chosen_ahead(self, ledger: PaxosLedger) -> Iterator[Value]:
         """Chosen values that wait for earlier slots before they can be executed."""
-        for slot in range(ledger.executed + 1, self.next_slot):
+        for slot in range(ledger.executed + 1, min(self.next_slot, ledger.prefix + _WIDEST_GAP)):
             if slot in ledger.chosen:
                 yield ledger.chosen[slot]
 

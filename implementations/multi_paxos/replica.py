@@ -274,7 +274,8 @@ class PaxosReplica(BaseCore[Effect]):
         while self._waiting and leading.next_slot <= self._ledger.prefix + self._options.window:
             slot = leading.next_slot
             leading.next_slot += 1
-            effects += self._phase_2a(leading, slot, self._waiting.pop(0))
+            value = leading.distant.pop(slot, None) or self._waiting.pop(0)
+            effects += self._phase_2a(leading, slot, value)
         return tuple(effects)
 
     # Phase 1, once for all slots

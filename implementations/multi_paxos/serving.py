@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Hashable, Iterable
 from dataclasses import replace
+from typing import ClassVar
 
 from ...runtime.contract import NotLeaderError, Refusal, UnknownOutcomeError
 from ...runtime.node.driver import Done
@@ -11,7 +12,7 @@ from ...runtime.node.key_value import TextKeyValue
 from ...runtime.node.node import NodeRuntime
 from .effects import Execute, Repeated, Restore
 from .events import Checkpoint, PaxosTimer, Submit
-from .messages import Command
+from .messages import Command, Snapshot
 from .replica import PaxosReplica, ReplicaRole
 from .served_events import PaxosStepLogger
 
@@ -37,10 +38,12 @@ class _ServedReplica(PaxosReplica):
 class PaxosStore(TextKeyValue):
     """Each batch of writes or reads takes one slot."""
 
+    texts: ClassVar = {Command: "operation", Snapshot: "state"}
+
     def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
         self.hosted = node.host(_ServedReplica, flaws=self.flaws_of_core)
-        self.hosted.on_effect = self._on_effect
+        self.hosted.on_effect, self.hosted.admits = self._on_effect, self.admits
         self.core = self.hosted.core
         self.hosted.describe = PaxosStepLogger(self.core)
 

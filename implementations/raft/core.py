@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Mapping, Sequence
 from typing import Any, Self
 
 from ...runtime import contract
@@ -11,7 +11,7 @@ from .configuration import Configuration
 from .effects import Accepted, AlreadyApplied, Apply, Effect, ReadFailed, ReadReady
 from .journal import RaftJournal
 from .log import RaftLog
-from .messages import Entry, Message, Snapshot
+from .messages import Command, Entry, Message, Snapshot
 from .options import RaftOptions
 from .records import Record
 from .rules import RaftRules
@@ -66,6 +66,14 @@ class RaftCore(contract.BaseCore[Effect]):
         """
         core = cls(name, voters, options)
         return core, core._server.recover(records, now)
+
+    def check_payloads(self, check: Callable[[Command | Snapshot], None]) -> None:
+        """Have each command and whole snapshot that arrives checked before it changes anything.
+
+        `check` raises a ProtocolError for one that the state machine could not read. Once in the
+        log, that would stop the server at every start.
+        """
+        self._server.check_payload = check
 
     def duration(self, timer: contract.SetTimer[Any]) -> tuple[int, int]:
         """The times that `RaftTimer` asks for, from `RaftOptions.election_timeout`."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
@@ -11,7 +11,7 @@ from .configuration import Configuration
 from .effects import Effect, ReadFailed
 from .events import RaftTimer
 from .log import RaftLog
-from .messages import Entry, Message, Snapshot
+from .messages import Command, Entry, Message, Snapshot
 from .options import RaftOptions
 from .records import CheckpointRecord, EntriesRecord, Record, TermRecord
 
@@ -79,6 +79,7 @@ class RaftState:
     name: str
     options: RaftOptions
     first_configuration: Configuration
+    check_payload: Callable[[Command | Snapshot], None] | None = field(default=None, kw_only=True)
 
     # Persistent
     current_term: int = 0

@@ -15,7 +15,7 @@ from ...runtime.node.key_value import KeyValue, StoreSettings
 from ...runtime.node.node import NodeRuntime
 from ...runtime.node.request import HttpError, HttpRequest
 from ...runtime.node.service import route
-from ...runtime.node.store import OperationBatch, OperationKind, StoreOperation
+from ...runtime.node.store import OperationBatch, OperationKind, StoreOperation, check
 from . import events
 from .core import RaftCore
 from .effects import Apply, Restore
@@ -82,6 +82,7 @@ class RaftStore(KeyValue):
             raise ConfigError(f"the largest requests need max_message_bytes of {needed}")
         self.hosted.on_effect = self._on_effect
         self.core = self.hosted.core
+        self.core.check_payloads(lambda one: check(one.data, is_snapshot=type(one) is not Command))
         self.hosted.describe = RaftStepLogger(self.core)
         if isinstance(self.settings, RaftSettings) and self.settings.thrifty:
             self.hosted.delay = self._delay
@@ -94,7 +95,7 @@ class RaftStore(KeyValue):
         # After a restart, committing these entries again may need the nodes that they name.
         commands = (one.payload for one in self.core.log if isinstance(one.payload, Command))
         self._logged_addresses = {
-            one.key: one.value.decode()
+            one.key: one.value.decode(errors="replace")
             for command in commands
             for one in OperationBatch.decode(command.data).operations
             if one.kind is OperationKind.SET_ADDRESS

@@ -52,7 +52,7 @@ class Ring:
     @staticmethod
     def position(key: str | bytes) -> int:
         """Hash a key to 64 bits, alike in every process."""
-        data = key.encode() if isinstance(key, str) else key
+        data = key.encode(errors="surrogatepass") if isinstance(key, str) else key
         return int.from_bytes(hashlib.blake2b(data, digest_size=8).digest(), "big")
 
     def holders(self, key: str | bytes) -> tuple[str, ...]:

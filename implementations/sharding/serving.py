@@ -150,8 +150,12 @@ class ShardedStore(NodeService):
 
 
 def _summary(record: Round) -> tuple[object, ...]:
-    data = [(crc32(k.encode()), None if v is None else crc32(v.encode())) for k, v in record.data]
+    data = [(_checksum(k), None if v is None else _checksum(v)) for k, v in record.data]
     return type(record).__name__, record.epoch, record.serial, data
+
+
+def _checksum(text: str) -> int:
+    return crc32(text.encode(errors="surrogatepass"))
 
 
 def _describe_directory(_: object, effects: Sequence[Any]) -> Iterator[Line]:

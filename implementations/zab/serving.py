@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import ClassVar
 
 from ...runtime.node.config import ConfigError
 from ...runtime.node.driver import Done
 from ...runtime.node.key_value import TextKeyValue
 from ...runtime.node.node import NodeRuntime
 from .events import DURATIONS, Broadcast, Compact, Deliver, Restore, ZabTimer
-from .messages import Snapshot
+from .messages import Snapshot, Transaction
 from .replica import ZabPhase
 from .served_events import ZabStepLogger
 from .server import LogLost, Rejected, ZabServer
@@ -25,12 +26,14 @@ class _ServedZab(ZabServer):
 class ZabStore(TextKeyValue):
     """Each batch of writes or reads is one transaction."""
 
+    texts: ClassVar = {Transaction: "value", Snapshot: "state"}
+
     def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
         if fixed := sorted({"applied", "members"} & node.options.keys()):
             raise ConfigError(f"the store needs its own value of {fixed[0]}")
         self.hosted = node.host(_ServedZab, flaws=self.flaws_of_core)
-        self.hosted.on_effect = self._on_effect
+        self.hosted.on_effect, self.hosted.admits = self._on_effect, self.admits
         self.replica = self.hosted.core.replica
         self.hosted.describe = ZabStepLogger(self.replica)
 

@@ -9,6 +9,7 @@ after a kill, the lines whose write never happened can be taken back: nothing of
 
 from __future__ import annotations
 
+import json
 import mmap
 import os
 from contextlib import suppress
@@ -80,7 +81,7 @@ class NodeEventLog:
             self._turn(keep=False)
         elif self._budget <= 0:
             self._cut()
-        self._put(_ENCODER.encode_lines(self._lines))
+        self._put(_encoded(self._lines))
         self._lines, self.written = [], self._lines[-1]["time"]
 
     def close(self) -> None:
@@ -103,7 +104,7 @@ class NodeEventLog:
                 while end:
                     start = data.rfind(b"\n", 0, end - 1) + 1
                     with suppress(ValueError, KeyError, TypeError):
-                        if (line := msgspec.json.decode(data[start:end]))["write"] <= writes:
+                        if (line := json.loads(data[start:end]))["write"] <= writes:
                             last = line
                             break
                     end = start
@@ -130,3 +131,11 @@ class NodeEventLog:
         self._file = open(recent, "a+b", buffering=0)  # noqa: SIM115
         self._budget, self._is_cut = self._most // 4, True
         self._take_back(1 << 63)
+
+
+def _encoded(lines: list[dict[str, Any]]) -> bytes:
+    try:
+        return _ENCODER.encode_lines(lines)
+    except UnicodeError:  # A peer's text may have half of a surrogate pair, which JSON can escape.
+        plain = msgspec.to_builtins(lines, enc_hook=repr, str_keys=True)
+        return "".join(f"{json.dumps(one)}\n" for one in plain).encode()

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import secrets
 from base64 import b64decode, b64encode
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, is_dataclass
 from itertools import count
-from typing import Annotated, Any
+from typing import Annotated, Any, ClassVar
 
 import msgspec
 
-from ..contract import Refusal, Reply
+from ..contract import Refusal, RemoteError, Reply
 from .batching import BYTES, RequestBatcher
 from .config import ConfigError, NodeSettings
 from .driver import Done
@@ -19,7 +20,7 @@ from .json_values import exact_json
 from .node import NodeRuntime
 from .request import ForwardRequest, HttpError, HttpRequest
 from .service import NodeService, route
-from .store import NULL, OperationBatch, OperationKind, StoreOperation
+from .store import NULL, OperationBatch, OperationKind, StoreOperation, check
 
 _SNAPSHOT_BYTES = 4 << 20  # of commands, after which a snapshot is due however few they are
 _FRAMING = 64  # bytes that an operation has besides its key and values, at most
@@ -96,7 +97,7 @@ class KeyValue(NodeService):
         results = self.store.apply(batch)
         self._commands += 1
         self._bytes += len(command)
-        if batch.id == self._proposed[0]:
+        if batch.id == self._proposed[0] and len(results) == len(self._proposed[1]):
             for request, result in zip(self._proposed[1], results, strict=True):
                 request.finish(*result)
 
@@ -197,6 +198,8 @@ class TextKeyValue(KeyValue):
     """The store on a core that takes text, has no sessions, and sends a snapshot in one message."""
 
     settings_type = _TextStoreSettings
+    texts: ClassVar[Mapping[type, str]] = {}
+    """The classes in messages that hold a command, with its field; a snapshot's is `state`."""
 
     def __init__(self, node: NodeRuntime) -> None:
         super().__init__(node)
@@ -205,6 +208,22 @@ class TextKeyValue(KeyValue):
         needed = 4 * self.settings.max_store_bytes + 2 * (_SNAPSHOT_BYTES + self.largest_command)
         if min(self.settings.max_message_bytes, self.settings.max_queue_bytes) < needed:
             raise ConfigError(f"a snapshot needs max_message_bytes and max_queue_bytes of {needed}")
+
+    def admits(self, message: object) -> bool:
+        """For `HostedCore.admits`. Raises a ProtocolError if the store could not read a text.
+
+        Once in the log, such a text would stop the node at every start.
+        """
+        if type(message) is tuple:
+            return all(map(self.admits, message))
+        if (name := self.texts.get(type(message))) is not None:
+            try:
+                data = b64decode(getattr(message, name))
+            except ValueError:
+                raise RemoteError(f"its {name} is not in base64") from None
+            check(data, is_snapshot=name == "state")
+            return True
+        return not is_dataclass(message) or self.admits(tuple(vars(message).values()))
 
     def propose_text(self, command: str, done: Done) -> None:
         """Like `propose`."""

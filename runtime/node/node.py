@@ -12,7 +12,7 @@ from dataclasses import replace
 from itertools import count
 from time import monotonic
 from types import CoroutineType
-from typing import Any
+from typing import Annotated, Any
 from urllib.parse import unquote
 
 import msgspec
@@ -29,11 +29,15 @@ from .request import ForwardRequest, HttpError, HttpRequest
 
 _FORWARDED, _ANSWERED = "/request", "/answer"  # in place of a core, whose name has no slash
 _REQUEST = msgspec.msgpack.Decoder(tuple[int, str, str, bytes])
-_ANSWER = msgspec.msgpack.Decoder(tuple[int, int, bytes])
+_ANSWER = msgspec.msgpack.Decoder(tuple[int, Annotated[int, msgspec.Meta(ge=200, le=599)], bytes])
 _LATEST = 1 << 62  # A wrong time of a peer must leave room for this node's own.
 _QUIET = 10.0  # seconds before a warning is repeated
 
 Handler = Callable[..., Any]
+
+
+class _ErrorBody(msgspec.Struct):
+    error: str
 
 
 class NodeRuntime:
@@ -153,9 +157,12 @@ class NodeRuntime:
             status, data = await answered
         finally:
             request.finish(504, b"")
-        if status != 200:
-            raise HttpError(status, msgspec.json.decode(data)["error"])
-        return msgspec.json.decode(data, type=kind)
+        try:
+            if status != 200:
+                raise HttpError(status, msgspec.json.decode(data, type=_ErrorBody).error)
+            return msgspec.json.decode(data, type=kind)
+        except (ValueError, RecursionError) as error:
+            raise HttpError(500, f"the answer of {peer} cannot be read: {error}") from None
 
     def warn(self, text: str) -> None:
         """Tell the operator, but not the same thing again and again."""

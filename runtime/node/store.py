@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from enum import IntEnum
-from typing import TypeVar
+from typing import Annotated, TypeVar
 
 import msgspec
 
@@ -14,7 +14,7 @@ from .request import error_body
 T = TypeVar("T")
 
 NULL = b"null"
-Result = tuple[int, bytes]
+Result = tuple[Annotated[int, msgspec.Meta(ge=200, le=599)], bytes]
 """An HTTP status and body."""
 
 _MARK, _VERSION = b"\xc1kv", 1
@@ -46,7 +46,7 @@ class OperationBatch(msgspec.Struct, array_like=True, gc=False):
     """One command of the log. It carries the leader's limits, so that all replicas agree."""
 
     id: int
-    max_sessions: int
+    max_sessions: Annotated[int, msgspec.Meta(ge=0)]
     max_bytes: int
     operations: list[StoreOperation]
 
@@ -63,7 +63,7 @@ class OperationBatch(msgspec.Struct, array_like=True, gc=False):
 class _StoreSnapshot(msgspec.Struct, array_like=True):
     values: dict[str, bytes]
     sessions: list[tuple[int, tuple[int, Result]]]
-    opened: int
+    opened: Annotated[int, msgspec.Meta(ge=0, le=1 << 62)]
     addresses: dict[str, str]
 
 
@@ -116,7 +116,7 @@ class KeyValueStore:
             self._remember(self._opened, 0, _OK, batch)
             return 200, b'{"session":%d}\n' % self._opened
         if operation.kind is OperationKind.SET_ADDRESS:
-            self.addresses[key] = value.decode()
+            self.addresses[key] = value.decode(errors="replace")
             return _OK
         old = self.values.get(key, NULL)
         if operation.kind is OperationKind.COMPARE_AND_SET and old != operation.expect:
@@ -142,6 +142,14 @@ class KeyValueStore:
     def _forget(self, session: int) -> None:
         if old := self.sessions.pop(session, None):
             self.size -= _OVERHEAD + len(old[1][1])
+
+
+def check(data: bytes, *, is_snapshot: bool) -> None:
+    """Raise DamagedRecordError for a command or snapshot that a store cannot read."""
+    if is_snapshot:
+        _decode(data, _StoreSnapshot)
+    else:
+        OperationBatch.decode(data)
 
 
 def _size(key: str, value: bytes) -> int:

@@ -14,7 +14,7 @@ from contextlib import asynccontextmanager, contextmanager, suppress
 from dataclasses import dataclass, field
 from functools import partial
 from time import monotonic
-from typing import Annotated, Any
+from typing import Annotated, Any, TypedDict
 
 import msgspec
 
@@ -67,6 +67,11 @@ class _LocalTransaction:
     is_busy: bool = False
     """True while it is being prepared or finished."""
     finished: asyncio.Event = field(default_factory=asyncio.Event)
+
+
+class _Pending(TypedDict):
+    log: str | None
+    pending: list[str]
 
 
 class TransactionService(NodeService):
@@ -224,7 +229,7 @@ class TransactionService(NodeService):
             name = TransactionName(work, self.identity.log, logs)
             commit = await self._decision(name, tuple(orders))
         finally:
-            ended = self.node.driver.spawn(self._ask_all(asked, f"/peer/jobs/{work}/end"))
+            ended = self.node.driver.spawn(self._ask_all(asked, f"/peer/jobs/{work}/end", dict))
         said = await asyncio.shield(ended)
         if not commit:
             reasons = [
@@ -254,14 +259,14 @@ class TransactionService(NodeService):
         finally:
             del self._outcomes[str(name)]
 
-    async def _ask_all(self, peers: Collection[str], path: str) -> dict[str, Any]:
+    async def _ask_all(self, peers: Collection[str], path: str, kind: Any) -> dict[str, Any]:
         """The answers of those that answer within the node's timeout."""
         answers = {}
 
         async def ask(peer: str) -> None:
             with suppress(HttpError, TimeoutError):
                 async with asyncio.timeout(self.node.config.timeout):
-                    answers[peer] = await self.node.ask(peer, path, {})
+                    answers[peer] = await self.node.ask(peer, path, {}, kind)
 
         await asyncio.gather(*map(ask, peers))
         return answers
@@ -372,7 +377,9 @@ class TransactionService(NodeService):
             if not self.stages:
                 continue
             decided = self.stages.keys() - self._undecided()
-            answers = await self._ask_all([node.name, *node.config.peers], "/peer/pending")
+            answers = await self._ask_all(
+                [node.name, *node.config.peers], "/peer/pending", _Pending
+            )
             logs = {one["log"] for one in answers.values()}
             pending = {work for one in answers.values() for work in one["pending"]}
             for name in decided:

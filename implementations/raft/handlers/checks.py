@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from itertools import pairwise
 
 from ....runtime.contract import RemoteError
@@ -16,6 +17,7 @@ from ..messages import (
     Message,
     RequestVote,
     RequestVoteReply,
+    Snapshot,
     TimeoutNow,
 )
 from ..server import RaftRole, RaftState
@@ -29,6 +31,21 @@ class MessageChecks(RaftState):
         if sender == self.name:
             raise RemoteError(f"a message of {sender!r} to itself")
         self.check_contents(sender, message)
+        if self.check_payload is not None:
+            for payload in self._payloads(sender, message):
+                self.check_payload(payload)
+
+    def _payloads(self, sender: str, message: Message) -> Iterator[Command | Snapshot]:
+        """The commands of a message, or the snapshot that it completes."""
+        if isinstance(message, AppendEntries):
+            yield from (x.payload for x in message.entries if isinstance(x.payload, Command))
+        elif isinstance(message, InstallSnapshot) and message.done:
+            part, known, data = message.part, self.arriving, b""
+            if known is not None and known.source == (sender, message.term, part.last_index):
+                data = bytes(known.data)
+            data += part.data * (message.offset == len(data))
+            if message.offset + len(part.data) == len(data):
+                yield replace(part, data=data)
 
     def check_contents(self, sender: str, message: Message) -> None:
         """Reject a message that is malformed or contradicts this server's state."""
