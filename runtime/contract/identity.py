@@ -106,7 +106,7 @@ class NodeIdentity:
             # One cluster can know a founder by two folders, if it lost the first very early.
             return len(shared) > len(differing)
         # Founders may have met in separate groups so far.
-        are_named = theirs.node in ours or mine.node in others
+        are_named = theirs.node in ours or mine.node in others or ours == others != ()
         # Where the founders are fixed, one that is new does not belong wherever it is sent.
         is_free = any(
             one.is_new and not (self.same_founders and one.cluster.founders)

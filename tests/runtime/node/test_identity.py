@@ -71,6 +71,12 @@ def test_a_joined_node_refuses_a_cluster_of_other_names(same_founders):
     assert not meet(west[0], spare)
 
 
+def test_nodes_that_joined_at_different_founders_accept_each_other():
+    joined = joiner("x"), joiner("y")
+    assert all(map(meet, founders("", "ab"), joined))
+    assert meet(*joined)
+
+
 def test_a_lost_folder_is_noticed_by_a_node_that_has_only_heard_of_it():
     a, b, c = founders("", "abc")
     assert meet(a, c)
