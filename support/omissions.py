@@ -193,7 +193,7 @@ class OmissionKind(Enum):
     UNREAD_ARGUMENT = (
         _DOUBT,
         "the model does not read {}",
-        "if it names an object, give it as the key; else leave it out, or use a spec as the model",
+        "leave it out, or use a spec that reads it; a value that names an object belongs in `key`",
     )
     NO_WRITE_READ = _DOUBT, "no read saw a write of another transaction", "read what is written"
     UNSEEN_VERSIONS = (

@@ -348,7 +348,7 @@ class NonLinearizableExplainer:
         """Find what the last operation could have answered, or in which states it was tried."""
         model, every, last = self._judge.model, self._refuted.operations, self.last
         whole, states = False, []
-        if not self._prefix:
+        if not self._prefix and not (self._refuted.is_revealed and len(every) > _LONG):
             search = self._search(self._near, asking=True)
             with Limit.STEPS.suppressed(), self._judge.budget.effort(_EFFORT // 40):
                 whole = not search.run() and self._near is every
@@ -462,9 +462,10 @@ class ConflictSentences:
                 yield seen + ", and so comes after it" * (is_forced and read.call != source.call)
 
     def _misses(self) -> Iterator[str]:
-        """The steps of the others that a transaction has not seen."""
+        """The steps of the others that a transaction has not seen, or a read its append."""
         for one, other in permutations(self._listed[-_LISTED:], 2):
-            if not has_steps(one) or one.outcome != "ok" or other.outcome != "ok":
+            is_told = has_steps(one) or (other.f == "append" and not self._nearest)
+            if not is_told or one.outcome != "ok" or other.outcome != "ok":
                 continue
             pairs = product((x for x in _steps(one) if x.f in READS), _steps(other))
             missed = [(read, x) for read, x in pairs if _misses(read, x)]

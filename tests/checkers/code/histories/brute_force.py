@@ -35,7 +35,7 @@ def step(model, state, f, value, answered, answer):
     if f == "delete" and answered and isinstance(answer, bool) and answer == (state is None):
         return NO
     if f == "cas":
-        matches = state == value[0] or (blank and value[0] == "")
+        matches = state == value[0] or (blank and value[0] in ("", []))
         if answered and matches == (answer is False):
             return NO
         return value[1] if matches else state

@@ -171,6 +171,13 @@ def test_a_long_value_is_shown_where_it_is_wrong():
     assert "its answer lacks 150" in said
 
 
+def test_a_lost_append_is_named_where_no_right_answer_is_found(monkeypatch):
+    monkeypatch.setattr(explaining.NonLinearizableExplainer, "_add_alternatives", lambda _: None)
+    calls = [*((0, "append", n, n) for n in range(3)), (1, "read", None, [0, 2])]
+    found = check_history(run(*calls, key="k"), "key-value")
+    assert 'does not show append("k", 1) of process 0' in found.why[-1]
+
+
 def test_a_transaction_is_shown_whole_with_its_cycle():
     writes = [[["append", key, 5]] for key in ("first key", "second key")]
     steps = [["r", key, None] for key in ("some key", "first key", "second key", "another key")]
