@@ -75,7 +75,7 @@ def _row(manifest: Manifest, defect: DefectEntry) -> tuple[str, ...]:
 def _found(manifest: Manifest, defect: DefectEntry, trace: Path) -> str:
     for run in manifest.runs:
         if run.name == defect.name:
-            return f"by hand: `{run.violates}` after {counted(len(run.steps), 'step')}"
+            return f"a scripted run: `{run.violates}` after {counted(len(run.steps), 'step')}"
     entry = manifest.instance(defect.name)
     states = read_document(trace).required_header().explored or 0
     return (

@@ -140,6 +140,7 @@ PAGES = {  # each with the pages whose files it continues
     "histories.md": (),
     "isolation.md": (),
     "measure.md": (),
+    "review.md": (),
 }
 
 
