@@ -4,10 +4,19 @@ from __future__ import annotations
 
 from ..language.base.diagnostics import SpecErrors
 from ..support.errors import UsageError
+from ..support.omissions import SourceLine
 
 
 class SpecProblem(Exception):
     """The spec makes a false claim, such as a symmetry that does not hold."""
+
+
+class FailingSpec(SpecProblem):
+    """A step or a method of the spec fails while it runs, at this `place` if it is known."""
+
+    def __init__(self, message: str, place: SourceLine | None = None) -> None:
+        super().__init__(message)
+        self.place = place
 
 
 class AsymmetricSpec(SpecProblem, SpecErrors):

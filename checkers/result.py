@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, NamedTuple, Self
 
 from ..language.declare.processes import ALL_ENDED
-from ..support.omissions import Omission, OmissionKind, sentences
+from ..support.omissions import Omission, OmissionKind, SourceLine, sentences
 from ..support.plurals import counted
 from ..support.results import Status, VerdictEnum
 from ..traces.trace import Trace
@@ -50,12 +50,14 @@ class Violation:
     has the kind `assertion`, and the name of its invariant or else `assertions`. Only `sometimes`
     and a failing initial state have no trace. A failed proof has the kind `inductive`: see
     `CheckResult.unproved`. A claim of progress has its own kind, and a lasso as its trace.
+    `place` is the line of a trap.
     """
 
     property: str
     kind: str
     trace: Trace | None
     message: str
+    place: SourceLine | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)

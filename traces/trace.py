@@ -16,6 +16,7 @@ from ..language.declare.processes import ProcessStep, ProcessTable, move_of
 from ..language.values.core import State
 from ..language.values.labels import Label, Trap
 from ..support.errors import FileError
+from ..support.omissions import SourceLine
 
 Setting = int | bool | str
 """The value of a parameter as it is stored: a node set by its size, an enumeration by member."""
@@ -123,6 +124,7 @@ class TraceMeta:
     lists the packages involved. `explored` counts the distinct states of the search, if known.
     `processes` say which actions and variables belong to a `@process`. `roles` name the lifelines
     that are no nodes (see `display/glossary.py`); they come from the spec, and are not stored.
+    Nor is `failed_at`, the line at which a property has no value.
 
     1. `property` and `property_kind` are given both or not at all (a path without a claim).
     2. `property_kind` is one of `PROPERTY_KINDS`.
@@ -148,6 +150,7 @@ class TraceMeta:
     processes: tuple[ProcessTable, ...] = dataclasses.field(default=(), compare=False)
     overlap: StepOverlap | None = None
     roles: Mapping[str, str] = dataclasses.field(default_factory=dict, compare=False)
+    failed_at: SourceLine | None = dataclasses.field(default=None, compare=False)
 
     def validate(self) -> None:
         """Raise TraceError unless the invariants hold."""

@@ -6,10 +6,12 @@ from collections.abc import Iterable
 
 from ...language.evaluation.traps import ASSERTIONS, has_assertions
 from ...language.instance import Instance
+from ...language.ir.capacity import OutOfCapacity
 from ...language.ir.nodes import SpecIR, TrapKind
 from ...language.retries import with_capacity
 from ...language.values.labels import Trap
 from ...support.errors import UsageError
+from ...support.omissions import SourceLine
 from ...traces.trace import Trace
 from ..result import PropertyVerdict, Violation
 
@@ -35,7 +37,8 @@ def failure(trace: Trace) -> Violation:
     """The violation for a confirmed trace that ends in a trap."""
     meta = trace.meta
     message = meta.note if meta.trap is None else meta.trap.trap.message
-    return Violation(meta.property, meta.property_kind, trace, message)
+    place = meta.failed_at if meta.trap is None else meta.trap.trap.place
+    return Violation(meta.property, meta.property_kind, trace, message, place)
 
 
 def require_start(instance: Instance) -> None:
@@ -46,10 +49,20 @@ def require_start(instance: Instance) -> None:
                 raise UsageError(f"{instance.name}: {start_failure(instance, one).message}")
 
 
+def _place_in(instance: Instance, trap: Trap) -> SourceLine | None:
+    """The place of a trap in `start`, which compiled code does not keep."""
+    try:
+        ends = instance.evaluator().initial_states()
+    except OutOfCapacity:
+        return None
+    return next((one.place for one in ends if isinstance(one, Trap) and one == trap), None)
+
+
 def start_failure(instance: Instance, trap: Trap) -> Violation:
     """The violation for a trap in `start`. There is no state yet, and so no trace."""
     if trap.kind is not TrapKind.ASSERT:
-        return Violation("bounds", "bounds", None, f"an initial state has no value: {trap.message}")
+        message = f"an initial state has no value: {trap.message}"
+        return Violation("bounds", "bounds", None, message, trap.place or _place_in(instance, trap))
     # Only CPython computes the author's message.
     traps = (one for one in instance.reference().initial_states() if isinstance(one, Trap))
     told = next((one for one in traps if one.subject == trap.subject), trap)

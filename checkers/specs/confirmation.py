@@ -177,7 +177,7 @@ class TraceConfirmer:
             own = any(one.name == name and one.kind in claims for one in self.properties)
             trace = self.trace(run, name if own else ASSERTIONS, "assertion")
             note = f"{name} fails: {trap.message}"
-        return replace(trace, meta=replace(trace.meta, note=note)), trap, name
+        return replace(trace, meta=replace(trace.meta, note=note, failed_at=trap.place)), trap, name
 
     def _valueless(self, state: State, after: State | None) -> tuple[str, Trap] | None:
         """Find the first property, constraint or mapping that traps."""

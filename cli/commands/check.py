@@ -42,6 +42,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput, require_trace_dir
+from ..terminal.spec_errors import failures_of, note_spec_errors
 from ..terminal.status import guarded
 
 _ENGINE_HELP = (
@@ -161,6 +162,7 @@ def _published(
     from ..running.present import check_details, check_result  # `--help` does without rich
     from ..terminal.screen import publish
 
+    note_spec_errors(failures_of(report.result))
     result = publish(check_result(report), output, check_details, CheckReport.document)
     say_unsaved(report.unsaved, trace_dir)
     return result

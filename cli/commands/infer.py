@@ -28,6 +28,7 @@ from ..terminal.detail import is_quiet
 from ..terminal.outputs import JsonOutput, as_warnings, require_trace_dir, require_writable
 from ..terminal.progress import ProgressDisplay
 from ..terminal.screen import ScreenSection, present, to_copy
+from ..terminal.spec_errors import failures_of, note_spec_errors
 from ..terminal.status import guarded, say, tell, tolerating_closed_output
 
 if TYPE_CHECKING:
@@ -125,6 +126,7 @@ def infer(
             with tolerating_closed_output():  # source, which is neither wrapped nor shortened
                 tell(f"\n{found.found.text}", nl=False)
     lemmas = {"learnt": found.learnt, "lemmas": list(found.found.names), "source": found.found.text}
+    note_spec_errors(failures_of(report.result))
     output.write({**report.document(), **lemmas}, result.omissions)
     say_unsaved(report.unsaved, trace_dir)
     return result

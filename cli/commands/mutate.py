@@ -28,6 +28,7 @@ from ..terminal.options import JobsOption, JsonOption, ModelArgument, int_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.progress import ProgressDisplay
 from ..terminal.screen import heading, more, publish
+from ..terminal.spec_errors import failures_of, note_spec_errors
 from ..terminal.status import guarded, say
 
 if TYPE_CHECKING:
@@ -233,6 +234,7 @@ def _expected(model: Model, entry: InstanceEntry, doubts: list[Omission]) -> Mut
         once=True,
     ).ended()
     if result.verdict is not Verdict.HOLDS:
+        note_spec_errors(failures_of(result))
         raise UsageError(f"{model.name} {entry.name} is {result.verdict.value} without a mistake")
     if entry.partial_order:  # mutants are searched in full, so its counts say nothing about them
         entry = dataclasses.replace(entry, distinct=None, generated=None, depth=None)

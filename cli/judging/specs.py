@@ -39,7 +39,7 @@ from ..running.engines import EXPLORE, CheckLimits
 from ..running.instances import build, runnable
 from ..running.results import CheckReport
 from ..running.saving import in_memory
-from ..terminal.spec_errors import entries_of
+from ..terminal.spec_errors import entries_of, failures_of
 
 
 @dataclass(frozen=True)
@@ -134,7 +134,9 @@ def judge(
         store_verdict(question, means, report)
     told = _told(case, question, CachedVerdict(report.summary(), report.saved), found)
     told = replace(told, unsaved=report.unsaved, in_memory=_not_saved(report))
-    return replace(told, code=_code(case, model, report)) if found else told
+    if not found:
+        return told
+    return replace(told, code=_code(case, model, report), spec_errors=failures_of(report.result))
 
 
 def _meaning(instance: Instance, settings: CheckSettings, source: str | None) -> SpecDigests | None:

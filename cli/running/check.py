@@ -5,8 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 from ...checkers.result import NO_START, PYTHON, CheckResult, Verdict
+from ...language.base.diagnostics import Code, UnusableSpec
 from ...language.instance import Instance
-from ...support.errors import UsageError
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings, stored
 from .coroutines import decided_with_coroutines
@@ -48,4 +48,4 @@ def _require_start(model: Model, result: CheckResult) -> None:
     failed = any(one.kind == "assertion" for one in result.violations)
     if (none and not failed) or result.stopped_by == NO_START:
         why = "the conditions of @start are never true"
-        raise UsageError(f"{model.name} has no initial state: {why}")
+        raise UnusableSpec(f"{model.name} has no initial state: {why}", Code.NO_START, model.spec)

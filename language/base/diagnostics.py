@@ -29,12 +29,15 @@ class Code(Enum):
     ORDER = "Q204"  # depends on the order of interchangeable nodes
     NAME = "Q301"  # a name that is not known
     DECLARATION = "Q302"  # a wrong declaration of a variable, parameter or method
+    DEFAULT = "Q303"  # the spec does not allow the defaults of its own parameters
     TYPE = "Q401"  # types that do not fit
     NONE = "Q402"  # a value that may be None, or another variant, here
     CALL = "Q403"  # wrong arguments of a call
     RANGE = "Q404"  # numbers beyond what the engines compute with
     RECURSION = "Q501"  # methods that call themselves
     SIZE = "Q502"  # too large for any engine
+    FAILURE = "Q601"  # a step, a claim or the start fails while it runs
+    NO_START = "Q602"  # there is no initial state
 
 
 @dataclass(frozen=True)
@@ -59,6 +62,19 @@ class ImportFailure(UsageError):
     """A file of the user's raised an exception when it was imported, at the `diagnostic`."""
 
     diagnostic: Diagnostic
+
+
+class UnusableSpec(UsageError):
+    """A mistake that shows only when a spec is used. It is in a `member` of the class `owner`."""
+
+    def __init__(
+        self, message: str, code: Code, owner: type | None, member: str | None = None
+    ) -> None:
+        super().__init__(message)
+        self.code, self.owner, self.member = code, owner, member
+
+    def __reduce__(self) -> tuple[object, ...]:  # Another process may not know the class.
+        return type(self), (str(self), self.code, None)
 
 
 class DiagnosticSink:

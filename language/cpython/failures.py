@@ -8,10 +8,12 @@ import dis
 import signal
 import threading
 from collections.abc import Callable, Collection, Iterator
+from dataclasses import replace
 from types import TracebackType
 
 from ...support.errors import abridged
 from ...support.escaping import plain
+from ...support.omissions import SourceLine
 from ..base.diagnostics import read_source
 from ..base.failures import UNFOLLOWED_TRAPS
 from ..base.kinds import TrapKind
@@ -37,12 +39,20 @@ class NonTerminatingStep(BaseException):
 
 def trap_of(error: BaseException, files: Collection[str]) -> Trap:
     """The trap for an exception. A `raise` or `assert` in one of these files is a failed claim."""
+    frames = _frames(error.__traceback__)
+    own = [one for one in frames if one.tb_frame.f_code.co_filename in files]
+    if not own:
+        return _described(error, None, None)
+    file, line = original_line(own[-1].tb_frame.f_code.co_filename, own[-1].tb_lineno)
+    trap = _described(error, own[-1], line)
+    return replace(trap, place=SourceLine(file, trap.line or line))
+
+
+def _described(error: BaseException, at: TracebackType | None, line: int | None) -> Trap:
+    """The trap without its place. `at` is the innermost frame of the spec's own."""
     if isinstance(error, Trapped):
         return error.trap
-    every = list(_frames(error.__traceback__))
-    own = [one for one in every if one.tb_frame.f_code.co_filename in files]
-    line = original_line(own[-1].tb_frame.f_code.co_filename, own[-1].tb_lineno)[1] if own else None
-    where = f" in line {line}" if own else ""
+    where = f" in line {line}" if at else ""
     if isinstance(error, NonTerminatingStep):
         message = f"the code{where} is still running after {PATIENCE:g} seconds"
         return Trap(TrapKind.LIMIT, "a loop", f"{message}: a step or property has to end", line)
@@ -54,9 +64,9 @@ def trap_of(error: BaseException, files: Collection[str]) -> Trap:
     except Exception as second:  # noqa: BLE001 - the author's `__str__`
         said = f"its message raises {second!r}"
     said = f": {said}" if said else ""
-    raised = own and own[-1] is every[-1] and _is_raise(own[-1])
+    raised = at and at.tb_next is None and _is_raise(at)
     if raised or isinstance(error, AssertionError):
-        claim = _claim(own[-1], error) if own else "assert"
+        claim = _claim(at, error) if at else "assert"
         return Trap(TrapKind.ASSERT, claim, f"`{claim}`{where}{said}", line)
     kind = next((kind for cls, kind in _KINDS.items() if isinstance(error, cls)), TrapKind.NARROW)
     return Trap(kind, type(error).__name__, f"{type(error).__name__}{where}{said}", line)

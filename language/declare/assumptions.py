@@ -9,8 +9,10 @@ from enum import Enum
 from typing import Any
 
 from ...support.errors import UsageError
+from ..base.diagnostics import Code, UnusableSpec
 from ..runtime.collections import Nodes
 from ..values.enums import name_of
+from .declarations import ParameterDeclaration
 
 
 @dataclasses.dataclass(frozen=True)
@@ -64,7 +66,16 @@ def require_assumptions(
             raise AssumptionError(one, f"{one.name}() must return a bool, not {held!r}")
         if not held:
             given = ", ".join(f"{name} = {_shown(parameters[name])}" for name in read)
-            raise UsageError(f"{spec.__name__} cannot have {given or 'any parameters'}: {one.text}")
+            message = f"{spec.__name__} cannot have {given or 'any parameters'}: {one.text}"
+            if all(_is_default(spec, name, parameters[name]) for name in read):
+                raise UnusableSpec(message, Code.DEFAULT, one.owner, one.name)
+            raise UsageError(message)
+
+
+def _is_default(spec: type, name: str, value: Any) -> bool:
+    declared = inspect.getattr_static(spec, name, None)
+    default = declared.default if isinstance(declared, ParameterDeclaration) else False
+    return _shown(value) == _shown(default)
 
 
 def _parameters_only(

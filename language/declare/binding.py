@@ -8,6 +8,7 @@ from enum import Enum
 from typing import Any
 
 from ...support.errors import UsageError
+from ..base.diagnostics import Code, UnusableSpec
 from ..base.kinds import NodeSort
 from ..runtime.collections import Nodes, OrderedNodes
 from ..values.core import Node
@@ -31,7 +32,12 @@ def bind(
         value = given.get(name, _default(attribute))
         if value is None:
             raise UsageError(f"{spec.__name__} needs a value for its parameter {name!r}")
-        values[name] = _checked(attribute, value)
+        try:
+            values[name] = _checked(attribute, value)
+        except UsageError as error:
+            if value != _default(attribute):
+                raise
+            raise UnusableSpec(str(error), Code.DEFAULT, attribute.owner, name) from None
     return values
 
 

@@ -6,6 +6,9 @@ and the trace shows them anyway.
 
 from __future__ import annotations
 
+from dataclasses import replace
+
+from ...support.omissions import SourceLine
 from ..base.failures import UNFOLLOWED_TRAPS
 from ..base.kinds import ASSERTIONS as ASSERTIONS
 from ..ir.nodes import (
@@ -127,6 +130,11 @@ def nothing_to_pop(kind: TrapKind, subject: str, line: int | None) -> Trap:
 
 def trap_at(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Trap:
     """The trap of a kind raised at a node."""
+    place = None if node.span is None else SourceLine(node.span.file, node.span.line)
+    return replace(_described(kind, node), place=place)
+
+
+def _described(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Trap:
     subject = _subject(kind, node)
     line = None if node.span is None else node.span.line
     if isinstance(node, Apply) and node.label.endswith(AHEAD):

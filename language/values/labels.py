@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
+from ...support.omissions import SourceLine
 from ..base.kinds import Kind, TrapKind
 from .core import State, Value
 
@@ -39,12 +40,14 @@ class Trap:
     """A step that has no next state, because an expression has no value or leaves its bound.
 
     `subject` is the variable, field or expression concerned; `message` a sentence for the user.
+    `place` is known only where Python has run into the trap: files do not store it.
     """
 
     kind: TrapKind
     subject: str
     message: str
     line: int | None = None
+    place: SourceLine | None = field(default=None, compare=False, repr=False)
 
 
 @dataclass(frozen=True)

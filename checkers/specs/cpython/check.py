@@ -207,7 +207,8 @@ class _CPythonModelCheck:
             trace = Trace(self._machine.program.names, states, tuple(labels), meta, loop)
         if all(one.property != name for one in self._violations):
             message = trace.claim if trace and not trap else note
-            self._violations.append(Violation(name, kind, trace, message))
+            place = trap.place if trap else None
+            self._violations.append(Violation(name, kind, trace, message, place))
         if kind != "bounds":
             self._verdicts[name] = PropertyVerdict.VIOLATED
 

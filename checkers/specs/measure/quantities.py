@@ -19,7 +19,7 @@ from ....language.values.core import FrozenBag, Node, State, Value
 from ....language.values.labels import Label, Trapped
 from ....support.errors import abridged
 from ....traces.formatting import is_record, record_fields, show
-from ...errors import SpecProblem
+from ...errors import FailingSpec
 
 _OF_MESSAGES = Kind.DELIVER, Kind.DROP, Kind.DUPLICATE
 _TAKING = Change.REMOVE, Change.DISCARD, Change.POP_FIRST, Change.POP_LAST
@@ -48,14 +48,16 @@ def number_of(instance: Instance, name: str) -> Callable[[State], float]:
         return found() if callable(found) else found
 
     def number(state: State) -> float:
+        place = None
         try:
             value = semantics.value_of(measured, state)
             if isinstance(value, Real) and 0 <= float(value) <= _LARGEST:
                 return float(value)
             problem = f"must be a number from 0 to {_LARGEST:g}, not {abridged(repr(value), 60)}"
         except Trapped as trapped:
-            problem = f"has no value: {trapped.trap.message}"
-        raise SpecProblem(f"{name} of {instance.name} {problem} ({state_text(instance, state)})")
+            problem, place = f"has no value: {trapped.trap.message}", trapped.trap.place
+        where = state_text(instance, state)
+        raise FailingSpec(f"{name} of {instance.name} {problem} ({where})", place)
 
     return number
 

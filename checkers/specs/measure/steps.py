@@ -21,7 +21,7 @@ from ....language.outline import semantics_of
 from ....language.values.core import State
 from ....language.values.labels import Label, Trap, Trapped
 from ....support.limits import Limit, LimitReached
-from ...errors import AsymmetricSpec, InternalDisagreement, SpecProblem
+from ...errors import AsymmetricSpec, FailingSpec, InternalDisagreement, SpecProblem
 from ..explorer.bfs.expansion import Rows, StateExpander, states_found_by
 from ..explorer.bfs.search import SearchEnd
 from ..explorer.compiled import CompiledCheck
@@ -147,7 +147,8 @@ class BatchStepper:
             truth = [[semantics.holds(name, one) for name in self.methods] for one in states]
         except Trapped as trapped:
             where = f"a measured method or a constraint of {self.instance.name}"
-            raise SpecProblem(f"{where} has no value: {trapped.trap.message}") from None
+            message = f"{where} has no value: {trapped.trap.message}"
+            raise FailingSpec(message, trapped.trap.place) from None
         return np.array(inside, bool), np.array(truth, bool).reshape(len(rows), len(self.methods))
 
     def __call__(self, rows: Rows) -> SuccessorBatch:

@@ -13,7 +13,7 @@ from quorate.tests.cli.specs import write
 from quorate.tests.docs.test_pages import write as edit
 
 SPEC = """\
-from quorate.language import Spec, action, invariant
+from quorate.language import Spec, action, assume, invariant, parameter, require, start
 
 
 class Counter(Spec):
@@ -39,12 +39,27 @@ parameters = {}
 
 [[implementations]]
 name = "code"
-adapter = "mine:Counter"
+adapter = "mine_adapter:Adapter"
+
+[rates]
+step = "1 s"
+"""
+ADAPTER = """\
+from quorate.harness import Control
+
+
+class Adapter:
+    control = Control.IN_PROCESS
+
+    def start(self, parameters, flaws):
+        raise NotImplementedError
 """
 MISTAKES = {
     "Q101": ("def step(self):", "def step(self)", 8),
     "Q103": ("@action", "@acton", 7),
     "Q301": ("self.count = 1", "self.cuont = 1", 9),
+    "Q303": ("count: int = 0", "count: int = 0\n    size: int = parameter(0, at_least=1)", 6),
+    "Q601": ("self.count = 1", "self.count = 1 // self.count", 9),
 }
 CALLS = {
     "check": ["mine.py"],
@@ -53,7 +68,7 @@ CALLS = {
     "histories": ["empty.jsonl", "--model", "mine.py"],
     "infer": ["mine"],
     "list": ["mine"],
-    "measure": ["mine"],
+    "measure": ["mine", "--share", "small"],
     "mutate": ["mine"],
     "replay": ["quorate-traces"],
     "review": ["mine"],
@@ -67,6 +82,7 @@ def project(quorate: Quorate) -> None:
     write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["manifest.toml"]\n')
     write(Path(), "empty.jsonl", "")
     write(Path(), "mine.py", SPEC)
+    write(Path(), "mine_adapter.py", ADAPTER)
 
 
 def spoil(code: str) -> int:
@@ -84,7 +100,14 @@ def test_every_command_with_a_model_and_json_is_tried() -> None:
 
 @pytest.mark.parametrize(
     ("command", "code"),
-    [*((one, "Q103") for one in CALLS), ("check", "Q101"), ("check", "Q301"), ("ci", "Q301")],
+    [
+        *((one, "Q103") for one in CALLS),
+        *((one, "Q303") for one in CALLS if one != "list"),  # which gives no parameter a value
+        *((one, "Q601") for one in ("check", "ci", "conform", "infer", "measure", "mutate")),
+        ("check", "Q101"),
+        ("check", "Q301"),
+        ("ci", "Q301"),
+    ],
 )
 def test_an_error_has_file_line_and_code(quorate: Quorate, command: str, code: str) -> None:
     if command == "replay":
@@ -95,6 +118,69 @@ def test_an_error_has_file_line_and_code(quorate: Quorate, command: str, code: s
     (error,) = ran.json["spec_errors"]
     assert (error["file"], error["line"], error["code"]) == ("mine.py", line, code)
     assert ran.json["doubts"] == []
+
+
+START = "count: int = 0\n\n    @start\n    def begin(self):\n        "
+ASSUMED = """count: int = 0
+    size: int = parameter(1)
+
+    @assume
+    def large(self):
+        "The size is above 1."
+        return self.size > 1"""
+IN_USE = {  # the right text, the wrong text, the code and the line
+    "step": ("self.count = 1", "self.count = [1][self.count + 1]", "Q601", 9),
+    "name": ("self.count = 1", "self.count = nothing", "Q601", 9),
+    "claim": ("self.count < 1", "1 // self.count < 1", "Q601", 13),
+    "start": ("count: int = 0", START + "self.count = 1 // self.count", "Q601", 9),
+    "no start": ("count: int = 0", START + "require(self.count > 0)", "Q602", 4),
+    "assumption": ("count: int = 0", ASSUMED, "Q303", 9),
+    "type": ("count: int = 0", "count: int = 0\n    on: bool = parameter(3)", "Q303", 6),
+}
+
+
+@pytest.mark.parametrize(
+    ("mistake", "engine"),
+    [
+        *((one, engine) for one in IN_USE for engine in ("explore", "python")),
+        *((one, engine) for one in ("step", "claim") for engine in ("bmc", "stateful")),
+    ],
+)
+def test_an_error_that_shows_in_use_has_its_line(
+    quorate: Quorate, mistake: str, engine: str
+) -> None:
+    right, wrong, code, line = IN_USE[mistake]
+    edit("mine.py", SPEC.replace(right, wrong))
+    ran = quorate("check", "mine.py", "--engine", engine, "--json", "-")
+    (error,) = ran.json["spec_errors"]
+    assert (ran.status, ran.json["verdict"]) == (2, "error")
+    assert (error["file"], error["line"], error["code"]) == ("mine.py", line, code)
+
+
+@pytest.mark.parametrize("engine", ["explore", "python"])
+def test_a_failure_in_a_helper_has_the_file_of_the_helper(quorate: Quorate, engine: str) -> None:
+    edit("helping.py", "def share(n: int) -> int:\n    return 1 // n\n")
+    wrong = SPEC.replace("self.count = 1", "self.count = share(self.count)")
+    edit("mine.py", "from helping import share\n" + wrong)
+    ran = quorate("check", "mine.py", "--engine", engine, "--json", "-")
+    (error,) = ran.json["spec_errors"]
+    assert (error["file"], error["line"]) == ("helping.py", 2)
+    assert ran.json["violations"][0]["message"] == error["message"]
+
+
+def test_a_failed_assertion_is_a_violation_and_no_error(quorate: Quorate) -> None:
+    edit("mine.py", SPEC.replace("self.count = 1", "assert self.count"))
+    ran = quorate("check", "mine.py", "--json", "-")
+    assert (ran.status, "spec_errors" in ran.json) == (1, False)
+
+
+@pytest.mark.parametrize("wrong", [MISTAKES["Q303"][1].replace("(0", "(1"), ASSUMED])
+def test_a_value_from_the_command_line_is_no_error_in_the_spec(
+    quorate: Quorate, wrong: str
+) -> None:
+    edit("mine.py", SPEC.replace("count: int = 0", wrong))
+    ran = quorate("check", "mine.py", "--set", "size=0", "--json", "-")
+    assert (ran.status, ran.out) == (2, "")
 
 
 def test_a_file_gets_the_errors_in_place_of_an_earlier_result(quorate: Quorate) -> None:

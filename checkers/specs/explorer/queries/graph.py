@@ -8,7 +8,6 @@ are computed on demand.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property, lru_cache
 
@@ -19,7 +18,7 @@ from .....language.ir.nodes import TrapKind
 from .....language.retries import growing
 from .....language.values.core import State
 from .....language.values.labels import Label, Trap, Trapped
-from ....errors import SpecProblem
+from ....errors import FailingSpec, SpecProblem
 from ..bfs.expansion import Numbers, Rows, StateExpander, states_found_by
 from ..bfs.search import BreadthFirstSearch, HitKind, SearchEnd, initial_states
 from ..compiled import CompiledCheck
@@ -118,21 +117,29 @@ def graph_of(
     compiled = CompiledCheck.of(instance, (), False)
     with plain_search(compiled, max_states, time_limit, upgrades=True) as (search, reason):
         if reason is SearchEnd.FOUND:
-            _require_capacity(compiled, search)
-            raise no_next_state(instance, compiled.native.traps[search.findings[0].number - 1])
+            trap = compiled.native.traps[search.findings[0].number - 1]
+            found = _evaluated_traps(compiled, search)
+            raise no_next_state(instance, next((one for one in found if one == trap), trap))
         rows = states_found_by(search)
         expand = _EdgeEnumerator(compiled, LabelledStepper.of(instance))
         return _expanded(instance, expand, rows, reason)
 
 
-def _require_capacity(compiled: CompiledCheck, search: BreadthFirstSearch) -> None:
-    """Raise OutOfCapacity if a lack of provisional capacity is what stopped a search."""
+def _evaluated_traps(compiled: CompiledCheck, search: BreadthFirstSearch) -> list[Trap]:
+    """The traps where a search has stopped, with their places, which compiled code does not keep.
+
+    Raises OutOfCapacity if a lack of provisional capacity is what stopped it.
+    """
+    ends: list[State | Trap] = []
     evaluator, hit = compiled.instance.evaluator(), search.findings[0]
-    with suppress(Trapped):
+    try:
         if hit.kind is HitKind.INITIAL_TRAP:
-            evaluator.initial_states()
+            ends += evaluator.initial_states()
         elif evaluator.allowed(state := compiled.unpack(hit.before)):
-            evaluator.successors(state)
+            ends += (one.target for one in evaluator.successors(state))
+    except Trapped as trapped:
+        return [trapped.trap]
+    return [one for one in ends if isinstance(one, Trap)]
 
 
 def no_next_state(instance: Instance, trap: Trap) -> SpecProblem:
@@ -140,7 +147,7 @@ def no_next_state(instance: Instance, trap: Trap) -> SpecProblem:
     asserted = trap.kind is TrapKind.ASSERT
     what = "violates an assertion" if asserted else "has a step without a next state"
     advice = "`quorate check` shows the way there"
-    return SpecProblem(f"{instance.name} {what}: {trap.message}; {advice}")
+    return FailingSpec(f"{instance.name} {what}: {trap.message}; {advice}", trap.place)
 
 
 def _expanded(
