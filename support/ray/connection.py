@@ -29,6 +29,7 @@ from . import local
 
 LOCAL, AUTO = "local", "auto"
 
+_LAST_PYTHON = 3, 14  # for which the extra `cluster` installs Ray
 _PATIENCE = 3  # seconds for each answer of the head, before joining
 _SILENT_HEAD = 40.0  # seconds; Ray waits for 60
 _HELLO = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0"  # and an empty frame of settings
@@ -134,6 +135,11 @@ def require_address(address: str) -> None:
             "cluster (its port is usually 6379)"
         )
     if not importlib.util.find_spec("ray"):
+        if sys.version_info[:2] > _LAST_PYTHON:
+            own, last = ("{}.{}".format(*one) for one in (sys.version_info, _LAST_PYTHON))
+            raise UsageError(
+                f"--cluster needs Ray, which has no release for Python {own}: use {last}"
+            )
         raise UsageError("--cluster needs Ray: pip install 'quorate-protocol-checker[cluster]'")
 
 

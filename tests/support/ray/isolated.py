@@ -168,6 +168,8 @@ def _refusal():
 
 class _Server:
     def __init__(self, kind):
+        if not importlib.util.find_spec("ray"):
+            pytest.skip("Ray is not installed: it has no wheels for this Python")
         if _refusal():
             pytest.skip(f"Ray runs only in a network namespace, and there is none: {_refusal()}")
         self.folder = tempfile.TemporaryDirectory(prefix="q", dir="/tmp")  # short, for sockets

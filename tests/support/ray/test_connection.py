@@ -6,6 +6,7 @@ import socket
 import subprocess
 import sys
 import threading
+from types import SimpleNamespace
 
 import pytest
 
@@ -38,9 +39,16 @@ def test_a_malformed_address_is_refused_with_what_to_write(address, advice, monk
         pass
 
 
-def test_without_ray_the_error_names_the_extra(monkeypatch):
+@pytest.mark.parametrize(
+    ("minor", "advice"),
+    [(14, r"pip install .*\[cluster\]"), (15, r"no release for Python 3\.15: use 3\.14$")],
+)
+def test_without_ray_the_error_says_how_to_get_it(minor, advice, monkeypatch):
     monkeypatch.setitem(sys.modules, "ray", None)
-    with pytest.raises(UsageError, match=r"pip install .*\[cluster\]"), connect("local"):
+    monkeypatch.setattr(
+        "quorate.support.ray.connection.sys", SimpleNamespace(version_info=(3, minor, 0))
+    )
+    with pytest.raises(UsageError, match=advice), connect("local"):
         pass
 
 
