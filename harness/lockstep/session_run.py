@@ -173,7 +173,10 @@ class ThreadExecutor:
         self._calls: _Calls = queue.SimpleQueue()
         self._waiter = AsyncCaller()
         # A daemon: an adapter that never returns must not keep the process from ending.
-        threading.Thread(target=_serve, args=(self._calls, self._waiter), daemon=True).start()
+        self._thread = threading.Thread(
+            target=_serve, args=(self._calls, self._waiter), daemon=True
+        )
+        self._thread.start()
 
     def __call__(self, what: Call, function: Callable[[], T]) -> T:
         """Have it called, and wait."""
@@ -201,8 +204,10 @@ class ThreadExecutor:
         return bool(wait([future], _GRACE).done)
 
     def close(self) -> None:
-        """End the thread."""
+        """End the thread, and wait for that, so that no fork inherits a lock that it holds."""
         self._calls.put(None)
+        if not self.stuck:
+            self._thread.join(_GRACE)
 
 
 class SessionRun:

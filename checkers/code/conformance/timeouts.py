@@ -52,12 +52,14 @@ def run_with_timeouts(
     """
     calls, future = drive.calls, Future[None]()
     # A daemon: a call that never returns must not keep the process from ending.
-    threading.Thread(target=_done, args=(lambda: drive(walks), calls, future), daemon=True).start()
+    thread = threading.Thread(target=_done, args=(lambda: drive(walks), calls, future), daemon=True)
+    thread.start()
     number, call = -1, Deadline(call_limit)
     ended = StopReason.DONE
     while True:
         try:
             if wait([future], _EVERY).done:
+                thread.join()  # before anybody forks
                 future.result()
                 return ended
             tell(drive.done.steps)
