@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from ..language.values.labels import Label
+from ..support.annotations import signature_of
 from ..traces.partial_states import Named
 from ..traces.trace import Setting
 from .adapter import Control, StepRefused
@@ -29,7 +30,7 @@ class DirectAdapter:
 
     def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> _DirectSession:
         """An object of the class."""
-        taken = inspect.signature(self._make).parameters
+        taken = signature_of(self._make).parameters
         given = {**parameters, **dict.fromkeys(flaws, True)}
         made = self._make(**{name: value for name, value in given.items() if name in taken})
         return _DirectSession(made, self._refusal)

@@ -18,6 +18,7 @@ from itertools import combinations
 from pathlib import Path
 from typing import Any
 
+from ..support.annotations import annotations_of
 from ..support.files import lines_of
 from ..support.suggestions import suggestion
 from .base.diagnostics import Code, Diagnostic, SpecErrors, read_source, syntax_tree
@@ -216,7 +217,7 @@ def _wrong_values(spec: type, written: _ClassSource) -> Iterator[Diagnostic]:
 
 def _wrong_calls(spec: type, written: _ClassSource) -> Iterator[Diagnostic]:
     """Members that a part, or a collection without an annotation, does not have."""
-    annotated = {name for owner in spec.__mro__ for name in inspect.get_annotations(owner)}
+    annotated = {name for owner in spec.__mro__ for name in annotations_of(owner)}
     for name in dir(spec):
         value = inspect.getattr_static(spec, name, None)
         if isinstance(value, NamedMixin):
@@ -256,8 +257,8 @@ def _redeclared(spec: type, written: _ClassSource) -> Iterator[Diagnostic]:
     """Variables of Quorate's classes that the author declares again, as another kind."""
     for name, one in written.declarations():
         for base in (base for base in spec.__mro__ if base.__module__.startswith(_MODULE)):
-            theirs = inspect.get_annotations(base).get(name)
-            own = inspect.get_annotations(written.owner).get(name, type(getattr(spec, name, None)))
+            theirs = annotations_of(base).get(name)
+            own = annotations_of(written.owner).get(name, type(getattr(spec, name, None)))
             if theirs is not None and _family(theirs) not in (_family(own), None) and _family(own):
                 message = f"{base.__name__} already has a variable {name}, of another type"
                 yield written.error(one, message, f"use its {name}, or give yours another name")

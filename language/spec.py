@@ -6,6 +6,7 @@ import inspect
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, cast
 
+from ..support.annotations import signature_of
 from .declare.computed import defer
 from .declare.declarations import start
 from .declare.members import CONSTRUCTOR
@@ -35,7 +36,7 @@ class Spec:
         own = vars(cls).get("__init__")
         if (
             inspect.isfunction(own)
-            and len(inspect.signature(own).parameters) == 1
+            and len(signature_of(own).parameters) == 1
             and "__init__" not in own.__code__.co_names
             and CONSTRUCTOR not in vars(cls)
         ):

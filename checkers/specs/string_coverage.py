@@ -14,6 +14,7 @@ from ...language.ir.analysis.guard_values import candidates_of
 from ...language.ir.capacity import parts
 from ...language.ir.types import is_string
 from ...language.outline import SpecOutline
+from ...support.annotations import annotations_of
 from ...support.omissions import Omission, OmissionKind
 
 if TYPE_CHECKING:
@@ -50,7 +51,7 @@ def untried_strings(instance: Instance) -> Iterator[Omission]:
     """A doubt for each such parameter whose values no guard gives."""
     if (shape := instance.shape) is None:
         return
-    hints = {one.name: one.function.__annotations__ for one in shape.methods}
+    hints = {one.name: annotations_of(one.function) for one in shape.methods}
     free = [
         f"{action.name}({parameter.name})"
         for action in instance.ir.actions

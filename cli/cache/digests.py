@@ -30,6 +30,7 @@ from types import (
 from typing import Any
 
 from ...language.declare.parts import written_in
+from ...support.annotations import annotations_of, is_alias
 from .purity import (
     annotation_reads_outside,
     code_of,
@@ -50,17 +51,20 @@ _HOLDERS = frozenset((*_GROUPS, *_DICTS))
 _OF_MODULES = (
     *("__name__", "__doc__", "__package__", "__loader__", "__spec__", "__file__", "__cached__"),
     *("__path__", "__builtins__", "__warningregistry__"),
+    *("__annotate__", "__conditional_annotations__"),
 )
 _OF_CLASSES = (
     *("__module__", "__qualname__", "__doc__", "__dict__", "__weakref__", "__abstractmethods__"),
     *("__dataclass_params__", "__parameters__", "_abc_impl", "__annotations__", "__slotnames__"),
     *("_member_map_", "_member_names_", "_member_type_", "_value2member_map_", "_new_member_"),
     *("_generate_next_value_", "_unhashable_values_", "_use_args_", "_value_repr_"),
+    *("__annotate__", "__annotate_func__", "__annotations_cache__", "__classdictcell__"),
+    *("_hashable_values_", "_unhashable_values_map_"),
 )
 """Attributes that Python generates and that add no information."""
 _PARTS = (
     *("__origin__", "__args__", "__metadata__", "__bound__", "__constraints__"),  # of types
-    *("__supertype__", "__covariant__", "__contravariant__"),
+    *("__supertype__", "__value__", "__covariant__", "__contravariant__"),
     *("__func__", "__self__", "__wrapped__", "fget", "fset", "func", "args", "keywords"),
     *("pattern", "flags"),
 )
@@ -76,6 +80,7 @@ _CACHED = functools.cached_property
 _DECLARED = (typing.TypeVar, typing.NewType)
 _SHOWN = (
     *("__future__", "builtins", "typing", "types", "datetime", "decimal", "fractions", "pathlib"),
+    *("annotationlib", "pathlib._local"),
 )
 """Standard modules whose remaining objects are identified by their repr."""
 
@@ -227,7 +232,7 @@ class _DigestCollector:
         text = "" if parts else repr(value)
         if " at 0x" in text:
             raise _UndigestableValue
-        declared = typing.get_origin(value) is not None or isinstance(value, _DECLARED)
+        declared = typing.get_origin(value) or isinstance(value, _DECLARED) or is_alias(value)
         inside = self.value(_TypesInDeclaration(parts) if declared else parts)
         return f"{self.definition(type(value))}{text}{inside}"
 
@@ -269,7 +274,7 @@ def _function(function: FunctionType) -> Iterator[Any]:
     if written_in(function.__code__.co_filename) != home.__file__ or reads_outside(function):
         raise _UndigestableValue
     yield from code_of(function)  # the loaded code may be older than the source
-    yield _annotations(function.__annotations__, home)
+    yield _annotations(annotations_of(function), home)
     yield function.__defaults__
     yield function.__kwdefaults__
     yield vars(function)
@@ -294,7 +299,7 @@ def _content(cell: CellType) -> Any:
 def _class(item: type) -> Iterator[Any]:
     yield type(item)
     yield item.__bases__
-    yield _annotations(vars(item).get("__annotations__", {}), sys.modules[item.__module__])
+    yield _annotations(annotations_of(item), sys.modules[item.__module__])
     if issubclass(item, enum.Enum):
         yield [vars(member) for member in item]
     fields = getattr(item, "_fields", ()) if issubclass(item, tuple) else ()

@@ -14,6 +14,7 @@ from types import CodeType
 from ...language.base.source_maps import original_line
 from ...language.declare.declarations import mark_of
 from ...language.declare.parts import written_in
+from ...support.annotations import annotations_of
 from ...support.files import from_here
 from ...support.omissions import Omission, SourceLine
 from .registry import Model
@@ -74,7 +75,7 @@ def located(model: Model, omissions: Iterable[Omission]) -> tuple[Omission, ...]
 
 def _declaration(spec: type, variable: str) -> SourceLine | None:
     """The line that annotates a variable in a spec's class, or in one of its bases."""
-    for owner in (one for one in spec.__mro__ if variable in inspect.get_annotations(one)):
+    for owner in (one for one in spec.__mro__ if variable in annotations_of(one)):
         with contextlib.suppress(OSError, TypeError, StopIteration):  # a class without source
             lines, first = inspect.getsourcelines(owner)
             at = next(n for n, line in enumerate(lines) if line.lstrip().startswith(f"{variable}:"))

@@ -17,6 +17,7 @@ from ...checkers.code.interleaving import Interleaving, interleave
 from ...checkers.code.interleaving.result import SavedSchedule
 from ...checkers.code.interleaving.running import Program
 from ...checkers.code.interleaving.search import TIME_LIMIT
+from ...support.annotations import signature_of
 from ...support.errors import UsageError
 from ...support.omissions import INTERRUPTION, OmissionKind
 from ...support.plurals import counted
@@ -132,7 +133,7 @@ def _program(target: str) -> Program:
     if not callable(function) or inspect.isclass(function) or is_generator:
         raise UsageError(f"{name} in {place} is not an `async def` or a `def` without `yield`")
     try:
-        inspect.signature(function, follow_wrapped=False).bind()
+        signature_of(function, follow_wrapped=False).bind()
     except TypeError as error:
         raise UsageError(f"{name} in {place} must run without arguments: {error}") from None
     return function

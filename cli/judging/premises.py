@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 import tempfile
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -23,6 +22,7 @@ from ...language.progress import NO_FAIRNESS, ProgressAssumption, without_assump
 from ...language.spec import Spec
 from ...reports.contents import ModelAssumption, ReportedInstance, states
 from ...reports.counterexample import counterexample
+from ...support.annotations import annotations_of
 from ...support.errors import UsageError
 from ...support.limits import Deadline, LimitReached
 from ...traces.display.glossary import roles_of
@@ -132,7 +132,7 @@ def _of_flaws(
     told = {flaw for one in model.instances for flaw in one.flaws}
     told |= {one.name for one in model.nearest.out_of_reach} if model.nearest else set()
     for flaw, text in model.flaws.items() if holding else ():
-        if flaw not in told and flaw in inspect.get_annotations(model.spec):
+        if flaw not in told and flaw in annotations_of(model.spec):
             search = partial(_changed, model, holding[0].judged.instance, flaws=[flaw])
             found = ModelAssumption(f"The mistake {flaw} is not made", text)
             yield trials.tried(found, holding[0], search, " with this mistake")

@@ -25,6 +25,7 @@ from ...language.declare.members import DeclarationError, DeclarationErrors
 from ...language.evaluation.traps import ASSERTIONS
 from ...language.implicit_parameters import with_parameters
 from ...language.schema.shape import shape_of
+from ...support.annotations import annotations_of
 from ...support.errors import UsageError
 from ...support.installation import ROOT
 from ...support.suggestions import unknown
@@ -210,7 +211,7 @@ def _options(
             base.__name__
             for base in model.spec.__mro__
             if getattr(sys.modules.get(base.__module__), "__file__", None) in files
-            and any(name in inspect.get_annotations(one) for one in base.__mro__)
+            and any(name in annotations_of(one) for one in base.__mro__)
         )
 
     faults = _fault_steps(model.spec)

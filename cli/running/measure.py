@@ -31,6 +31,7 @@ from ...language.cpython.program import attributes_of
 from ...language.declare.declarations import mark_of
 from ...language.spec import Spec
 from ...reports.measures import MarkovReport, RateReading, SweepPoint
+from ...support.annotations import annotations_of
 from ...support.errors import FileError, UsageError
 from ...support.limits import LimitReached
 from ...support.omissions import OmissionKind
@@ -96,7 +97,7 @@ def _conditions(model: Model) -> dict[str, Callable[..., Any]]:
         mark = mark_of(function)
         if not isinstance(function, FunctionType) or function.__code__.co_argcount != 1:
             return False
-        is_bool = function.__annotations__.get("return", bool) in (bool, "bool")
+        is_bool = annotations_of(function).get("return", bool) in (bool, "bool")
         return is_bool and (mark is None or mark.role in ("property", "constraint"))
 
     return {name: one for name, one in found.items() if fits(one)}
@@ -111,7 +112,7 @@ def _as_properties(model: Model, question: MarkovQuery) -> Model:
             raise unknown(f"method of {model.name}", name, known, hint)
         one: Any = known[name]
         copy = FunctionType(one.__code__, one.__globals__, name, one.__defaults__, one.__closure__)
-        copy.__annotations__ = one.__annotations__
+        copy.__annotations__ = annotations_of(one)
         outside[property_of(name)] = witness(copy)
     return replace(model, outside=outside)
 

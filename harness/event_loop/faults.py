@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import gc
-import inspect
 from collections.abc import Callable, Coroutine
 from contextvars import Context, copy_context
 from dataclasses import replace
@@ -12,6 +11,7 @@ from functools import partial
 from types import CoroutineType, FunctionType
 from typing import Any
 
+from ...support.annotations import signature_of
 from .frames import await_stack, innermost_line, is_own
 from .plain_hosts import as_host, named
 from .schedule import CANCEL, CRASH, DEATHS, PARTITION, RESET, ScheduleDecision
@@ -220,7 +220,7 @@ def _call_of(coroutine: CoroutineType[Any, Any, Any]) -> Call:
     values = coroutine.cr_frame.f_locals
     held = gc.get_referents(coroutine)
     function = next(f for f in held if type(f) is FunctionType and f.__code__ is coroutine.cr_code)
-    signature = inspect.signature(function, follow_wrapped=False)
+    signature = signature_of(function, follow_wrapped=False)
     bound = signature.bind_partial()
     bound.arguments.update({name: values[name] for name in signature.parameters})
     return partial(function, *bound.args, **bound.kwargs)

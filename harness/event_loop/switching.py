@@ -56,7 +56,10 @@ _CHANGING = {
     *("write_text", "write_bytes", "rename", "replace", "unlink", "mkdir", "makedirs", "rmdir"),
 }
 """The functions and methods by which a line changes a collection, or reaches a file."""
-_PRIVATE = "POP_", "STORE_FAST", "LOAD_CONST", "RETURN_", "JUMP_", "TO_BOOL", "NOT_TAKEN"
+_PRIVATE = (
+    *("POP_", "STORE_FAST", "RETURN_", "JUMP_", "TO_BOOL", "NOT_TAKEN"),
+    *("LOAD_CONST", "LOAD_COMMON_CONSTANT", "LOAD_SMALL_INT"),
+)
 """The beginnings of the instructions that no other thread can notice."""
 _REWRITING = Path.write_text.__code__, Path.write_bytes.__code__  # the file is empty in between
 

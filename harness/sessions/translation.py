@@ -16,6 +16,7 @@ from ...language.schema.shape import SpecSchema, parameter_attributes, shape_of
 from ...language.values.core import FrozenBag, FrozenMap, Text, Value
 from ...language.values.frozen_dicts import CLASSES
 from ...language.values.tuples import Row
+from ...support.annotations import annotations_of
 from ...traces.partial_states import IGNORE, AnyOf
 from ...traces.trace import Setting
 from .results import is_fixed
@@ -160,7 +161,7 @@ class ValueTranslator:
         ends = {"sender": sender, "to": to}
         if isinstance(wire, tuple):
             strange = {name for name, end in ends.items() if end not in self.nodes}
-            fitting = (one for one in wire if not strange & one.__annotations__.keys())
+            fitting = (one for one in wire if not strange & annotations_of(one).keys())
             wire = next(fitting, LookupError)
         if wire is None:
             return None

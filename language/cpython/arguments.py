@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 import math
 from collections.abc import Callable, Iterable, Iterator
 from enum import Enum, auto
@@ -10,6 +9,7 @@ from functools import cached_property
 from itertools import chain, count, islice, product
 from typing import Any, NamedTuple
 
+from ...support.annotations import signature_of
 from ..declare.computed import parts_of
 from ..declare.members import DeclarationError
 from .declared_types import (
@@ -189,7 +189,7 @@ class ArgumentEnumerator:
     def _read(self, partial: Any, left: dict[int, _FreeParameter], snapshot: Snapshot) -> Options:
         """The values that the text of a guard gives a parameter; none if there is no such guard."""
         live, thawing = self._objects.live(snapshot)
-        known = {next(iter(inspect.signature(self._rule.function).parameters)): live}
+        known = {next(iter(signature_of(self._rule.function).parameters)): live}
         known |= {
             self._names[at]: thawing.one(one) for at, one in enumerate(partial) if at not in left
         }

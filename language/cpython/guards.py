@@ -6,7 +6,6 @@ import ast
 import bisect
 import dis
 import heapq
-import inspect
 import warnings
 from collections import Counter, OrderedDict, deque
 from collections.abc import Iterable, Iterator, Mapping
@@ -14,13 +13,18 @@ from functools import lru_cache
 from types import CodeType, FunctionType, MappingProxyType, MethodType
 from typing import Any, NamedTuple
 
+from ...support.annotations import signature_of
 from ..base.diagnostics import read_source
 from ..declare.declarations import require
 from .probes import is_listing
 from .reachable_code import nested
 
 _DEEPEST = 4  # helpers within helpers
-_STORES = {dis.opmap[f"{a}_{b}"] for a in ("STORE", "DELETE") for b in ("ATTR", "SUBSCR")}
+_STORES = {
+    code
+    for name, code in dis.opmap.items()
+    if name.startswith(("STORE_", "DELETE_")) and name.endswith(("_ATTR", "_SUBSCR", "_SLICE"))
+}
 _READERS = {*dir(tuple), *dir(frozenset), *dir(MappingProxyType)}
 _READERS |= {"total", "most_common", "maxlen", "__name__"}
 _MUTATORS = {
@@ -148,7 +152,7 @@ def _of_call(at: _ParameterGuardFinder, call: ast.Call, known: dict[str, Any]) -
     elif name in given and isinstance(called, FunctionType | MethodType):
         own = [called.__self__] if isinstance(called, MethodType) else []
         called = getattr(called, "__func__", called)
-        names = list(inspect.signature(called).parameters)
+        names = list(signature_of(called).parameters)
         passed = dict(zip(names, own, strict=False))
         mapped = dict(zip(names[len(own) :], given, strict=False))
         passed |= {inner: known[outer] for inner, outer in mapped.items() if outer in known}

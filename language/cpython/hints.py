@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ast
 import dataclasses
-import inspect
 import sys
 import types
 import typing
@@ -13,6 +12,7 @@ from collections.abc import Callable, Mapping
 from enum import Enum
 from typing import Any
 
+from ...support.annotations import annotations_of, without_aliases
 from ..declare.binding import integers_of
 from ..declare.declarations import IntBounds, SizeBound
 from ..declare.members import evaluated, member_class, type_variables
@@ -76,9 +76,9 @@ class AnnotationReader:
     def _read(self, hint: Any, known: Variables) -> DeclaredType:
         origin, arguments = typing.get_origin(hint) or hint, typing.get_args(hint)
         if isinstance(hint, typing.TypeVar):
-            return self._read(known.get(hint, hint.__bound__ or Any), {})
-        if inner := getattr(hint, "__supertype__", None) or getattr(hint, "__value__", None):
-            return self._read(inner, known)  # NewType, or a `type` statement
+            return self._read(known.get(hint, without_aliases(hint.__bound__ or Any)), {})
+        if isinstance(hint, typing.NewType):
+            return self._read(without_aliases(hint.__supertype__), known)
         if origin is typing.Annotated:
             return self._bounded(self._read(arguments[0], known), arguments[1:])
         if origin in (typing.Union, types.UnionType):
@@ -132,7 +132,7 @@ class AnnotationReader:
         written = {
             name: _evaluated(hint, owner)
             for owner in reversed(cls.__mro__)
-            for name, hint in inspect.get_annotations(as_dataclass(owner)).items()
+            for name, hint in annotations_of(as_dataclass(owner)).items()
         }
         names = getattr(cls, "_fields", written)
         if dataclasses.is_dataclass(as_dataclass(cls)):

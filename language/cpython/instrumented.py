@@ -212,7 +212,7 @@ def _tests_identity(function: FunctionType) -> bool:
     for code in nested(function.__code__):
         steps = [*dis.get_instructions(code)] if dis.opmap["IS_OP"] in code.co_code[::2] else []
         for whole, last, test in zip(steps, steps[1:], steps[2:], strict=False):
-            is_constant = last.opname == "LOAD_CONST" and isinstance(last.argval, bool | None)
+            is_constant = "CONST" in last.opname and isinstance(last.argval, bool | None)
             is_dotted = (whole.opname, last.opname) == ("LOAD_GLOBAL", "LOAD_ATTR")
             owner = function.__globals__.get(whole.argval) if is_dotted else None
             if test.opname == "IS_OP" and not (is_constant or isinstance(owner, type(Enum))):

@@ -5,17 +5,18 @@ from __future__ import annotations
 import datetime
 import decimal
 import fractions
-import inspect
 import logging
 import pathlib
 import re
 import threading
 import types
+import typing
 import uuid
 from enum import Enum
 from functools import cached_property, lru_cache
 from typing import Any
 
+from ...support.annotations import annotations_of
 from ..runtime.collections import Bag, Map, Nodes, Seq, Set
 from ..runtime.frozen import EmptyCollection, FrozenSeq, FrozenSet
 from ..values.core import FrozenMap, Node, Text
@@ -26,6 +27,7 @@ ATOMS = (
     int, str, bytes, type(None), Enum, Node, Nodes, range, type, types.ModuleType, EmptyCollection,
     FrozenSet, FrozenSeq, FrozenMap, re.Pattern, logging.Logger, logging.LoggerAdapter,
     pathlib.PurePath, uuid.UUID, fractions.Fraction, types.GenericAlias, types.MethodDescriptorType,
+    types.UnionType, typing.TypeVar, getattr(typing, "TypeAliasType", type),
 )  # fmt: skip
 """Classes whose objects are the same if they are equal."""
 BY_TEXT = float, complex, decimal.Decimal, datetime.date, datetime.time, datetime.timedelta
@@ -102,7 +104,7 @@ def is_plain(cls: Any) -> bool:
 def can_be_watched(cls: Any) -> bool:
     """True for a class that has no code for the access to attributes, nor for an annotated one."""
     own = {name: one for base in cls.__mro__[-2::-1] for name, one in vars(base).items()}
-    fields = (own.get(name) for base in cls.__mro__ for name in inspect.get_annotations(base))
+    fields = (own.get(name) for base in cls.__mro__ for name in annotations_of(base))
     computes = any(hasattr(type(one), "__get__") for one in fields)
     return not computes and own.keys().isdisjoint({*ACCESSORS, "__getattr__"})
 
@@ -135,7 +137,10 @@ def can_change(value: Any) -> bool:
 
 def dict_of(value: object) -> Any:
     """The `__dict__` of an object, past any hook; None without one."""
-    return object.__getattribute__(value, "__dict__") if type(value).__dictoffset__ else None
+    try:
+        return object.__getattribute__(value, "__dict__") if type(value).__dictoffset__ else None
+    except AttributeError:  # A class written in C need not show it.
+        return None
 
 
 def attributes_of(value: Any) -> dict[str, Any]:

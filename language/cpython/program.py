@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property, lru_cache, wraps
 from typing import Any
 
+from ...support.annotations import annotations_of
 from ..base.kinds import Durability, SourceSpan
 from ..declare.assumptions import AssumptionError, require_assumptions
 from ..declare.binding import bind, node_sets
@@ -297,7 +298,7 @@ def attributes_of(spec: Any) -> tuple[DeclaredAttribute, ...]:
     """The parameters, and every attribute with data. Python does not tell constants apart."""
     whole: Any = with_flaws(spec)
     found = {one.name: one for one in annotated_attributes(whole)}
-    taken = {name for owner in whole.__mro__ for name in inspect.get_annotations(owner)}
+    taken = {name for owner in whole.__mro__ for name in annotations_of(owner)}
     for owner in spec_classes(whole):
         for name in vars(owner):
             value = value_of(whole, name)

@@ -19,7 +19,7 @@ from typing import Any, NamedTuple
 from ..base.kinds import SourceSpan
 from ..base.source_maps import original_span
 from ..declare.computed import ComputedDefault
-from ..declare.declarations import mark_of
+from ..declare.declarations import is_spec, mark_of
 from .object_structure import LANGUAGE, attributes_of, can_change, is_written_in_python
 
 _CHANCE = "chance", "write `choose(...)`, which tries every value"
@@ -74,7 +74,12 @@ class ReachableCode:
         self.names: set[str] = set()
         self.refusals: list[ForbiddenUse] = []
         self.modules: dict[str, None] = {}
-        self._homes = {owner.__module__.partition(".")[0] for owner in spec.__mro__} - {"builtins"}
+        tops = {owner: owner.__module__.partition(".")[0] for owner in spec.__mro__}
+        self._homes = {
+            top
+            for owner, top in tops.items()
+            if is_spec(owner) or top not in sys.stdlib_module_names
+        }
         self._waiting: dict[str, list[object]] = defaultdict(list)
         self._seen: dict[int, object] = {}
         self._todo: deque[tuple[object, str]] = deque((one, "") for one in (spec, *functions))
@@ -160,6 +165,8 @@ class ReachableCode:
                 self._judge(field.default_factory, (scope, field.name))
                 yield field.default_factory
         for name, value in dict(vars(scope)).items():
+            if name.startswith("__annotate"):  # No step evaluates the annotations.
+                continue
             special = is_class and name.startswith("__") and callable(value)
             mark = mark_of(value) if isinstance(value, FunctionType) else None
             data = is_class and not name.startswith("_") and not _is_routine(value)

@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping
 from itertools import product
 from typing import Any
 
+from ...support.annotations import annotations_of, signature_of, type_parameters
 from ..base.kinds import Kind, PropertyKind
 from ..declare.claims import (
     ActionSignature,
@@ -45,7 +46,7 @@ class ActionRule:
     @property
     def is_silent(self) -> bool:
         """True if it returns nothing, by its body or by its annotation."""
-        declared = inspect.unwrap(self.function).__annotations__.get("return", Any)
+        declared = annotations_of(inspect.unwrap(self.function)).get("return", Any)
         return only_asserts(self.function) or declared in (None, "None")
 
 
@@ -120,14 +121,14 @@ class SpecRules:
         if any(test(one) for test in tests for one in (function, written)):
             advice = "a step is atomic: write an action for each part, without `yield` and `async`"
             raise BadReferenceError("calling it would not run its body", advice)
-        given = list(inspect.signature(function).parameters.values())
+        given = list(signature_of(function).parameters.values())
         if not given or any(one.kind > one.POSITIONAL_OR_KEYWORD for one in given):
             advice = "write `self` first, and then plain names with types"
             raise BadReferenceError("this kind of parameter has no values to try", advice)
-        found = {}
+        found, inner = {}, {**vars(owner or object), **type_parameters(written, owner)}
         for one in given[1:]:
             try:
-                hint = evaluated(one.annotation, written.__globals__, vars(owner or object))
+                hint = evaluated(one.annotation, written.__globals__, inner)
                 bare = one.annotation is one.empty
                 found[one.name] = ANYTHING if bare else self._program.hints.read(hint, owner)
             except Exception as error:  # noqa: BLE001 - whatever the annotation raises
@@ -145,7 +146,7 @@ class SpecRules:
         assert mark is not None
         assert isinstance(mark.kind, PropertyKind)
         if not mark.kind.of_runs:
-            if len(inspect.signature(function).parameters) != 1 + mark.kind.of_steps:
+            if len(signature_of(function).parameters) != 1 + mark.kind.of_steps:
                 what = "the spec before and after" if mark.kind.of_steps else "the spec alone"
                 raise BadReferenceError(f"it takes {what}", "")
             kinds = {one.name: one.kind for one in self.actions.values()}
@@ -175,7 +176,7 @@ class SpecRules:
         if given is None:
             return None
         function, _ = condition_for(self._program.spec, option, given)
-        wanted = list(inspect.signature(function).parameters)[1:]
+        wanted = list(signature_of(function).parameters)[1:]
         if not set(wanted) <= set(names):
             may = f", and may take {', '.join(names)}" if names else " alone"
             raise BadReferenceError(f"{function.__name__}() takes the spec{may}", "")

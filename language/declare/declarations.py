@@ -13,6 +13,7 @@ import types
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import Any, TypeVar, dataclass_transform
 
+from ...support.annotations import annotations_of
 from ...support.errors import UsageError
 from ..base.failures import ActionDisabled, BeyondBound
 from ..base.kinds import Durability, Kind, PropertyKind
@@ -423,5 +424,5 @@ def property_mark(function: Callable[..., Any]) -> MethodRole:
 
 def subject_of(function: Callable[..., Any]) -> str:
     """Return the name of the type that a property function is about."""
-    annotation = next(iter(function.__annotations__.values()), function)
+    annotation = next(iter(annotations_of(function).values()), function)
     return str(getattr(annotation, "__name__", annotation))

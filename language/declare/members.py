@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import builtins
 import collections
 import dataclasses
 import dis
@@ -15,6 +16,7 @@ from functools import lru_cache
 from types import CodeType, FunctionType
 from typing import Any
 
+from ...support.annotations import annotations_of, hint_in, without_aliases
 from ..base.origin import LANGUAGE_FOLDER
 from ..runtime.collections import Nodes
 from ..values.core import Node
@@ -93,7 +95,7 @@ def annotated_attributes(spec: type) -> list[DeclaredAttribute]:
     found: dict[str, DeclaredAttribute] = {}
     for owner in spec_classes(spec):
         hints = _own_hints(owner)
-        for name in inspect.get_annotations(owner):
+        for name in annotations_of(owner):
             if (typing.get_origin(hints[name]) or hints[name]) not in _CONSTANTS:
                 found[name] = DeclaredAttribute(name, owner, hints[name], value_of(spec, name))
     return list(found.values())
@@ -112,7 +114,7 @@ def _own_hints(owner: type) -> dict[str, Any]:
     module = sys.modules.get(owner.__module__)
     scope = dict(vars(module)) if module else {}
     hints: dict[str, Any] = {}
-    for name, annotation in inspect.get_annotations(owner).items():
+    for name, annotation in annotations_of(owner).items():
         try:
             annotation = evaluated(annotation, scope, vars(owner))
         except Exception as error:  # noqa: BLE001 - whatever the annotation raises
@@ -144,7 +146,7 @@ def type_variables(spec: type) -> dict[type, dict[Any, Any]]:
 def _of_base(owner: type, argument: Any) -> Any:
     """Evaluate a type argument of a base class, which may be a forward reference."""
     if not isinstance(argument, typing.ForwardRef):
-        return argument
+        return without_aliases(argument)
     try:
         return evaluated(argument, dict(vars(sys.modules[owner.__module__])), {})
     except Exception as error:  # noqa: BLE001 - whatever the annotation raises
@@ -251,12 +253,16 @@ def _compiled(annotation: str) -> types.CodeType:
 
 def evaluated(annotation: Any, scope: dict[str, Any], inner: Mapping[str, Any]) -> Any:
     """An annotation with names in quotes, whole or inside (`Map["Item", bool]`), looked up."""
+    inner = {one.__name__: one for one in inner.get("__type_params__", ())} | dict(inner)
     if isinstance(annotation, str):
-        annotation = eval(_compiled(annotation), scope, dict(inner))  # as typing does
+        try:
+            annotation = eval(_compiled(annotation), scope, inner)  # as typing does
+        except TypeError:  # A member of the class hides a type: `set[int]` beside `def set`.
+            inner = {name: one for name, one in inner.items() if name not in vars(builtins)}
+            annotation = eval(_compiled(annotation), scope, inner)
     if type(annotation) is type:
         return annotation
-    written = types.SimpleNamespace(__annotations__={"it": annotation})
-    return typing.get_type_hints(written, scope, dict(inner), include_extras=True)["it"]
+    return without_aliases(hint_in(annotation, scope, inner))
 
 
 def member_class(annotation: Any) -> type[Node]:

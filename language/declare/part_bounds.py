@@ -13,6 +13,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from typing import Any
 
+from ...support.annotations import is_alias
 from ...support.errors import UsageError
 from .declarations import IntBounds, SizeBound
 
@@ -55,6 +56,8 @@ def _in_bounds(value: Any, scope: dict[str, Any], seen: dict[int, Any]) -> Itera
         yield from re.findall(r"(?<![.\w])\w+", " ".join(map(str, vars(value).values())))
     elif isinstance(value, typing.NewType):
         inner = [value.__supertype__]
+    elif is_alias(value):
+        inner = [value.__value__]
     elif isinstance(value, typing.ForwardRef):
         inner = [found for _, found in _named(value.__forward_arg__, scope)]
     elif inspect.isclass(value) or inspect.isfunction(value):

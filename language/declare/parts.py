@@ -15,6 +15,7 @@ import typing
 from collections.abc import Iterator
 from typing import Any, TypeVar
 
+from ...support.annotations import annotations_of
 from ...support.errors import UsageError
 from ...support.files import lines_of
 from ..base.diagnostics import read_source
@@ -51,7 +52,7 @@ class NamedMixin:
         bases = set(getattr(self.mixin, "__bases__", ())) - {typing.Generic}
         if len(bases) != 1 or not is_spec_itself(*bases):
             raise UsageError(f"part() takes a class that derives from Spec alone, not {given!r}")
-        names = (*vars(self.mixin), *inspect.get_annotations(self.mixin))
+        names = (*vars(self.mixin), *annotations_of(self.mixin))
         self.members = frozenset(name for name in names if not name.startswith("__"))
         self.prefix = ""
 
@@ -91,7 +92,7 @@ def mix_in(spec: Any) -> None:
     for name, one in list(vars(spec).items()):
         if not isinstance(one, NamedMixin):
             continue
-        if one.prefix or name in inspect.get_annotations(spec):
+        if one.prefix or name in annotations_of(spec):
             raise UsageError(f"write `{name} = part(...)`, without an annotation")
         one.prefix = f"{name}_"
         for taken in (name, *(one.prefix + member for member in sorted(one.members))):

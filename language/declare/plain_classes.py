@@ -13,6 +13,7 @@ from enum import Enum
 from types import FunctionType
 from typing import Any, Generic
 
+from ...support.annotations import annotations_of, signature_of
 from ..base.origin import LANGUAGE_PACKAGE
 from ..values.tuples import PLAIN_CLASSES, is_record_class
 
@@ -63,7 +64,7 @@ def _fields(cls: Any) -> dict[str, Any]:
     except (OSError, SyntaxError):
         return {}
     own = cls.__init__.__code__.co_varnames[:1]
-    written, names = inspect.get_annotations(cls), []
+    written, names = annotations_of(cls), []
     values: dict[str, ast.expr] = {}
     for node in ast.walk(tree):
         match node:
@@ -85,10 +86,10 @@ def _fields(cls: Any) -> dict[str, Any]:
 
 def _shown(init: FunctionType, value: ast.expr | None) -> Any:
     """The annotation that an expression of `__init__` shows."""
-    parameters = inspect.signature(init).parameters
+    parameters = signature_of(init).parameters
     match value:
         case ast.Name(name) if name in parameters:
-            return init.__annotations__.get(name) or _of_value(parameters[name].default)
+            return annotations_of(init).get(name) or _of_value(parameters[name].default)
         case ast.Constant(constant):
             return _of_value(constant)
         case ast.UnaryOp(ast.USub(), inner) | ast.BinOp(inner):

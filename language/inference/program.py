@@ -9,6 +9,7 @@ import inspect
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+from ...support.annotations import type_parameters
 from ..declare.computed import ComputedDefault
 from ..declare.declarations import mark_of
 from ..declare.members import MISSING, DeclaredAttribute, evaluated, type_variables, unmarked_start
@@ -201,7 +202,9 @@ class TypeInference:
         except (SourceError, ValueError):
             return []
         names = {name: of_value(value) for name, value in enclosed.items()}
-        return [AbstractClosure(node, InferenceScope(self, function.__globals__, owner, names))]
+        variables = type_parameters(function, owner)
+        outer = function.__globals__ | variables if variables else function.__globals__
+        return [AbstractClosure(node, InferenceScope(self, outer, owner, names))]
 
     def _run(self, called: AbstractClosure, args: list[Values], named: library.Named) -> Values:
         node, scope = called.node, called.scope.fork()

@@ -17,6 +17,7 @@ from functools import lru_cache
 from itertools import chain, islice
 from typing import Any
 
+from ...support.annotations import without_aliases
 from ..declare import records
 from ..declare.declarations import InitialValue
 from ..declare.dict_families import family_of
@@ -315,9 +316,9 @@ def of_hint(hint: Any, bound: Mapping[Any, Any]) -> Values:
     """The values of an annotation, given those of the type variables."""
     origin, args = typing.get_origin(hint), typing.get_args(hint)
     if isinstance(hint, typing.TypeVar):
-        return of_hint(bound.get(hint, hint.__bound__ or object), {})
+        return of_hint(bound.get(hint, without_aliases(hint.__bound__ or object)), {})
     if isinstance(hint, typing.NewType):
-        return of_hint(hint.__supertype__, bound)
+        return of_hint(without_aliases(hint.__supertype__), bound)
     if origin is typing.Literal:
         return union(*map(of_value, args))
     inner = [of_hint(one, bound) for one in args if one is not ...]

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
+from ...support.annotations import annotations_of
 from ...support.suggestions import suggestion
 from ..base.diagnostics import Diagnostic
 from ..declare.computed import ComputedDefault, parts_of
@@ -175,7 +176,7 @@ def written_attributes(spec: type) -> tuple[DeclaredAttribute, ...]:
     """The annotated attributes and those with a plain value, in the order of the class bodies."""
     found = annotated_attributes(spec)
     classes = spec_classes(spec)
-    taken = {name for owner in spec.__mro__ for name in inspect.get_annotations(owner)}
+    taken = {name for owner in spec.__mro__ for name in annotations_of(owner)}
     for at, owner in enumerate(classes):
         names = list(vars(owner))
         for name in (name for name in names if name not in taken and not name.startswith("__")):

@@ -16,6 +16,7 @@ from collections.abc import Iterator
 from functools import cached_property
 from typing import Any
 
+from ...support.annotations import annotations_of
 from ..base.diagnostics import read_source, syntax_tree
 from ..base.kinds import Kind
 from ..declare.declarations import InitialValue, MethodRole, marker
@@ -172,7 +173,7 @@ class _ProcessClassExpander:
         self._points[one.name] = {place.name for _, place in (*former, *table.places.items())}
         for name, hint, value in one.variables([counter for counter, _ in former]):
             self._set(name, value, one)
-            self.spec.__annotations__[name] = hint
+            self.spec.__annotations__ = annotations_of(self.spec) | {name: hint}
             if Any in (hint, *typing.get_args(hint)[1:]):
                 expansion.untyped.add(name)
         key = one.graph.parameters
@@ -205,7 +206,7 @@ class _ProcessClassExpander:
         self.expansion.actions |= kinds.keys()
 
     def _set(self, name: str, value: object, one: ProcessTranslator) -> None:
-        owners = [o for o in self.spec.__mro__ if name in (*vars(o), *inspect.get_annotations(o))]
+        owners = [o for o in self.spec.__mro__ if name in (*vars(o), *annotations_of(o))]
         theirs = [o for o in owners if name not in expansion_of(o).generated]
         if name in self.expansion.generated or len(theirs) > name.endswith(HOOK):
             message = f"the process {one.name} needs the name {name}, which is taken"

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ...support.annotations import type_parameters
 from ...support.files import lines_of
 from ..base import source_maps
 from ..base.diagnostics import read_source, syntax_tree
@@ -44,7 +45,11 @@ def compiled(
     _map(outer, parsed, path, lines_of(text), origin(main.node))
     scope: dict[str, Any] = {}
     exec(made, main.python.__globals__, scope)
-    return {one.__name__: one for one in scope["methods"](*enclosed.values())}
+    functions = {one.__name__: one for one in scope["methods"](*enclosed.values())}
+    if variables := tuple(type_parameters(main.python, main.owner).values()):
+        for one in functions.values():
+            one.__type_params__ = variables
+    return functions
 
 
 def _map(written: ast.AST, parsed: ast.AST, path: str, text: list[str], first: Any) -> None:

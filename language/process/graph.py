@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
+from ...support.annotations import signature_of
 from ..base.kinds import SourceSpan
 from ..base.origin import ENVIRONMENT
 from ..declare.class_tests import has_other_method
@@ -118,7 +119,7 @@ class ControlFlowGraph:
 
     def _body(self, same: dict[str, ast.expr], context: JumpTargets) -> FlowNode:
         function = context.functions[-1]
-        given = inspect.signature(function.python, follow_wrapped=False).parameters
+        given = signature_of(function.python, follow_wrapped=False).parameters
 
         def resolved(node: Any) -> Any:
             match node:
@@ -644,7 +645,7 @@ class ControlFlowGraph:
 
 def _arguments(function: Any, call: ast.Call, given: list[ast.expr]) -> dict[str, Any]:
     """The syntax of each parameter's value, in the order of evaluation, and then the defaults."""
-    signature = inspect.signature(function, follow_wrapped=False)
+    signature = signature_of(function, follow_wrapped=False)
     named = {one.arg or "": one.value for one in call.keywords}
     starred = "" in named or any(isinstance(one, ast.Starred) for one in call.args)
     if starred or any("VAR" in one.kind.name for one in signature.parameters.values()):

@@ -7,6 +7,7 @@ import contextlib
 import inspect
 from typing import Any
 
+from ...support.annotations import signature_of
 from .source import ParsedFunction, Untranslatable, code, name_of, rebuilt, standing_for, within
 
 _ADVICE = (
@@ -54,7 +55,7 @@ def require_manager(cls: Any, place: ast.expr, *, is_async: bool) -> None:
         message = f"a process cannot wait in a `with` of `{ast.unparse(place)}`, or jump out of it"
         raise Untranslatable(place, message, _ADVICE)
     function = ParsedFunction.read(methods[1], cls, place)
-    unknown = list(inspect.signature(function.python).parameters)[1:]
+    unknown = list(signature_of(function.python).parameters)[1:]
     for one in (one for part in function.node.body for one in within(part)):
         result = one.value if isinstance(one, ast.Return) else None
         if name_of(one) in unknown or (result and getattr(result, "value", True)):

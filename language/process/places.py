@@ -20,6 +20,7 @@ from functools import cached_property
 from types import GenericAlias
 from typing import Any
 
+from ...support.annotations import annotations_of, signature_of, type_parameters
 from ..base.kinds import Durability
 from ..cpython.object_structure import attributes_of
 from ..declare.class_tests import VALUES, Source, fits
@@ -308,7 +309,7 @@ class Places:
     def _member(self, owner: Any, name: str) -> Any:
         """The annotation of an attribute, or else that of the value which it first gets."""
         for cls in getattr(owner, "__mro__", ()):
-            if name in (written := inspect.get_annotations(cls)):
+            if name in (written := annotations_of(cls)):
                 with contextlib.suppress(Exception):  # The front end reports it.
                     return evaluated(written[name], vars(sys.modules[cls.__module__]), vars(cls))
         value = value_of(owner, name) if isinstance(owner, type) else MISSING
@@ -465,7 +466,7 @@ class Places:
             parsed = ParsedFunction.read(function, None)
         except MissingSourceError:
             return False
-        given = [*inspect.signature(function, follow_wrapped=False).parameters]
+        given = [*signature_of(function, follow_wrapped=False).parameters]
         inner = copy.copy(self)  # The names of the helper are not those of the process.
         inner._names, inner._held = ProcessScope(parsed), {}
         inner.own = given[0] if is_method and given else " "
@@ -571,7 +572,7 @@ class Places:
         modules = {sys.modules.get(one.__module__) for one in spec_classes(self._spec)}
         members = (one for module in modules if module for one in vars(module).values())
         classes = (*(o for o in members if isinstance(o, type)), *self._classes)
-        owners = [one for one in classes if name in inspect.get_annotations(one)]
+        owners = [one for one in classes if name in annotations_of(one)]
         frozen = (
             hasattr(one, "__quorate_record__")
             or (is_trusted and _is_value(self._member(one, name)))
@@ -625,7 +626,11 @@ def _manager(*hints: Any) -> Any:
 def _result(function: Any) -> Any:
     """The annotation of a function's result."""
     with contextlib.suppress(Exception):  # The front end reports it.
-        return typing.get_type_hints(function)["return"]
+        written = inspect.unwrap(function)
+        hint = evaluated(
+            annotations_of(written)["return"], written.__globals__, type_parameters(written)
+        )
+        return typing.get_args(hint)[0] if typing.get_origin(hint) is typing.Annotated else hint
     return MISSING
 
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 import ast
 import builtins
 import contextlib
-import inspect
 import itertools
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
+from ...support.annotations import signature_of
 from ...support.files import lines_of
 from ..base.diagnostics import Code, Diagnostic, read_source, syntax_tree
 from ..base.kinds import SourceSpan
@@ -149,7 +149,7 @@ class ParsedFunction:
     @property
     def locals(self) -> set[str]:
         """Its parameters and other locals."""
-        return set(inspect.signature(self.python, follow_wrapped=False).parameters) | self.assigned
+        return set(signature_of(self.python, follow_wrapped=False).parameters) | self.assigned
 
     @property
     def assigned(self) -> set[str]:

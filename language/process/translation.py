@@ -11,6 +11,7 @@ from functools import partial
 from types import GenericAlias
 from typing import Any, Literal
 
+from ...support.annotations import annotations_of, type_parameters
 from ..base.kinds import Kind, SourceSpan
 from ..declare.declarations import each, require
 from ..declare.members import evaluated
@@ -255,8 +256,9 @@ class ProcessTranslator:
                 )
                 raise Untranslatable(one, f"{one.arg} needs a type with a few values", advice)
             try:
-                hint = self.main.python.__annotations__[one.arg]
-                found.append(evaluated(hint, self.main.python.__globals__, vars(self.main.owner)))
+                hint = annotations_of(self.main.python)[one.arg]
+                inner = {**vars(self.main.owner), **type_parameters(self.main.python)}
+                found.append(evaluated(hint, self.main.python.__globals__, inner))
             except Exception as error:  # noqa: BLE001 - whatever the annotation raises
                 message = f"the annotation of {one.arg} cannot be evaluated: {error}"
                 raise Untranslatable(one, message, "define its type above the class") from None
@@ -270,7 +272,9 @@ class ProcessTranslator:
             match node:
                 case ast.AnnAssign(ast.Name(name), annotation) if name in self.locals:
                     with contextlib.suppress(Exception):  # Python does not evaluate it either.
-                        scope = self.main.python.__globals__
+                        scope = self.main.python.__globals__ | type_parameters(
+                            self.main.python, self.main.owner
+                        )
                         hint = evaluated(ast.unparse(annotation), scope, self.graph.names.enclosed)
                         found[name] = hint | None
         return found

@@ -14,6 +14,7 @@ from enum import Enum, Flag
 from itertools import combinations
 from typing import Annotated, Any
 
+from ...support.annotations import without_aliases
 from ..base.diagnostics import REDEFINE
 from ..declare import records
 from ..declare.declarations import IntBounds, SizeBound
@@ -123,7 +124,7 @@ class TypeResolver(TypeTables):
             annotation = self._bound(annotation)
         origin = typing.get_origin(annotation)
         if isinstance(annotation, typing.NewType):
-            return self.resolve(annotation.__supertype__, unbounded=unbounded)
+            return self.resolve(without_aliases(annotation.__supertype__), unbounded=unbounded)
         bare = origin or annotation
         if bare is tuple and not hasattr(annotation, "__args__"):
             self.tagged.append(frozenset([BOOL]))  # It is part of no union of tuples.
@@ -242,7 +243,7 @@ class TypeResolver(TypeTables):
 
     def _bound(self, variable: Any) -> Any:
         if variable not in self.type_variables and variable.__bound__ is not None:
-            return variable.__bound__
+            return without_aliases(variable.__bound__)
         if variable not in self.type_variables:
             advice = "name it where the class is a base: `class Service(Network[Message], Spec)`"
             raise AnnotationError(f"nothing is given for the type variable {variable}", advice)

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import dataclasses
-import inspect
 import types
 import typing
 from collections.abc import Iterable, Mapping
 from enum import Enum
 from typing import Any
 
+from ...support.annotations import annotations_of
 from ...support.files import from_here
 from ..declare.assumptions import Assumption, AssumptionError, require_assumptions
 from ..declare.binding import bind, integers_of, node_sets
@@ -116,7 +116,7 @@ class SpecSchema:
     @property
     def annotated(self) -> set[str]:
         """The attributes for which a class has an annotation."""
-        return {name for cls in self.spec.__mro__ for name in inspect.get_annotations(cls)}
+        return {name for cls in self.spec.__mro__ for name in annotations_of(cls)}
 
 
 def attributes_of(spec: type[Any]) -> list[DeclaredAttribute]:

@@ -14,6 +14,7 @@ from functools import lru_cache
 from types import FunctionType
 from typing import Any
 
+from ...support.annotations import signature_of
 from ..base.diagnostics import REDEFINE
 from ..base.origin import LANGUAGE_FOLDER
 from .facts import SyntaxFact
@@ -30,7 +31,7 @@ def is_wrapper(function: Any) -> bool:
 
 
 def _parameters(function: Any) -> list[tuple[str, object, int]]:
-    found = inspect.signature(function, follow_wrapped=False).parameters.values()
+    found = signature_of(function, follow_wrapped=False).parameters.values()
     return [(one.name, one.kind, id(one.default)) for one in found]
 
 
@@ -43,7 +44,7 @@ def objection(function: Any) -> tuple[str, str] | None:
             message = f"{code.co_name} keeps {kept[0]} between calls, outside the state"
             return message, f"{REDEFINE}{code.co_name} to use a variable, `self.{kept[0]}`"
         if not inspect.isfunction(inner) or _parameters(function) != _parameters(inner):
-            own, wanted = code.co_name, inspect.signature(inner)
+            own, wanted = code.co_name, signature_of(inner)
             bare = (one.replace(annotation=one.empty) for one in wanted.parameters.values())
             head = wanted.replace(parameters=list(bare), return_annotation=wanted.empty)
             message = f"{own} does not have the parameters of {function.__name__}, which it wraps"

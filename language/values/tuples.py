@@ -7,7 +7,10 @@ import sys
 from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
 from functools import lru_cache
+from types import SimpleNamespace
 from typing import Any, cast, get_type_hints, is_typeddict
+
+from ...support.annotations import annotations_of, type_parameters, without_aliases
 
 
 class Row(tuple[Any, ...]):
@@ -51,11 +54,14 @@ def has_fields(value: object) -> bool:
 
 
 def field_hints(cls: type, *, include_extras: bool = False) -> dict[str, Any]:
-    """`typing.get_type_hints` of a record class."""
+    """`typing.get_type_hints` of a record class, without aliases."""
     scope = None
     if cls in PLAIN_CLASSES:
-        scope = {**vars(cls), **getattr(sys.modules.get(cls.__module__), "__dict__", {})}
-    return get_type_hints(as_dataclass(cls), scope, include_extras=include_extras)
+        module = getattr(sys.modules.get(cls.__module__), "__dict__", {})
+        scope = {**vars(cls), **module, **type_parameters(cls)}
+    hints = get_type_hints(as_dataclass(cls), scope, include_extras=True)
+    written = SimpleNamespace(__annotations__={n: without_aliases(one) for n, one in hints.items()})
+    return get_type_hints(written, {}, include_extras=include_extras)
 
 
 def field_value(record: Any, name: str) -> Any:
@@ -85,7 +91,7 @@ def _declared(cls: Any) -> tuple[str, ...]:
     if dataclasses.is_dataclass(cls):
         return tuple(field.name for field in dataclasses.fields(cls))
     if is_typeddict(cls):  # As a mapping, it is ordered by its sorted keys.
-        return tuple(sorted(cls.__annotations__))
+        return tuple(sorted(annotations_of(cls)))
     return tuple(cls._fields)
 
 

@@ -7,11 +7,12 @@ from collections.abc import Callable, Mapping
 from dataclasses import fields, is_dataclass
 from enum import Enum
 from functools import partial
-from types import NoneType, UnionType
-from typing import Any, TypeVar, Union, get_args, get_origin, get_type_hints
+from types import NoneType
+from typing import Any, TypeVar, get_args, get_origin, get_type_hints
 
 from .errors import LocalError
 from .persistence import RecordCodec, decoding, storable
+from .schema import alternatives
 
 R = TypeVar("R")
 _Reader = Callable[[Any], Any]
@@ -74,6 +75,8 @@ _ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"), default=_plai
 
 def _reader(kind: Any) -> _Reader:
     """A function that converts parsed JSON to a type, or raises."""
+    members = alternatives(kind)
+    kind = kind if members[1:] else members[0]
     origin, arguments = get_origin(kind), get_args(kind)
     if kind in (str, int, bool):
         return partial(_expect, kind)
@@ -89,8 +92,8 @@ def _reader(kind: Any) -> _Reader:
         return lambda value: tuple(
             read(one) for read, one in zip(items, _expect(list, value), strict=True)
         )
-    if origin in (Union, UnionType) and sorted(map(_is_null, arguments)) == [False, True]:
-        some, null = map(_reader, sorted(arguments, key=_is_null))
+    if sorted(map(_is_null, members)) == [False, True]:
+        some, null = map(_reader, sorted(members, key=_is_null))
         return lambda value: null(value) if value is None else some(value)
     if isinstance(kind, type) and issubclass(kind, Enum) and all(map(_is_scalar, kind)):
         return kind

@@ -44,7 +44,11 @@ def brief(value: object) -> str:
 
 def alternatives(kind: Any) -> tuple[Any, ...]:
     """The members of a union, or the annotation alone."""
-    return get_args(kind) if get_origin(kind) in (Union, UnionType) else (kind,)
+    if hasattr(kind, "__value__") and not get_origin(kind):  # a `type` statement
+        return alternatives(kind.__value__)
+    if get_origin(kind) not in (Union, UnionType):
+        return (kind,)
+    return tuple(dict.fromkeys(one for member in get_args(kind) for one in alternatives(member)))
 
 
 @cache
@@ -148,6 +152,7 @@ def _leaf(value: Any, kind: Any, loose: bool) -> Any:
 def _name(kind: Any) -> str:
     if len(members := alternatives(kind)) > 1:
         return " | ".join(map(_name, members))
+    (kind,) = members
     if _is_enum(kind):
         return f"{kind.__name__} ({', '.join(str(member.value) for member in kind)})"
     return "None" if kind is NoneType else str(kind) if get_origin(kind) else kind.__name__
@@ -185,6 +190,8 @@ class _SchemaCompiler:
 
     def on(self, kind: Any, x: str) -> str:
         """The expression for a value `x` of a type."""
+        if len(members := alternatives(kind)) == 1:
+            kind = members[0]
         if kind in _ANY or _is_enum(kind):
             return self.leaf(kind, x)
         if kind not in self._functions:

@@ -77,6 +77,7 @@ ONE_OF_EACH = (  # a pattern, its module in support, and code that may not impor
         r"[\"']/proc/|sys\.platform [!=]=|\bos\.f(data)?sync\(|import psutil",
         *("system", "support.supervisor"),
     ),
+    (r"inspect\.(signature|get_annotations)\(", "annotations", "cli.terminal.options"),
     (r"did you mean", "suggestions", "runtime.contract"),
     (r"\bPopen\(|\bcreate_subprocess_\w+\(|start_new_session", "programs"),
     (

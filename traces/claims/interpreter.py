@@ -28,6 +28,7 @@ from ...language.cpython.snapshots import Snapshot
 from ...language.declare.parts import members_of
 from ...language.runtime.collections import Map
 from ...language.values.tuples import field_names, is_row
+from ...support.annotations import signature_of
 from . import reasons as why
 from .reasons import Access, BoundValue, Reasons, StatePart, TracedValue
 
@@ -160,7 +161,7 @@ class _ClaimInterpreter:
         given: list[TracedValue],
         named: dict[str, TracedValue],
     ) -> TracedValue:
-        bound = inspect.signature(function, follow_wrapped=False).bind(*given, **named)
+        bound = signature_of(function, follow_wrapped=False).bind(*given, **named)
         bound.apply_defaults()
         frame = _Frame(function, {}, any(may_change(one, _MUTATORS) for one in body))
         start, result = len(self._used), TracedValue(None)

@@ -20,6 +20,7 @@ from ...language.declare.parts import NamedMixin
 from ...language.values.core import Node, singular
 from ...language.values.mutable_records import original_class
 from ...language.values.tuples import field_names, is_record_class
+from ...support.annotations import annotations_of, signature_of, without_aliases
 
 ANY_STEP = ""
 """The key of the role that takes all steps which have no role of their own."""
@@ -93,7 +94,7 @@ def _subject(described: Any) -> re.Match[str] | None:
 
 def _whole(spec: type) -> str:
     """The subject of a spec's docstring, unless that may be a node; else the name in words."""
-    nodes = {singular(name) for one in spec.__mro__ for name in inspect.get_annotations(one)}
+    nodes = {singular(name) for one in spec.__mro__ for name in annotations_of(one)}
     nodes |= set(re.findall(r"\w+", " ".join(step_meanings(spec).values())))
     found = _subject(spec)
     if found and found[1] != "The" and found[2].isalpha() and found[2] not in nodes:
@@ -105,7 +106,7 @@ def _numbered(spec: type) -> dict[str, str]:
     """The parameter of a crash that is no node. What crashes is a process, even as a number."""
     for name, kind in step_kinds(spec).items():
         function = inspect.unwrap(_actions(spec)[name][0])
-        parameters = list(inspect.signature(function).parameters)[1:]
+        parameters = list(signature_of(function).parameters)[1:]
         if kind is Kind.CRASH and parameters and not _names_nodes(function):
             return {NUMBERED: parameters[0]}
     return {}
@@ -113,17 +114,18 @@ def _numbered(spec: type) -> dict[str, str]:
 
 def _names_nodes(function: Any) -> bool:
     """True if a parameter may be a node, or a message that names its receiver."""
-    for one in list(inspect.signature(function).parameters.values())[1:]:
+    for one in list(signature_of(function).parameters.values())[1:]:
         hint = one.annotation
         if isinstance(hint, str):
             first, *rest = hint.split(".")
             hint = function.__globals__.get(first, vars(builtins).get(first))
             for name in rest:
                 hint = getattr(hint, name, None)
+        hint = without_aliases(hint)
         hint = get_args(hint)[0] if get_origin(hint) is Annotated else hint
         if not isinstance(hint, type) or issubclass(hint, Node):
             return True
-        if inspect.get_annotations(hint).keys() & set(RECEIVERS):
+        if annotations_of(hint).keys() & set(RECEIVERS):
             return True
     return False
 

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any, TypeVar, cast
 from weakref import WeakKeyDictionary
 
+from ....support.annotations import signature_of
 from ....support.errors import UsageError
 from ....support.files import write_whole
 from .values import frozen, thawed
@@ -176,7 +177,7 @@ def _positional(method: Any, given: tuple[Any, ...], options: dict[str, Any]) ->
     if not options:
         return given
     try:
-        later = list(inspect.signature(method).parameters.values())[len(given) :]
+        later = list(signature_of(method).parameters.values())[len(given) :]
     except ValueError:  # a built-in one
         later = []
     usual = ("key", "value")

@@ -38,6 +38,7 @@ from ....language.declare.members import evaluated
 from ....language.spec import Spec
 from ....language.values.core import Node
 from ....language.values.labels import Trap
+from ....support.annotations import annotations_of, signature_of
 from ....support.errors import UsageError
 from .history import NEVER, Operation
 from .limits import HistoryBudget
@@ -88,7 +89,7 @@ class SpecModel(SequentialModel):
     def _declared_result(self, rule: ActionRule) -> DeclaredType:
         written = inspect.unwrap(rule.function)
         with suppress(Exception):  # It may be missing or wrong: the language does not read it.
-            hint = written.__annotations__["return"]
+            hint = annotations_of(written)["return"]
             hint = evaluated(hint, written.__globals__, vars(rule.owner))
             return self._machine.program.hints.read(hint, rule.owner)
         return ANYTHING
@@ -177,7 +178,7 @@ class SpecModel(SequentialModel):
         if one.key is not None and self._keyed:
             found["key"] = one.key
         names, value = [name for name in rule.parameters if name not in found], one.value
-        written = inspect.signature(rule.function).parameters
+        written = signature_of(rule.function).parameters
         if isinstance(value, HashableMap) and {name for name, _ in value.pairs} == {*names}:
             return found | dict(value.pairs)
         if len(names) == 1:

@@ -15,6 +15,7 @@ from typing import Any
 
 from ....language import witness
 from ....language.instance import Instance
+from ....support.annotations import annotations_of
 from ....support.errors import UsageError
 
 NAME = "typed_condition"
@@ -38,7 +39,7 @@ def condition(text: str, instance: Instance, spec: type) -> Callable[..., Any]:
     classes = {one.__name__: one for one in (*universe.enums.values(), *universe.records.values())}
     members = {*dir(spec), *instance.parameters, *(one.name for one in instance.ir.variables)}
     bases = (one for kind in classes.values() for one in kind.__mro__)
-    fields = (vars(one).get("__annotations__", ()) for one in bases)
+    fields = map(annotations_of, bases)
     meanings = {name: {f"self.{name}"} for name in members}
     for name, kind in universe.enums.items():
         for member in kind.__members__:

@@ -16,6 +16,7 @@ from itertools import count
 from types import CodeType
 from typing import Any, ClassVar, NoReturn
 
+from ....support.annotations import type_parameters
 from ...base.diagnostics import Code, DiagnosticSink
 from ...declare.computed import ComputedDefault
 from ...declare.members import AnnotationError, evaluated
@@ -169,6 +170,7 @@ class Builder(abc.ABC):
 
     def _evaluated(self, node: ast.expr) -> Any:
         scope = getattr(self.function, "__globals__", {}) | imports.names_of(self.function)
+        scope |= type_parameters(self.function, self.owner)
         try:
             value = eval(_compiled(node, self.file.path), scope)
             return evaluated(value, scope, {})

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import ast
-import inspect
 import itertools
 import math
 import sys
 from enum import Flag
 from typing import Any, NoReturn
 
+from ....support.annotations import annotations_of
 from ...base.diagnostics import REDEFINE, Code
 from ...base.origin import LANGUAGE_PACKAGE
 from ...declare.records import own_method
@@ -85,7 +85,7 @@ def untyped_field(body: Builder, *values: Expr) -> str:
         if type(kind) is not RecordType or kind.spelled != "NamedTuple":
             continue
         cls = body.shape.resolver.records.get(kind.name)
-        if cls and not any(map(inspect.get_annotations, cls.__mro__)):
+        if cls and not any(map(annotations_of, cls.__mro__)):
             fields = "; ".join(f"{name}: ..." for name, _ in kind.fields)
             return f"{REDEFINE}{kind.name} to `class {kind.name}(NamedTuple): {fields}`, with types"
     return ""

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import ast
+from collections.abc import Iterator
 from types import CellType, CodeType, FunctionType
-from typing import Any
+from typing import Any, TypeVar
 
+from ....support.annotations import type_parameters
 from ...base.diagnostics import Code
 from ...ir.nodes import Expr, Stmt
 from ...syntax import imports
@@ -32,7 +34,7 @@ def define(body: Builder, node: ast.FunctionDef) -> list[Stmt]:
     if not _dominates(body.node, node):
         message = f"{node.name!r} does not stand for this function wherever it is used"
         body.fail(Code.NAME, message, node, advice)
-    codes = (one for one in outer.__code__.co_consts if isinstance(one, CodeType))
+    codes = _inner_codes(outer.__code__)
     key = node.lineno, CODE_NAME.get(node) or node.name
     code = next((c for c in codes if (c.co_firstlineno, c.co_name) == key), None)
     if code is None:
@@ -44,8 +46,17 @@ def define(body: Builder, node: ast.FunctionDef) -> list[Stmt]:
     closure = tuple(cells.get(name, CellType(imports.UnassignedLocal)) for name in code.co_freevars)
     made: Any = FunctionType(code, outer.__globals__, node.name, tuple(defaults), closure)
     made.enclosing = body
+    own = map(TypeVar, (one.name for one in getattr(node, "type_params", ())))
+    made.__type_params__ = (*type_parameters(outer, body.owner).values(), *own)
     body.names[node.name] = LoadTimeConstant(made)
     return []
+
+
+def _inner_codes(code: CodeType) -> Iterator[CodeType]:
+    """The functions in a function. Python puts a scope of its own around `def f[T]`."""
+    for one in code.co_consts:
+        if isinstance(one, CodeType):
+            yield from _inner_codes(one) if one.co_name.startswith("<generic") else [one]
 
 
 def _literal(node: ast.expr) -> list[object]:

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 from itertools import takewhile
 from typing import Any
 
+from ....support.annotations import signature_of
 from ...syntax import imports, rewrites, wrappers
 from ...syntax.facts import SyntaxFact
 from ...syntax.forms import keep_text
@@ -84,7 +85,7 @@ class _WithInliner(ast.NodeTransformer):
             return _NO_METHOD
         tree = cloned(self.source(manager))
         # In a loop, a local that is not set would have its value of the round before.
-        unset = set(assigned_in(cloned(tree.body))) - {*inspect.signature(manager).parameters}
+        unset = set(assigned_in(cloned(tree.body))) - {*signature_of(manager).parameters}
         if imports.names_of(manager):
             return f"{name} has an import"
         if self.loops and _may_read_unset(tree.body, unset):
@@ -112,7 +113,7 @@ class _WithInliner(ast.NodeTransformer):
 
 def _arguments(manager: Any, call: ast.Call, suffix: str) -> list[ast.stmt] | None:
     """An assignment for each parameter, in the order of evaluation."""
-    signature = inspect.signature(manager)
+    signature = signature_of(manager)
     try:
         given = signature.bind(None, *call.args, **{k.arg or "": k.value for k in call.keywords})
     except TypeError:

@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping
 from functools import lru_cache
 from typing import Any
 
+from ....support.annotations import signature_of
 from ...base.diagnostics import Code, DiagnosticSink
 from ...ir.analysis.guarded_parameters import parameter_of
 from ...ir.dicts import is_needed
@@ -79,7 +80,7 @@ def _arguments(target: InlineTarget, node: ast.Call) -> Mapping[str, Any]:
     leading: list[Any] = [] if target.spec is None else [target.spec]
     if target.bound and isinstance(node.func, ast.Attribute):
         leading = [node.func.value]
-    bound = inspect.signature(target.function).bind(*leading, *node.args, **keywords)
+    bound = signature_of(target.function).bind(*leading, *node.args, **keywords)
     bound.apply_defaults()
     for name, one in bound.signature.parameters.items():
         if one.kind is one.VAR_POSITIONAL:

@@ -12,6 +12,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, cast
 
+from .....support.annotations import signature_of
 from ....base.diagnostics import Code
 from ....ir.nodes import Apply, Const, Expr, Op, Stmt
 from ....ir.types import BoolType, EnumType, IntType, OptionType, SeqType, SetType, Type
@@ -168,7 +169,7 @@ def _takes(error: type, call: ast.Call) -> bool:
     if not inspect.isfunction(made := inspect.getattr_static(error, "__init__")):
         return not call.keywords
     try:
-        inspect.signature(made).bind(error, *call.args, **{k.arg or "": k for k in call.keywords})
+        signature_of(made).bind(error, *call.args, **{k.arg or "": k for k in call.keywords})
     except TypeError:
         return False
     return True
