@@ -6,7 +6,7 @@ import inspect
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, cast
 
-from ..support.annotations import signature_of
+from ..support.annotations import annotations_of, signature_of
 from .declare.computed import defer
 from .declare.declarations import start
 from .declare.members import CONSTRUCTOR
@@ -33,6 +33,8 @@ class Spec:
 
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)
+        if "__annotate_func__" in vars(cls):  # Python 3.14 adds it, and it looks like a method.
+            cls.__annotations__ = annotations_of(cls)
         own = vars(cls).get("__init__")
         if (
             inspect.isfunction(own)

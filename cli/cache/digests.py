@@ -31,6 +31,7 @@ from typing import Any
 
 from ...language.declare.parts import written_in
 from ...support.annotations import annotations_of, is_alias
+from ...support.lazy_imports import resolve_lazy_imports
 from .purity import (
     annotation_reads_outside,
     code_of,
@@ -223,6 +224,7 @@ class _DigestCollector:
             raise _UndigestableValue
         if name not in self._modules:
             self._modules.add(name)
+            resolve_lazy_imports(vars(known))
             self.todo.append(known)
         return True
 

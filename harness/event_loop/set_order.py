@@ -97,6 +97,6 @@ def _hash_of(cls: Any, classes: set[type]) -> Any:
 
 
 def _keep(one: object, number: int) -> None:
-    key = id(one)
+    key, tables = id(one), (_hashes, _references)  # At exit, the globals may go first.
     _hashes[key] = number
-    _references[key] = weakref.ref(one, lambda _: (_hashes.pop(key), _references.pop(key)))
+    _references[key] = weakref.ref(one, lambda _: [table.pop(key) for table in tables])

@@ -16,6 +16,7 @@ from enum import Enum
 from types import CodeType, FunctionType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 
+from ...support.lazy_imports import resolve_lazy_imports
 from ..base.kinds import SourceSpan
 from ..base.source_maps import original_span
 from ..declare.computed import ComputedDefault
@@ -164,6 +165,8 @@ class ReachableCode:
             for field in vars(scope).get("__dataclass_fields__", {}).values():
                 self._judge(field.default_factory, (scope, field.name))
                 yield field.default_factory
+        else:
+            resolve_lazy_imports(vars(scope))
         for name, value in dict(vars(scope)).items():
             if name.startswith("__annotate"):  # No step evaluates the annotations.
                 continue
@@ -197,6 +200,7 @@ class ReachableCode:
         if code.co_qualname.startswith("__create_fn__"):  # made by `dataclass`
             return
         self.functions[function] = None
+        resolve_lazy_imports(function.__globals__)
         if any(not name.startswith("__") for name in vars(function)):
             self._todo.append((vars(function), f"an attribute of {function.__name__}"))
         self.modules[function.__module__] = None

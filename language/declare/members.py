@@ -291,6 +291,8 @@ def own_method(cls: Any, name: str) -> FunctionType | None:
 def own_code(code: CodeType) -> bool:
     """True for code that is neither generated, nor part of Python or of the language."""
     path = code.co_filename
+    if code.co_name == "__annotate__":  # Python 3.14 makes it of the annotations.
+        return False
     return not path.startswith(("<", LANGUAGE_FOLDER)) and os.path.dirname(path) not in _LIBRARIES
 
 

@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 
 from ...support.annotations import signature_of
 from ...support.files import lines_of
+from ...support.lazy_imports import resolve_lazy_imports
 from ..base.diagnostics import Code, Diagnostic, read_source, syntax_tree
 from ..base.kinds import SourceSpan
 from ..base.source_maps import original_span
@@ -127,6 +128,7 @@ class ParsedFunction:
     def read(cls, python: Any, owner: type | None, at: ast.AST | None = None) -> ParsedFunction:
         """Find the source of a function that is called `at` some place."""
         own = python.__code__
+        resolve_lazy_imports(python.__globals__)
         try:
             text = read_source(own.co_filename)
             tree = syntax_tree(own.co_filename, text)

@@ -9,15 +9,17 @@ from __future__ import annotations
 import ast
 import keyword
 import re
+import sys
 from collections import Counter
 from collections.abc import Callable
 from functools import lru_cache
+from typing import Any
 
 from ..base.diagnostics import syntax_tree
 from . import dispatch, rewrites
 from .facts import SyntaxFact
 from .forms import keep_text
-from .templates import cloned
+from .templates import cloned, written
 
 CODE_NAME = SyntaxFact[str]()
 """The name of the code of a function that was a lambda."""
@@ -59,6 +61,19 @@ def _storing_loops(tree: ast.Module) -> None:
             loop.target = ast.copy_location(ast.Name(name, ast.Store()), loop.target)
 
 
+def _unpacking_comprehensions(tree: ast.Module) -> None:
+    """Write out `[*row for row in rows]` and `{**one for one in dicts}` of Python 3.15."""
+    node: Any
+    for node in ast.walk(tree):
+        if isinstance(getattr(node, "elt", None), ast.Starred):
+            made = written("[_item for _item in S]", node, S=node.elt.value)
+        elif isinstance(node, ast.DictComp) and not vars(node).get("value"):
+            made = written("{_key: _item for _key, _item in S.items()}", node, S=node.key)
+        else:
+            continue
+        vars(node).update(vars(made), generators=node.generators + made.generators)
+
+
 def _picked_methods(tree: ast.Module) -> None:
     for function in ast.walk(tree):
         if isinstance(function, ast.FunctionDef):
@@ -76,6 +91,10 @@ def _nonlocals(tree: ast.Module) -> None:
 _PICKED = r"(:|else) self\.\w+\s*[,})\n]|else (\S+\)\(|(self\.\S+|min|max)\n)"
 _REWRITES: tuple[tuple[re.Pattern[str], Callable[[ast.Module], object]], ...] = (
     (re.compile(r"assert_never"), _assert_never),
+    (
+        re.compile(r"[\[{(]\s*\*" if sys.version_info >= (3, 15) else "(?!)"),
+        _unpacking_comprehensions,
+    ),
     (
         re.compile(r"suppress\("),
         lambda tree: ast.fix_missing_locations(_SuppressRewriter(tree).visit(tree)),

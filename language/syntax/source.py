@@ -13,6 +13,7 @@ from types import CodeType
 from typing import Any
 
 from ...support.files import lines_of
+from ...support.lazy_imports import resolve_lazy_imports
 from ..base.diagnostics import read_source
 from ..base.source_maps import original_span
 from ..declare.records import own_code
@@ -85,6 +86,7 @@ class SourceCache:
         if code is None:
             raise SourceError(f"{function!r} is not a Python function")
         file = self._file(code.co_filename)
+        resolve_lazy_imports(function.__globals__)
         node = file.functions.get(code.co_firstlineno)
         name = function.__name__
         if node is not None and wrappers.is_wrapper(function) and own_code(code):

@@ -10,7 +10,7 @@ from functools import lru_cache
 from types import SimpleNamespace
 from typing import Any, cast, get_type_hints, is_typeddict
 
-from ...support.annotations import annotations_of, type_parameters, without_aliases
+from ...support.annotations import annotations_of, hint_in, type_parameters, without_aliases
 
 
 class Row(tuple[Any, ...]):
@@ -55,11 +55,16 @@ def has_fields(value: object) -> bool:
 
 def field_hints(cls: type, *, include_extras: bool = False) -> dict[str, Any]:
     """`typing.get_type_hints` of a record class, without aliases."""
-    scope = None
-    if cls in PLAIN_CLASSES:
-        module = getattr(sys.modules.get(cls.__module__), "__dict__", {})
-        scope = {**vars(cls), **module, **type_parameters(cls)}
-    hints = get_type_hints(as_dataclass(cls), scope, include_extras=True)
+    module = getattr(sys.modules.get(cls.__module__), "__dict__", {})
+    scope = {**vars(cls), **module, **type_parameters(cls)} if cls in PLAIN_CLASSES else None
+    try:
+        hints = get_type_hints(as_dataclass(cls), scope, include_extras=True)
+    except (NameError, TypeError):  # A method hides a type, as `def set` does `set[int]`.
+        hints = {
+            name: hint_in(one, module, type_parameters(cls))
+            for base in reversed(as_dataclass(cls).__mro__)
+            for name, one in annotations_of(base).items()
+        }
     written = SimpleNamespace(__annotations__={n: without_aliases(one) for n, one in hints.items()})
     return get_type_hints(written, {}, include_extras=include_extras)
 

@@ -81,11 +81,14 @@ def test_hooks_of_a_dataclass_see_what_they_saw_before(module) -> None:
 
 
 def test_no_function_and_no_class_is_changed(module) -> None:
+    def members(cls):  # Python 3.14 stores the annotations when they are first read.
+        return {name: one for name, one in vars(cls).items() if not name.startswith("__annotat")}
+
     classes = module.Cell, module.Mark, module.Spot, module.Slip, module.Plain, module.Light
-    before = module.Shared.go.__code__, [dict(vars(one)) for one in classes]
+    before = module.Shared.go.__code__, list(map(members, classes))
     reference = instantiate(module.Shared).reference()
     reference.successors(*reference.initial_states())
-    assert (module.Shared.go.__code__, [dict(vars(one)) for one in classes]) == before
+    assert (module.Shared.go.__code__, list(map(members, classes))) == before
 
 
 def test_a_run_belongs_to_its_thread() -> None:

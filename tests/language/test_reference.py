@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from dataclasses import replace
 
 import pytest
@@ -14,6 +15,7 @@ from quorate.tests.generated.sources import instance_of
 
 pytestmark = pytest.mark.usefixtures("cpython_may_differ")
 
+NAMES_THE_VALUE = sys.version_info < (3, 14)
 SOURCE = """
 from typing import Annotated
 from quorate.language import *
@@ -85,8 +87,8 @@ def test_a_result_says_that_its_counterexample_differs_under_cpython() -> None:
         ("self.n += 7", "n would be 7"),
         ("self.n = self.log[4]", "log has 0 elements: there is no index 4"),
         ("self.n = {1: 2}[self.n]", "has no key 0"),
-        ("self.log.remove(self.n)", "0 is not in list"),
-        ("self.n = self.log.index(2)", "2 is not in list"),
+        ("self.log.remove(self.n)", "0 is not in list" if NAMES_THE_VALUE else "not in list"),
+        ("self.n = self.log.index(2)", "2 is not in list" if NAMES_THE_VALUE else "not in list"),
         ("self.n, _ = self.log", "not enough values to unpack"),
         ("self.n = next(one for one in self.log if one)", "StopIteration in line"),
     ],

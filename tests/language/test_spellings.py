@@ -128,13 +128,32 @@ class Price(NamedTuple):
 """,
     "a method that is named like a type": """
 Members = set
+@dataclass
+class Group:
+    nodes: <<Members¦set>>[Node]
+    def set(self, node: Node): self.nodes.add(node)
 class Generated(Spec):
     nodes: Nodes
     seen: <<Members¦set>>[Node] = set()
+    group: Group = Group(set())
     @action
-    def set(self, node: Node): self.seen.add(node)
+    def set(self, node: Node): self.seen.add(node); self.group.set(node)
 """,
 }
+UNPACKING = """
+class Generated(Spec):
+    nodes: Nodes
+    rows: list[list[int]] = [[1], [2]]
+    tables: list[dict[int, int]] = [{1: 1}, {1: 2}]
+    n: int = 0
+    @action
+    def count(self):
+        self.n = len([<<x for row in self.rows for x in row¦*row for row in self.rows>>])
+    @action
+    def merge(self):
+        both = {<<k: v for t in self.tables for k, v in t.items()¦**t for t in self.tables>>}
+        self.n = both[1] + 1
+"""
 CASES = [
     pytest.param(text, id=name, marks=pytest.mark.skipif(sys.version_info < since, reason="syntax"))
     for since, texts in (((3, 12), TYPE_STATEMENTS), ((3, 14), DEFERRED))
@@ -166,6 +185,28 @@ def test_both_spellings_compile_alike_and_run_alike(text, first):
 def test_a_result_can_be_remembered(text):
     with loaded(spelled(text, new=True)) as spec:
         assert identity((spec,)) or "@process" in text  # Processes have no digest.
+
+
+@pytest.mark.skipif(sys.version_info < (3, 15), reason="syntax")
+def test_a_comprehension_may_unpack():
+    old, new = (compiled(spelled(UNPACKING, new=one)).reference() for one in (False, True))
+    assert reference_search(new).states == reference_search(old).states
+
+
+@pytest.mark.skipif(sys.version_info < (3, 15), reason="syntax")
+def test_a_lazy_import_is_seen_through():
+    source = f"""{HEAD}
+lazy import time
+lazy from math import gcd
+class Generated(Spec):
+    nodes: Nodes
+    n: int = 4
+    @action
+    def go(self): self.n = gcd(self.n, 6)
+"""
+    assert reference_search(compiled(source).evaluator()).distinct == 2
+    with pytest.raises(SpecErrors, match=r"time\.time would bring"):
+        checked(source.replace("gcd(self.n, 6)", "int(time.time()) % 2"))
 
 
 def test_a_generic_mixin_runs_under_cpython():

@@ -252,7 +252,12 @@ def name_float(body: Builder, target: ast.Name, value: ast.expr) -> list[Stmt] |
     return None
 
 
-@hook("floats", when=lambda function: getattr(function, "__module__", "") in ("math", "statistics"))
+@hook(
+    "floats",
+    when=lambda function: (
+        getattr(function, "__module__", "") in ("math", "math.integer", "statistics")
+    ),
+)
 def has_partial_domain(function: object) -> bool:
     """True for those of these functions that may raise a ValueError."""
     return False

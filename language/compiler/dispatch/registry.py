@@ -51,7 +51,7 @@ def claimant(key: object) -> str | None:
     owner = getattr(owner, "__objclass__", owner)
     if isinstance(bound := getattr(owner, "__self__", None), type):
         owner = bound
-    module = str(getattr(owner, "__module__", "")).lstrip("_")
+    module = str(getattr(owner, "__module__", "")).lstrip("_").removesuffix(".integer")  # of math
     name = f"{module}.{str(getattr(owner, '__qualname__', '')).partition('.')[0]}"
     member = member.__name__ if isinstance(member, type) else member if type(member) is str else ""
     return _CLAIMANTS.get(f"{name}.{member}") or _CLAIMANTS.get(name) or _CLAIMANTS.get(module)

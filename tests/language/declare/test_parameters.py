@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from enum import Enum
 from typing import Annotated, Any
 
@@ -243,7 +244,10 @@ class Partial(Spec):
         (SometimesImpure, "an assumption cannot read the variable 'count'"),
         (Silent, "is_fast() has no docstring"),
         (Vague, "has_size() must return a bool, not 1"),
-        (Partial, "divides(): integer modulo by zero"),
+        (
+            Partial,
+            "divides(): " + ("division" if sys.version_info >= (3, 14) else "integer modulo"),
+        ),
     ],
 )
 def test_an_assumption_is_a_condition_on_parameters(spec: type[Spec], complaint: str) -> None:

@@ -6,9 +6,11 @@ before its first statement, and -1 after its last.
 """
 
 import contextlib
+import ctypes
 import gc
 import inspect
 import operator
+import sys
 from collections import defaultdict
 from collections.abc import Mapping
 from itertools import product
@@ -32,11 +34,22 @@ def plain(value):
     return tuple(sorted(items, key=repr) if "set" in type(value).__name__.lower() else items)
 
 
+def _indices(coroutine):
+    """The positions of its loops, which Python 3.15 keeps as tagged ints on the stack."""
+    if sys.version_info < (3, 15):
+        return []
+    start, size = id(coroutine), coroutine.__sizeof__()
+    words = (ctypes.c_uint64 * (size // 8)).from_address(start)[:]
+    at, top = next((at, one) for at, one in enumerate(words) if start < one <= start + size)
+    return [one >> 2 for one in words[at + 2 : (top - start) // 8] if one & 3 == 3]
+
+
 def _inside(value, spec):
     """All that a coroutine holds: its position, its locals, and the stack of its frame."""
     if inspect.iscoroutine(value):
         frame = value.cr_frame
-        return frame and (frame.f_lasti, *(_inside(one, spec) for one in gc.get_referents(value)))
+        held = (_inside(one, spec) for one in gc.get_referents(value))
+        return frame and (frame.f_lasti, *_indices(value), *held)
     if inspect.isframe(value):
         return None
     if type(value).__name__ == "cell":
@@ -47,6 +60,8 @@ def _inside(value, spec):
         return None  # The line tells where a manager waits.
     if type(value).__name__.startswith(("dict_", "_deque_")):
         return operator.length_hint(value)
+    if type(value).__module__ == "itertools":  # They cannot be pickled since Python 3.14.
+        return tuple(_inside(one, spec) for one in gc.get_referents(value))
     if hasattr(value, "__next__"):
         return tuple(_inside(one, spec) for one in value.__reduce__()[1:])
     if isinstance(value, tuple):

@@ -106,6 +106,7 @@ def require_refusal(spec, lines, builds=(instantiate, lambda one: under_cpython(
         assert (found.span.line, found.span.file[-3:]) == (line, ".py")
 
 
+@pytest.mark.filterwarnings("ignore:'return' in a 'finally' block")
 @pytest.mark.parametrize("body", REFUSED, ids=lambda one: re.search("# (.*)", one)[1])
 def test_a_process_is_refused(body, tmp_path):
     require_refusal(*example(body, tmp_path))

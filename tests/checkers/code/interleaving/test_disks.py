@@ -201,7 +201,7 @@ def sync_file(path):
         (lambda folder: shutil.move(folder / "old", tempfile.mkdtemp(dir=folder)), b"0123"),
         (lambda folder: os.link(folder / "old", folder / "link"), b"0123"),
         (lambda folder: os.symlink("old", folder / "link"), b"0123"),
-        (lambda folder: tempfile.NamedTemporaryFile(dir=folder, delete=False), b"0123"),  # noqa: SIM115
+        (lambda folder: tempfile.NamedTemporaryFile(dir=folder, delete=False).close(), b"0123"),
     ],
 )
 def test_each_way_to_write_is_followed(work, left):
