@@ -43,6 +43,15 @@ PARTS = (
     "meta",
 )
 
+# With `--interpreter`: the tests of code that reads bytecode, frames and annotations, patches the
+# standard library, or forks. CI also runs these on the newest Python.
+INTERPRETER = (
+    "language/test_spellings.py language/test_patches.py language/test_reference.py"
+    " language/process/test_meaning.py checkers/specs/cpython cli/cache/test_digests.py",
+    "harness support checkers/code/interleaving/test_seen.py"
+    " checkers/code/interleaving/test_threads.py",
+)
+
 
 def selection(part, parts):
     """The arguments of pytest for a part: its folders, without those below that have a part."""
@@ -80,4 +89,5 @@ def run_parts(root, parts, options):
 
 
 if __name__ == "__main__":
-    sys.exit(run_parts(ROOT, PARTS, sys.argv[1:]))
+    options = [one for one in sys.argv[1:] if one != "--interpreter"]
+    sys.exit(run_parts(ROOT, INTERPRETER if "--interpreter" in sys.argv else PARTS, options))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -81,7 +82,8 @@ def test_hooks_of_a_dataclass_see_what_they_saw_before(module) -> None:
 
 
 def test_no_function_and_no_class_is_changed(module) -> None:
-    def members(cls):  # Python 3.14 stores the annotations when they are first read.
+    def members(cls):  # Newer Pythons make some members only when they are first read.
+        inspect.getmembers(cls)
         return {name: one for name, one in vars(cls).items() if not name.startswith("__annotat")}
 
     classes = module.Cell, module.Mark, module.Spot, module.Slip, module.Plain, module.Light

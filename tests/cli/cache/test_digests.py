@@ -13,6 +13,9 @@ from quorate.cli.catalog import registry
 from quorate.cli.catalog.registry import Model
 from quorate.tests.cli.specs import LOCK, write
 
+# The forks here only import and digest, whatever threads earlier tests have left.
+pytestmark = pytest.mark.filterwarnings("ignore:This process .* is multi-threaded")
+
 _numbers = itertools.count()
 SPEC = (
     "import os\nimport limits\nfrom limits import made\n"

@@ -38,6 +38,9 @@ import numbers_of as sizes
 from pkg.inner import Pair, lowest, made, marked
 from quorate.language import Nodes, Spec, action, between, flaw, invariant, parameter, require
 
+# The forks here only import and digest, whatever threads earlier tests have left.
+pytestmark = pytest.mark.filterwarnings("ignore:This process .* is multi-threaded")
+
 STEP = 1
 __START = sizes.START
 ONE, TWO = (lambda x: x + 1), (lambda x: x + 2)
