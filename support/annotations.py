@@ -12,15 +12,12 @@ import sys
 import types
 import typing
 from collections.abc import Callable, Mapping
+from importlib import import_module
 from typing import Any
 
 _Read = typing.TypeVar("_Read")
 
-_AS_TEXT: Any = None
-if sys.version_info >= (3, 14):
-    from annotationlib import Format
-
-    _AS_TEXT = Format.STRING
+_AS_TEXT = import_module("annotationlib").Format.STRING if sys.version_info >= (3, 14) else None
 
 
 def annotations_of(thing: Any) -> dict[str, Any]:

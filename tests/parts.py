@@ -46,10 +46,15 @@ PARTS = (
 # With `--interpreter`: the tests of code that reads bytecode, frames and annotations, patches the
 # standard library, or forks. CI also runs these on the newest Python.
 INTERPRETER = (
-    "language/test_spellings.py language/test_patches.py language/test_reference.py"
-    " language/process/test_meaning.py checkers/specs/cpython cli/cache/test_digests.py",
-    "harness support checkers/code/interleaving/test_seen.py"
-    " checkers/code/interleaving/test_threads.py",
+    (
+        "language/test_spellings.py language/test_patches.py language/test_reference.py"
+        " language/process/test_meaning.py checkers/specs/cpython cli/cache/test_digests.py"
+    ),
+    (
+        "harness support checkers/code/conformance/test_crashes.py"
+        " checkers/code/interleaving/test_seen.py"
+        " checkers/code/interleaving/test_threads.py"
+    ),
 )
 
 

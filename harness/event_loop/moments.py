@@ -10,6 +10,7 @@ import gc
 import inspect
 from collections.abc import Callable, Iterator
 from contextlib import suppress
+from itertools import pairwise
 from typing import Any
 
 from ..user_errors import is_foreign
@@ -182,9 +183,9 @@ def _held(coroutine: Any) -> Iterator[Any]:
     """The locks whose `async with` a coroutine is in, also through a generator's context."""
     chain = [*await_chain(coroutine)]
     wanted = [frame.f_locals.get("self") for _, frame in chain]  # it waits for these
-    for one in gc.get_referents(*(one for one, _ in chain)):
-        if inspect.ismethod(one) and one.__name__ == "__aexit__":
-            owner = one.__self__
+    for one, following in pairwise([*gc.get_referents(*(one for one, _ in chain)), None]):
+        if (inspect.ismethod(one) or inspect.isfunction(one)) and one.__name__ == "__aexit__":
+            owner = getattr(one, "__self__", following)  # Python 3.14 keeps the two apart.
             if isinstance(owner, _LOCKS) and not any(owner is other for other in wanted):
                 yield owner
             elif inspect.isasyncgen(generator := getattr(owner, "gen", None)):

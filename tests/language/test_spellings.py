@@ -1,4 +1,4 @@
-"""What later versions of Python let a spec write means the same as its older spelling."""
+"""The syntax of later versions of Python means the same as its older spelling."""
 
 import re
 import sys

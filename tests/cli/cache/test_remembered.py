@@ -27,6 +27,9 @@ from quorate.cli.running.engines import CheckLimits
 from quorate.cli.running.instances import build
 from quorate.tests.cli.specs import write
 
+# The forks here only import and digest, whatever threads earlier tests have left.
+pytestmark = pytest.mark.filterwarnings("ignore:This process .* is multi-threaded")
+
 SPEC = '''
 from __future__ import annotations
 
@@ -37,9 +40,6 @@ import mailbox
 import numbers_of as sizes
 from pkg.inner import Pair, lowest, made, marked
 from quorate.language import Nodes, Spec, action, between, flaw, invariant, parameter, require
-
-# The forks here only import and digest, whatever threads earlier tests have left.
-pytestmark = pytest.mark.filterwarnings("ignore:This process .* is multi-threaded")
 
 STEP = 1
 __START = sizes.START
