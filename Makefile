@@ -55,12 +55,13 @@ test-newest:
 	@if $(call fetch,$(NEWEST)); then $(MAKE) $(call on,$(NEWEST)) pytest OPTIONS=--interpreter; \
 	else echo "Python $(NEWEST) could not be fetched, so the tests on it are skipped." >&2; fi
 
-# The tests with the lowest versions that pyproject.toml allows.
+# The tests with the lowest versions that pyproject.toml allows. These use what their own
+# dependencies have since deprecated.
 test-lowest: $(UV)
 	$(UV) venv --quiet --clear --seed --python $(BIN)/python .pythons/lowest
 	$(UV) pip install --quiet --python .pythons/lowest --compile-bytecode \
 		--resolution lowest-direct --editable '.[dev]'
-	.pythons/lowest/bin/python -m quorate.tests.parts $(OPTIONS)
+	.pythons/lowest/bin/python -m quorate.tests.parts -W ignore::DeprecationWarning $(OPTIONS)
 
 # After a change of constraints.txt: nobody has to compile a pinned version.
 wheels: $(UV)

@@ -9,7 +9,7 @@ _PLACEHOLDER = getattr(types, "LazyImportType", None)
 
 def resolve_lazy_imports(scope: dict[str, Any]) -> None:
     """Replace the placeholders among the globals of a module by what they import."""
-    if _PLACEHOLDER in map(type, scope.values() if _PLACEHOLDER else ()):
-        for name in [name for name, value in scope.items() if type(value) is _PLACEHOLDER]:
+    if _PLACEHOLDER is not None:
+        for name in [name for name, value in [*scope.items()] if type(value) is _PLACEHOLDER]:
             with contextlib.suppress(Exception):  # It fails again where the code uses the name.
                 eval(name, scope)
