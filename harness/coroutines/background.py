@@ -144,6 +144,7 @@ def watching() -> Iterator[None]:
         (ThreadPoolExecutor, "submit", _on_job),
         (Future, "result", _on_read),
         (Future, "exception", _on_read),
+        *[(Future, "_get_snapshot", _on_read)] * hasattr(Future, "_get_snapshot"),  # asyncio's way
         (logging.getLogger("concurrent.futures"), "exception", _on_callback_error),
         (threading.Thread, "start", _on_thread),
         (threading, "excepthook", _on_thread_error),
