@@ -18,6 +18,7 @@ import signal
 import socket
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 from collections import defaultdict
@@ -115,6 +116,8 @@ def _install() -> None:
         _set(owner, name, _routed(getattr(owner, name), virtual))
     for owner, name, operation in switching.operations():
         _set(owner, name, operation)
+    # Seeded runs draw the same names, and newer Pythons give up after 20 that are taken.
+    _set(tempfile, "TMP_MAX", max(tempfile.TMP_MAX, 1 << 18))
     _set(random, "seed", vars(random)["_inst"].seed)
     _set(socket.socket, "__new__", _new_socket)
     _set(threading, "Lock", threads.SimulatedLock)

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
-from ...support.annotations import signature_of
+from ...support.annotations import signature_of, type_parameters
 from ...support.files import lines_of
 from ...support.lazy_imports import resolve_lazy_imports
 from ..base.diagnostics import Code, Diagnostic, read_source, syntax_tree
@@ -281,7 +281,8 @@ class ProcessScope:
         python, value = function.python, function.outer(name)
         at_home = python.__globals__ is self.main.python.__globals__
         hidden = name in (*self.locals, *self.enclosed, *python.__code__.co_freevars)
-        if at_home and not hidden:  # It may be defined below the class.
+        is_parameter = type_parameters(self.main.python, self.main.owner).get(name, at) is value
+        if is_parameter or (at_home and not hidden):  # It may be defined below the class.
             self._taken.add(name)
             return name
         if value is MISSING:
