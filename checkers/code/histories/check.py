@@ -7,6 +7,7 @@ import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from itertools import chain, islice
 from operator import attrgetter
 from os import PathLike
@@ -120,13 +121,13 @@ def judge_history(
         except LimitReached as stop:
             found = replace(found, reason=f"{stop} while reading")
         else:
-            by_graph = level is not None and judge_transactions(
-                history, model, level, budget, is_asked=isolation is not None
+            search = partial(
+                _LinearizabilityCheck(found, model, budget).run, independent=independent
             )
-            if isinstance(by_graph, HistoryResult):
-                found = by_graph
-            else:
-                found = _LinearizabilityCheck(found, model, budget).run(independent=independent)
+            by_graph = level is not None and judge_transactions(
+                history, model, level, budget, is_asked=isolation is not None, search=search
+            )
+            found = by_graph if isinstance(by_graph, HistoryResult) else search()
     return replace(found, configurations=budget.configurations, seconds=time.perf_counter() - began)
 
 

@@ -33,6 +33,8 @@ class AnomalyCycle:
 
     edges: Sequence[CycleEdge]
     assumed: Sequence[str] = ()
+    last_named: int = 0
+    """The last place among the anomaly's transactions that its sentences name."""
 
     @property
     def condition(self) -> str:
@@ -65,6 +67,8 @@ class Anomaly:
     def meaning(self) -> str:
         """Its name in plain words."""
         in_time = self.level is IsolationLevel.STRICT_SERIALIZABLE
+        if not in_time and self.level > self.kind.level:
+            return f"{self.kind.meaning}, or else a read of a failed transaction (G1a)"
         return self.kind.meaning + ", where the order in real time counts too" * in_time
 
     def cases(self, shown_cycles: int) -> str:
@@ -89,11 +93,13 @@ def of_read(kind: AnomalyKind, read: WrongRead, count: int, among: Transactions)
 def of_cycles(cycles: Iterable[Cycle], among: Transactions) -> Anomaly:
     """The anomaly of cycles of which one must be there. It is named after the mildest."""
     every = sorted(cycles, key=len)
-    mildest = max(every, key=lambda cycle: (gravity(cycle)[::-1], -len(cycle)))
+    mildest = max(every, key=lambda cycle: (gravity(cycle), -len(cycle)))
     kept = [mildest, *(one for one in every if one is not mildest)][:_MOST_CYCLES]
     kept = [_from_first_call(cycle, among) for cycle in kept]
-    numbers = [one.source for cycle in kept for one in cycle]
-    numbers += [one.witness for cycle in kept for one in cycle if one.witness is not None]
+    numbers: list[int] = []
+    for cycle in kept:
+        numbers += [one.source for one in cycle]
+        numbers += [one.witness for one in cycle if one.witness is not None]
     places = {number: at for at, number in enumerate(dict.fromkeys(numbers))}
     told = [
         AnomalyCycle(
@@ -104,11 +110,12 @@ def of_cycles(cycles: Iterable[Cycle], among: Transactions) -> Anomaly:
                 for one in cycle
             ],
             list(dict.fromkeys(_assumed(one) for one in cycle if one.assumed)),
+            max(places[x] for one in cycle for x in (one.source, one.witness) if x is not None),
         )
         for cycle in kept
     ]
     operations = [among.operations[number] for number in places]
-    return Anomaly(kind_of(mildest), max(map(level_of, every)), operations, "", told, len(every))
+    return Anomaly(kind_of(mildest), level_of(mildest), operations, "", told, len(every))
 
 
 def _from_first_call(cycle: Cycle, among: Transactions) -> Cycle:

@@ -21,7 +21,7 @@ from .inference import InferredDependencies
 from .levels import AnomalyKind, IsolationLevel
 from .result import IsolationResult
 from .transactions import Transactions
-from .version_orders import OrderOfVersions, VersionOrderSearch
+from .version_orders import OrderOfVersions, find_order
 
 _UNCOMMITTED, _COMMITTED, _SNAPSHOT, _REPEATABLE, _SERIALIZABLE, _STRICT = IsolationLevel
 _SEARCHED = {_STRICT: _STRICT, _SERIALIZABLE: _REPEATABLE, _SNAPSHOT: _SNAPSHOT}
@@ -94,12 +94,13 @@ class IsolationCheck:
         if not self._is_violated(_COMMITTED):
             self._strongest = max(self._strongest, _COMMITTED)
             return
-        if is_unsure:
+        is_plainly_ordered = all(one.kind.level > _UNCOMMITTED for one in self._anomalies)
+        if is_unsure and not is_plainly_ordered:
             dirty = InferredDependencies(transactions, self._budget, dirty=True)
             certain = [x for x in (*_wrong_reads(dirty), *self._cycles(dirty)) if x.level < weakest]
             names = {one.name for one in certain}
             self._anomalies = [*certain, *(x for x in self._anomalies if x.name not in names)]
-        if transactions.retried:
+        if transactions.retried and (graph.ambiguous or not is_plainly_ordered):
             self._unknown[_UNCOMMITTED] = "a failed transaction wrote the same value as another one"
         elif not self._is_violated(_UNCOMMITTED):
             self._strongest = _UNCOMMITTED
@@ -114,7 +115,7 @@ class IsolationCheck:
         for level, same in _SEARCHED.items():
             if self._is_violated(level):
                 continue
-            found = VersionOrderSearch(graph, level).run(effort, self._budget)
+            found = find_order(graph, level, effort, self._budget)
             if found.exists:
                 self._strongest = level
                 break

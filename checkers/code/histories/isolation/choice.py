@@ -3,24 +3,27 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from contextlib import suppress
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import AbstractContextManager, suppress
 from dataclasses import replace
+from typing import Any
 
 from .....support.errors import UsageError
 from .....support.limits import LimitReached
 from ....result import Verdict
-from ..history import History, before
+from ..history import History, Operation, before
 from ..limits import HistoryBudget
-from ..models import MODELS, KeyValueModel, SequentialModel
+from ..models import MODELS, NOTHING, KeyValueModel, Outcome, SequentialModel
+from ..result import HistoryResult
 from .check import IsolationCheck
 from .levels import IsolationLevel, level_named
 from .result import IsolationResult
-from .transactions import NoDependencyGraph
+from .transactions import READS, NoDependencyGraph
 
 TRANSACTIONS = ("transactions", "list-append", "rw-register")
 """The names of the model that a history has if none is given. The last two are Elle's."""
 
-_PREFIX_EVENTS = 20_000
+_PREFIX_EVENTS, _PREFIX_EFFORT = 20_000, 10_000_000
 
 
 class TransactionModel(KeyValueModel):
@@ -28,6 +31,48 @@ class TransactionModel(KeyValueModel):
 
     def __init__(self) -> None:
         super().__init__(TRANSACTIONS[0], MODELS["key-value"].signatures)
+        self._has_lists = False
+
+    def admitting(self, operations: Sequence[Operation]) -> AbstractContextManager[object]:
+        """Note whether texts are appended to lists."""
+        self._has_lists = _reads_list_of_texts(operations)
+        return super().admitting(operations)
+
+    def outcomes(self, state: Any, one: Operation) -> Iterable[Outcome]:
+        """An append begins a list, unless the reads show joined texts."""
+        if self._has_lists and one.f == "append" and state is None:
+            return [(NOTHING, (one.value,))]
+        return super().outcomes(state, one)
+
+
+def _reads_list_of_texts(operations: Sequence[Operation]) -> bool:
+    """True if a key to which a text is appended is read as a list that begins with a text."""
+    appended, listed = set(), set()
+    for one in operations:
+        is_answered = one.outcome == "ok" and (one.f == "txn" or one.f in READS)
+        value = one.result if is_answered else one.value
+        steps = value if one.f == "txn" and type(value) is tuple else [(one.f, one.key, value)]
+        for step in steps:
+            match step:
+                case "append", key, str():
+                    appended.add(key)
+                case f, key, (str(), *_) if f in READS:
+                    listed.add(key)
+    return not appended.isdisjoint(listed)
+
+
+def _is_beyond_graph(operations: Sequence[Operation], model: SequentialModel) -> bool:
+    """True if `key-value` appends otherwise than to an empty list: to a text, or a first value."""
+    if model.initial in (None, ()):
+        return _reads_list_of_texts(operations)
+    return any(
+        one.f == "append" or (one.f == "txn" and type(one.value) is tuple and _appends(one.value))
+        for one in operations
+    )
+
+
+def _appends(steps: tuple[Any, ...]) -> bool:
+    return any(type(step) is tuple and step[:1] == ("append",) for step in steps)
 
 
 def level_for(
@@ -54,10 +99,11 @@ def judge_transactions(
     budget: HistoryBudget,
     *,
     is_asked: bool,
+    search: Callable[[], HistoryResult],
 ) -> IsolationResult | None:
     """The verdict of the graph. Raises UsageError.
 
-    Unless the level was asked for, it is None where the search may know better.
+    Unless the level was asked for, it is None where the `search` may know better.
     """
     has_model = not isinstance(model, TransactionModel)
     if not is_asked and not any(one.f == "txn" for one in history.operations):
@@ -66,6 +112,8 @@ def judge_transactions(
         choices = f"{', '.join(MODELS)}, or a spec"
         raise UsageError(f"{history.name} has no transactions, so it needs --model ({choices})")
     name = model.name if has_model and not is_asked else ""
+    if name and _is_beyond_graph(history.operations, model):
+        return None
     asked = IsolationResult(history, name, Verdict.INCONCLUSIVE, level=level)
     try:
         found = IsolationCheck(history.operations, model.initial, budget).result(asked)
@@ -75,11 +123,14 @@ def judge_transactions(
         return None
     if found.verdict is Verdict.INCONCLUSIVE and not is_asked and not budget.is_over:
         return None
-    return _with_prefix(found, model, budget) if name else found
+    return _with_prefix(found, model, budget, search) if name else found
 
 
 def _with_prefix(
-    found: IsolationResult, model: SequentialModel, budget: HistoryBudget
+    found: IsolationResult,
+    model: SequentialModel,
+    budget: HistoryBudget,
+    search: Callable[[], HistoryResult],
 ) -> IsolationResult:
     """Add the longest linearizable prefix, unless the history is long."""
     history, size = found.history, len(found.history.lines)
@@ -97,4 +148,9 @@ def _with_prefix(
         with suppress(LimitReached, NoDependencyGraph):
             wrong = bisect_left(range(size), True, key=is_wrong)
             return replace(found, right=wrong, wrong=wrong)
+        # A prefix has no graph where two open transactions write one value, and one fails later.
+        with suppress(UsageError), budget.effort(_PREFIX_EFFORT):
+            other = search()
+            if other.verdict is Verdict.VIOLATED:
+                return replace(found, right=other.right, wrong=other.wrong)
     return found

@@ -7,7 +7,7 @@ from itertools import pairwise
 from typing import Any
 
 from ..limits import HistoryBudget
-from .dependencies import REAL_TIME, RW, WR, WW, Cycle, Dependency, kind_of, simple
+from .dependencies import REAL_TIME, RW, WR, WW, Cycle, Dependency, kind_of, shortened, simple
 from .inference import InferredDependencies
 
 _Automaton = Sequence[Mapping[str, int]]
@@ -124,7 +124,7 @@ class CycleSearch:
                 if len(best) == least:
                     break
             if best:
-                yield simple(best)
+                yield shortened(simple(best), self._graph.places)
                 return
             least = most + 1
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
@@ -74,6 +74,29 @@ def level_of(cycle: Cycle) -> IsolationLevel:
 def gravity(cycle: Cycle) -> tuple[IsolationLevel, int]:
     """A key that sorts the gravest cycles first."""
     return level_of(cycle), list(AnomalyKind).index(kind_of(cycle))
+
+
+def shortened(cycle: Cycle, places: Mapping[Any, Mapping[Any, int]]) -> Cycle:
+    """The same kind of cycle, without the transactions that only pass an order on.
+
+    Who comes before one append also comes before those that have later `places` in its list.
+    """
+    kind, path = kind_of(cycle), list(cycle)
+    at = 0
+    while at < len(path) > 2:
+        one, other = path[at - 1], path[at]
+        joins = one.kind == other.kind == REAL_TIME
+        if one.kind in (WW, RW) and other.kind == WW and one.key == other.key:
+            order = places[one.key]
+            joins = order.get(one.later, len(order)) <= order[other.earlier]
+        # Two read-write dependencies in a row would be another anomaly.
+        is_apart = one.kind != RW or path[(at + 1) % len(path)].kind != RW or kind is AnomalyKind.G2
+        if joins and is_apart:
+            path[at - 1] = one._replace(target=other.target, later=other.later)
+            del path[at]
+        else:
+            at += 1
+    return path
 
 
 def simple(walk: Cycle) -> Cycle:

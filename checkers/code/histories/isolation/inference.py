@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+from collections import Counter, defaultdict, deque
+from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import islice, pairwise, product
 from typing import Any
@@ -11,11 +12,12 @@ from ..limits import HistoryBudget
 from ..values import shown
 from .dependencies import NOBODY, REAL_TIME, RW, WR, WW, Dependency, UnorderedVersions, Version
 from .levels import AnomalyKind
-from .transactions import READS, KeyWrites, NoDependencyGraph, Transactions
+from .transactions import EMPTY, READS, KeyWrites, NoDependencyGraph, Transactions
 
-_MOST_PAIRS = 10_000
-"""Dependencies from the readers of one version to later writers. They only serve to find short
-cycles: `version_orders` needs none of them."""
+_FAILED = "{T0} read key {key} as {0}, although {T1}, which wrote {1}, has failed"
+_MOST_PAIRS, _PAIRS_EACH = 100_000, 4
+"""Dependencies from the readers of a version to later writers: so many in all, and some more for
+each reader and writer. They only serve to find short cycles; `version_orders` needs none."""
 
 Read = tuple[int, Any, bool]
 """The transaction, what it read, and True if it had not yet written the key."""
@@ -48,12 +50,17 @@ class InferredDependencies:
         self.committed = [one.outcome == "ok" for one in transactions.operations]
         self.incoming: list[list[Dependency]] = [[] for _ in self.committed]
         self.unordered: list[UnorderedVersions] = []
+        self.ambiguous: set[tuple[Any, Any]] = set()
+        """The appends that were read from a failed attempt: no read shows where the retry's is."""
+        self.places: dict[Any, dict[Any, int]] = {}
+        """The place of each value in its list, as far as the reads show it."""
         self.wrong: dict[AnomalyKind, WrongRead] = {}
         """The first of each kind."""
         self.counts = Counter[AnomalyKind]()
         self.hidden = Counter[Any]()
         """The number of writes to each key of which no read shows the version that they replace."""
         self.has_seen_writes, self.has_all_dependencies = False, True
+        self._spare_pairs = _MOST_PAIRS
         self._reads: dict[Any, list[Read]] = defaultdict(list)
         for number in budget.each(range(sum(self.committed))):
             self._take_reads(number)
@@ -88,23 +95,23 @@ class InferredDependencies:
 
     def _take_reads(self, number: int) -> None:
         """Keep the reads of an answered transaction that are possible at all."""
-        own: dict[Any, tuple[Any, ...]] = {}
+        own: dict[Any, list[Any]] = {}
         first: dict[Any, Any] = {}
         keys, unwritten = self.transactions.keys, self.transactions.unwritten
+        empty = unwritten if () in unwritten else EMPTY
         for f, key, value in self.transactions.steps[number]:
             if f not in READS:
-                own[key] = (*own.get(key, ()), value)
+                own.setdefault(key, []).append(value)
                 continue
             writes = keys.get(key)
-            if value in unwritten:
-                value = () if writes and writes.is_list else unwritten[0]
-            elif writes is None:
-                text = "{T0} read key {key} as {0}, and nobody wrote that key"
-                self._report(AnomalyKind.GARBAGE, text, (number,), key, value)
+            if writes is None:
+                if value not in unwritten and not (value == () and self.transactions.has_lists):
+                    text = "{T0} read key {key} as {0}, and nobody wrote that key"
+                    self._report(AnomalyKind.GARBAGE, text, (number,), key, value)
                 continue
-            if writes is None or not self._is_possible(
-                number, key, value, writes, own.get(key, ())
-            ):
+            if value in (empty if writes.is_list else unwritten):
+                value = () if writes.is_list else unwritten[0]
+            if not self._is_possible(number, key, value, writes, tuple(own.get(key, ()))):
                 continue
             self._reads[key].append((number, value, key not in own))
             if key not in own and first.setdefault(key, value) != value:
@@ -118,7 +125,10 @@ class InferredDependencies:
         if writes.is_list and type(read) is not tuple:
             problem = f"key {shown(key)} has appends, so it is read as a list, not as {shown(read)}"
             raise NoDependencyGraph(self.transactions.operations[number].end, problem)
-        seen = read if writes.is_list else () if read in self.transactions.unwritten else (read,)
+        whole = read if writes.is_list else () if read in self.transactions.unwritten else (read,)
+        seen = whole
+        if self.transactions.retried:
+            seen = tuple(self._without_failed_attempts(number, key, read, whole, own))
         writers, who = list(map(writes.writer.get, seen)), (number,)
         own = own if writes.is_list else own[-1:]
         if None in writers:
@@ -128,28 +138,45 @@ class InferredDependencies:
             twice = Counter(seen).most_common(1)[0][0]
             text = "{T0} read key {key} as {0}, which has {1} twice"
             self._report(AnomalyKind.DUPLICATE, text, who, key, read, twice, at=seen.index(twice))
-        elif own and seen[-len(own) :] != own:
+        elif own and whole[-len(own) :] != own:
             wrote = "appended {1} to" if writes.is_list else "wrote {1} to"
             text = f"{{T0}} {wrote} key {{key}}, and then read it as {{0}}"
             value = own if len(own) > 1 else own[0]
             self._report(AnomalyKind.INTERNAL, text, who, key, read, value)
-        elif (early := self._own_future(number, key, seen, writers, len(own))) is not None:
+        elif number in writers and (early := writers.index(number)) < len(seen) - len(own):
             text = "{T0} read key {key} as {0}, and only later wrote {1} itself"
             self._report(AnomalyKind.INTERNAL, text, who, key, read, seen[early], at=early)
         else:
             self.has_seen_writes = self.has_seen_writes or len(seen) > len(own)
             if not all(map(self.committed.__getitem__, writers)):  # type: ignore[arg-type]
                 self._note_unanswered(number, key, read, seen, writes)
-            return True
+            return writes.is_list or seen == whole
         return False
 
-    def _own_future(
-        self, number: int, key: Any, seen: tuple[Any, ...], writers: list[Any], own: int
-    ) -> int | None:
-        """The place in a read of a value that the reader had yet to write."""
-        if number not in writers or (at := writers.index(number)) >= len(seen) - own:
-            return None
-        return None if self._dirty and (key, seen[at]) in self.transactions.retried else at
+    def _without_failed_attempts(
+        self, number: int, key: Any, read: Any, seen: tuple[Any, ...], own: tuple[Any, ...]
+    ) -> Iterator[Any]:
+        """Report each value that a failed attempt wrote, and that its retry cannot explain."""
+        operations, retried = self.transactions.operations, self.transactions.retried
+        answered, times, taken = operations[number].answered, Counter(seen), Counter[Any]()
+        for at, value in enumerate(seen):
+            attempts = retried.get((key, value), ())
+            if taken[value] < len(attempts):
+                failed = attempts[taken[value]]
+                retry = self.transactions.keys[key].writer[value]
+                if (
+                    taken[value] + 1 < times[value]
+                    or (retry == number and value not in own)
+                    or operations[failed].call < answered < operations[retry].call
+                ):
+                    taken[value] += 1
+                    if self.transactions.keys[key].is_list:
+                        self.ambiguous.add((key, value))
+                    self._report(
+                        AnomalyKind.G1A, _FAILED, (number, failed), key, read, value, at=at
+                    )
+                    continue
+            yield value
 
     def _note_unanswered(
         self, number: int, key: Any, read: Any, seen: tuple[Any, ...], writes: KeyWrites
@@ -157,8 +184,7 @@ class InferredDependencies:
         for at, value in enumerate(seen):
             writer = writes.writer[value]
             if self.transactions.operations[writer].outcome == "fail":
-                text = "{T0} read key {key} as {0}, although {T1}, which wrote {1}, has failed"
-                self._report(AnomalyKind.G1A, text, (number, writer), key, read, value, at=at)
+                self._report(AnomalyKind.G1A, _FAILED, (number, writer), key, read, value, at=at)
                 return
             self.committed[writer] = self.committed[writer] or not self._dirty
 
@@ -178,10 +204,14 @@ class InferredDependencies:
 
     def _missed(self, version: Version, later: list[Version]) -> None:
         """Add the dependencies of a version's readers on writers that are known to come later."""
-        if len(version.readers) * len(later) > _MOST_PAIRS and len(later) > 1:
+        readers = len(version.readers)
+        free = max(readers, _PAIRS_EACH * (readers + len(later)))
+        most = min(readers * len(later), free + self._spare_pairs)
+        self._spare_pairs -= max(0, most - free)
+        if most < readers * len(later):
             self.has_all_dependencies = False
         pairs = product(later, reversed(version.readers.items()))
-        for one, (reader, read) in islice(pairs, max(_MOST_PAIRS, len(version.readers))):
+        for one, (reader, read) in islice(pairs, most):
             self._depend(Dependency(reader, one.writer, RW, one.key, read, one.value))
 
     def _lost_updates(self, version: Version, writes: KeyWrites) -> None:
@@ -218,12 +248,12 @@ class InferredDependencies:
                 self._lost_updates(version, writes)
         if len(versions) > 1:
             self.unordered.append(UnorderedVersions(first, list(versions.values())))
-            if blind:
+            if len(blind) > 1 or (blind and not versions.keys().isdisjoint(first.readers)):
                 self.hidden[key] = len(blind)
 
     def _of_list(self, key: Any, writes: KeyWrites) -> None:
         """The longest read is the order of the appends, and those that it lacks come after it."""
-        retried = self.transactions.retried if self._dirty else ()
+        retried = self.transactions.retried if self._dirty else self.ambiguous
         ignored = {
             value
             for value, writer in writes.writer.items()
@@ -235,7 +265,8 @@ class InferredDependencies:
             for _, read, _ in reads
         ]
         order = max(kept, key=len, default=())
-        witness, longest, _ = reads[kept.index(order)] if reads else (-1, (), False)
+        self.places[key] = {value: at for at, value in enumerate(order)}
+        witness, longest = reads[kept.index(order)][:2] if reads else (-1, ())
         readers: dict[int, dict[int, Any]] = defaultdict(dict)
         """By the length of what they read."""
         for (reader, read, is_external), values in zip(reads, kept, strict=True):
@@ -254,7 +285,7 @@ class InferredDependencies:
             versions[size].readers = those
             self._lost_updates(versions[size], writes)
             self._missed(versions[size], versions[size + 1 : size + 2])
-        unseen = self._unseen_appends(versions, writes, ignored, (witness, longest, True))
+        unseen = self._unseen_appends(versions, writes, ignored, witness, longest)
         last = versions[-1]
         for one, other in (*pairwise(versions[1:]), *((last, one) for one in unseen if order)):
             facts = key, one.value, other.value, witness
@@ -265,27 +296,27 @@ class InferredDependencies:
             self.hidden[key] = len(unseen)
 
     def _unseen_appends(
-        self, versions: list[Version], writes: KeyWrites, ignored: set[Any], longest: Read
+        self, versions: list[Version], writes: KeyWrites, ignored: set[Any], witness: int, read: Any
     ) -> list[Version]:
         """The first append of each writer that the versions lack, but for the last one's writer.
 
         Also report a writer whose appends they have in another order than its own.
         """
         waiting = {
-            writer: [one for one in reversed(values) if one not in ignored]
+            writer: deque(one for one in values if one not in ignored)
             for writer, values in writes.values.items()
         }
-        (witness, read, _), key = longest, versions[0].key
+        key = versions[0].key
         for one in versions[1:]:
             left = waiting[one.writer]
-            if left[-1] != one.value:
+            if left[0] != one.value:
                 text = "{T1} appended {2} to key {key} before {1}, but {T0} read it as {0}"
-                who, values = (witness, one.writer), (read, one.value, left[-1])
+                who, values = (witness, one.writer), (read, one.value, left[0])
                 at = read.index(one.value)
                 self._report(AnomalyKind.INCOMPATIBLE, text, who, key, *values, at=at)
             left.remove(one.value)
         return [
-            Version(key, writer, left[-1])
+            Version(key, writer, left[0])
             for writer, left in waiting.items()
             if left and self.committed[writer] and writer != versions[-1].writer
         ]

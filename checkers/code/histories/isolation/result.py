@@ -157,7 +157,7 @@ def _last_shown(anomaly: Anomaly) -> int:
     """The last transaction that the text needs."""
     if len(anomaly.cycles) <= _CYCLES:
         return len(anomaly.transactions)
-    return max(edge.source for cycle in anomaly.cycles[:_CYCLES] for edge in cycle.edges)
+    return max(cycle.last_named for cycle in anomaly.cycles[:_CYCLES])
 
 
 def _wrapped(first: str, other: str, text: str, width: int) -> list[str]:

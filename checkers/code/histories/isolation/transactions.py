@@ -12,7 +12,7 @@ from ..values import named, shown
 
 READS = frozenset({"r", "read", "get"})
 _WRITES = frozenset({"w", "write", "put", "append"})
-_EMPTY: tuple[Any, ...] = (None, (), "")
+EMPTY: tuple[Any, ...] = (None, (), "")
 _FORM = "a transaction is a list of [r, w or append, key, value]"
 
 Step = tuple[str, Any, Any]
@@ -49,15 +49,16 @@ class Transactions:
         self.operations = sorted(operations, key=lambda one: (one.answered, one.outcome == "fail"))
         self.steps: list[Sequence[Step]] = []
         self.keys: dict[Any, KeyWrites] = {}
-        self.unwritten = _EMPTY if initial is None else (initial,)
-        """The values that a read may give for a key that nobody has written."""
-        self.retried: set[tuple[Any, Any]] = set()
-        """The keys and values that a failed transaction wrote, and another one too."""
+        self.unwritten = EMPTY if initial is None else (initial,)
+        """The values that a read may give for a register that nobody has written."""
+        self.retried: dict[tuple[Any, Any], list[int]] = {}
+        """The failed transactions that wrote a key and value which another one wrote too."""
         for number, one in enumerate(budget.each(self.operations)):
             self.steps.append(steps := _steps(one))
             for f, key, value in steps:
                 if f not in READS:
                     self._note_write(number, f == "append", key, value)
+        self.has_lists = any(one.is_list for one in self.keys.values())
 
     def _note_write(self, number: int, is_list: bool, key: Any, value: Any) -> None:
         one = self.operations[number]
@@ -66,15 +67,19 @@ class Transactions:
             writes = self.keys[key] = KeyWrites(is_list)
         if writes.is_list != is_list:
             raise NoDependencyGraph(one.call, f"key {shown(key)} has both appends and writes")
-        if is_list and () not in self.unwritten:
+        if is_list and () not in self.unwritten and type(self.unwritten[0]) is tuple:
             raise NoDependencyGraph(one.call, "lists begin empty, and take no initial value")
+        if not is_list and value is None:
+            raise NoDependencyGraph(
+                one.call, f"a write of null looks like no write to {shown(key)}"
+            )
         if not is_list and value in self.unwritten:
             problem = f"a write of {shown(value)} looks like the first value of key {shown(key)}"
             raise NoDependencyGraph(one.call, problem)
         if value not in writes.writer:
             writes.writer[value] = number
         elif one.outcome == "fail":  # Those come last.
-            self.retried.add((key, value))
+            self.retried.setdefault((key, value), []).append(number)
         else:
             problem = f"key {shown(key)} gets the value {shown(value)} twice, so a read of it"
             at = max(one.call, self.operations[writes.writer[value]].call)

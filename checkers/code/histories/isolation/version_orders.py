@@ -52,6 +52,21 @@ class OrderOfVersions:
     hard: Counter[Any] = field(default_factory=Counter)
 
 
+def find_order(
+    graph: InferredDependencies, level: IsolationLevel, effort: int, budget: HistoryBudget
+) -> OrderOfVersions:
+    """Search for an order of versions in which a level holds. Raises LimitReached.
+
+    Most databases commit a write between its call and its answer, even if their reads are stale.
+    Such an order is far easier to find than any order, so it is tried first.
+    """
+    if graph.unordered and level is not IsolationLevel.STRICT_SERIALIZABLE:
+        found = VersionOrderSearch(graph, level, writes_in_time=True).run(effort, budget)
+        if found.exists:
+            return found
+    return VersionOrderSearch(graph, level).run(effort, budget)
+
+
 class VersionOrderSearch:
     """A search at snapshot isolation or above.
 
@@ -60,7 +75,10 @@ class VersionOrderSearch:
     start (Cerone and Gotsman 2018). At the levels above, they are one event.
     """
 
-    def __init__(self, graph: InferredDependencies, level: IsolationLevel) -> None:
+    def __init__(
+        self, graph: InferredDependencies, level: IsolationLevel, *, writes_in_time: bool = False
+    ) -> None:
+        self._writes_in_time = writes_in_time
         self._graph, self._operations = graph, graph.transactions.operations
         self._width = 2 if level is IsolationLevel.SNAPSHOT_ISOLATION else 1
         self._real_time = level is IsolationLevel.STRICT_SERIALIZABLE
@@ -123,11 +141,9 @@ class VersionOrderSearch:
         if not starts and place[event - 1] < 0:
             yield event - 1, None, None
         # Of all that is not placed, the transaction `_next` has the first answer.
-        if (
-            self._real_time
-            and self._operations[self._next].answered < self._operations[number].call
-        ):
-            yield self._next, Dependency(self._next, number, REAL_TIME), None
+        is_timed = self._real_time or (self._writes_in_time and commits and number in self._writes)
+        if is_timed and self._operations[self._next].answered < self._operations[number].call:
+            yield (self._next + 1) * width - 1, Dependency(self._next, number, REAL_TIME), None
         for one in self._graph.incoming[number]:
             if one.kind == RW:
                 if commits and place[one.source * width] < 0:

@@ -141,3 +141,31 @@ def tangled(random: Random, size: int, keys: int) -> list[Event]:
         calls.append({"process": process, "type": "invoke", "f": "txn", "value": steps})
         answers.append({"process": process, "type": "ok", "f": "txn", "value": steps})
     return [*calls, *random.sample(answers, size)]
+
+
+def answering_late(random: Random, size: int, *, snapshots: bool) -> list[dict[str, Any]]:
+    """A right run on registers, whose answers do not come in the order of the commits.
+
+    A transaction that only reads may get an old state. With `snapshots`, every one may.
+    """
+    states: list[dict[int, int]] = [{}]
+    events: list[dict[str, Any]] = []
+    called: dict[int, list[list[Any]]] = {}
+    answers: dict[int, dict[str, Any]] = {}
+    while len(events) < 2 * size:
+        if (process := random.randrange(10)) in answers:
+            events.append(answers.pop(process))
+        elif process not in called:
+            keys = random.sample(range(20), random.randint(1, 4))
+            called[process] = [random.choice([["r", x, None], ["w", x, len(events)]]) for x in keys]
+            events.append({"process": process, "type": "invoke", "value": called[process]})
+        else:
+            steps = called.pop(process)
+            writes = {key: value for f, key, value in steps if f == "w"}
+            seen = random.choice(states[-3:] if snapshots else states[-1 if writes else -50 :])
+            is_first = all(seen.get(key) == states[-1].get(key) for key in writes)
+            states += [states[-1] | writes] * is_first
+            done = [[f, key, seen.get(key) if f == "r" else value] for f, key, value in steps]
+            outcome = "ok" if is_first else "fail"
+            answers[process] = {"process": process, "type": outcome, "value": done}
+    return events

@@ -129,3 +129,81 @@ def test_the_page_draws_a_cycle_and_keeps_text_as_text():
     assert page.count("<circle") == 2
     assert "&lt;b&gt;" in page
     assert "<b>" not in page
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "ax1 fail | ax1 | rx[1,1]",
+        "ax1 fail | ax1 rx[1,1]",
+        "wx1 fail | rx1 wx1",
+        "wx1 fail | rx1 | wx1",
+        "ax1 fail | rx[1] | ax2 | ax1 | rx[2,1]",
+        "ax1 fail | rx[1] ax2 | rx[1,2] | ax1 | rx[1,2]",
+        "wx1 fail | wx1 | wy2 fail | ry2",
+    ],
+)
+def test_a_read_of_a_failed_attempt_is_g1a_although_it_was_tried_again(text):
+    found = check_history(history(text, in_turn=True), isolation="read-committed")
+    assert [one.name for one in found.anomalies] == ["G1a"]
+    assert found.anomalies[0].transactions[1].outcome == "fail"
+    assert "read-uncommitted" not in found.violated
+    assert found.satisfied == ["read-uncommitted"] or text.startswith("a")
+
+
+def test_an_append_is_a_duplicate_if_it_shows_more_often_than_it_was_tried():
+    found = check_history(history("ax1 fail | ax1 | rx[1,1,1]"), isolation="read-uncommitted")
+    assert [one.name for one in found.anomalies] == ["duplicate element"]
+
+
+def test_an_anomaly_that_may_be_a_dirty_read_says_so():
+    found = check_history(history("ax1 ay1 info | ax2 ay2 | rx[1,2] ry[2,1]"))
+    assert "G0: a cycle of write-write dependencies, or else a read of a failed" in str(found)
+
+
+def test_a_cycle_skips_the_appends_between_two_of_one_list():
+    text = "ax1 | ax2 | ax3 | ax4 ay1 | rx[] ry[1] | rx[1,2,3,4]"
+    assert check_history(history(text)).why == [
+        "T2 read key y as [1], and so saw the 1 that T1 appended",
+        "T2 read key x as [], and so missed the 4 that T1 appended",
+    ]
+    (anomaly,) = check_history(history("ax1 ay1 | ax2 | ax3 ay3 | rx[1,2,3] ry[3,1]")).anomalies
+    assert (anomaly.name, len(anomaly.cycles[0].edges)) == ("G0", 2)
+
+
+def test_several_cycles_are_named_after_one_of_them():
+    first, second, reader = history("wx1 | wx2 wy2 | rx1 ry2")[:3]
+    answers = history("wx1 | wx2 wy2 | rx1 ry2")[3:]
+    (anomaly,) = check_history([first, answers[0], second, reader, *answers[1:]]).anomalies
+    assert sorted(sorted(edge.kind for edge in one.edges) for one in anomaly.cycles) == [
+        ["real time", "ww"],
+        ["rw", "wr"],
+    ]
+    assert anomaly.name == "G0-realtime"
+
+
+def test_the_first_write_of_a_register_hides_no_order():
+    assert not check_history(history("wx1 | rx1 wx2 | rx2 wx3")).omissions
+    assert check_history(history("rx wx1 | wx2 | rx1")).omissions
+
+
+def test_lists_begin_empty_beside_registers_with_a_first_value():
+    events = history("rx0 ry[] rz[] wx1 ay1 | rx1 ry[1]")
+    assert check_history(events, isolation="serializable", initial=0)
+
+
+def test_the_key_value_model_keeps_its_meaning_of_texts_and_of_null():
+    texts = history('ax"a" | rx["a"]', in_turn=True)
+    assert check_history(texts)
+    assert check_history(texts, "key-value").word == "not linearizable"
+    assert check_history(history("wxnull | rx[]", in_turn=True), "key-value", initial=0)
+
+
+def test_a_list_of_texts_stays_a_list_where_the_search_decides():
+    assert check_history(history('ax"a" | ax"a" | rx["a","a"]', in_turn=True))
+    assert not check_history(history('ax"a" | ax"a" | rx["a"]', in_turn=True))
+
+
+def test_the_prefix_is_found_where_two_open_transactions_write_one_value():
+    found = check_history(history("wx1 | ry7 | wx1 fail"), "key-value")
+    assert (found.word, found.right, found.wrong) == ("not linearizable", 4, 4)

@@ -9,6 +9,8 @@ import z3
 
 from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.histories.isolation import check, cycles, inference
+from quorate.checkers.code.histories.isolation.transactions import Transactions
+from quorate.checkers.code.histories.limits import HistoryBudget
 from quorate.checkers.result import Verdict
 from quorate.tests.checkers.code.histories.isolation import brute_force, databases
 from quorate.tests.depth import by_depth
@@ -123,6 +125,7 @@ def test_a_long_run_of_a_database_shows_its_level_and_no_stronger_one(kind, grav
 def test_no_verdict_rests_on_the_search_for_short_cycles(monkeypatch):
     monkeypatch.setattr(cycles, "_EFFORT", 0)
     monkeypatch.setattr(inference, "_MOST_PAIRS", 0)
+    monkeypatch.setattr(inference, "_PAIRS_EACH", 0)
     for seed in range(by_depth(200, 3000)):
         events, lists = small(seed, seed % 2), seed % 2
         right = brute_force.satisfied(events, lists=lists)
@@ -137,3 +140,21 @@ def test_a_search_that_gives_up_names_the_keys_and_passes_nothing(monkeypatch):
     assert re.match(r"no read shows the order of the writes to key \d", found.reason)
     assert "not decided: snapshot isolation" in str(found)
     assert check_history(databases.tangled(Random(1), 8, 3)).verdict is not Verdict.INCONCLUSIVE
+
+
+def test_the_dependencies_of_many_lost_updates_are_not_quadratic(monkeypatch):
+    monkeypatch.setattr(inference, "_MOST_PAIRS", 1000)
+    steps = [(("r", n // 30, None), ("w", n // 30, n)) for n in range(600)]
+    events = [{"process": 0, "type": x, "value": one} for one in steps for x in ("invoke", "ok")]
+    budget = HistoryBudget(None, None)
+    operations = check_history(events, isolation="read-committed").history.operations
+    transactions = Transactions(operations, None, budget)
+    graph = inference.InferredDependencies(transactions, budget, dirty=False)
+    assert sum(map(len, graph.incoming)) < 10 * len(steps)
+
+
+@pytest.mark.parametrize("level", ["snapshot-isolation", "serializable"])
+def test_late_answers_and_stale_snapshots_of_registers_are_decided(level, monkeypatch):
+    monkeypatch.setattr(check, "_EFFORT", 0)
+    events = databases.answering_late(Random(1), 1500, snapshots=level != "serializable")
+    assert check_history(events, isolation=level)
