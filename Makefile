@@ -71,11 +71,11 @@ $(UV): | $(STAMP)
 	$(PIP) --no-deps --only-binary :all: --upgrade --target $(VENV)/uv uv
 
 # The same tests with all their seeds and sizes, and those that need TLC.
-test-deep: bytecode browser $(if $(QUORATE_TLC),,$(TLC))
+test-deep: bytecode browser $(UV) $(if $(QUORATE_TLC),,$(TLC))
 	@sh .ci/system-package java default-jre-headless
 	@sh .ci/system-package etcd etcd-server
 	@sh .ci/system-package qemu-aarch64 qemu-user
-	@sh .ci/make-arm $(VENV)/arm $(BIN)/python
+	@sh .ci/make-arm $(VENV)/arm $(UV)
 	if command -v java >/dev/null; then export QUORATE_TLC="$${QUORATE_TLC:-$(CURDIR)/$(TLC)}"; fi; \
 		QUORATE_ARM="$(CURDIR)/$(VENV)/arm/python" \
 		$(BIN)/python -m pytest -n 2 --dist worksteal -rfEs --deep

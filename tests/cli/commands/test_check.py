@@ -325,8 +325,9 @@ def test_a_spec_outside_the_language(quorate: Quorate, tmp_path: Path) -> None:
     text = LOCK.replace("self.holds[client] = True", "with self:\n            pass")
     path = write(tmp_path, "bad.py", text)
     ran = quorate("check", f"{path}:Lock", "--engine", "bmc", "--json", "-")
-    assert (ran.status, ran.out) == (2, "")
     line = text.splitlines().index("        with self:") + 1
+    (error,) = json.loads(ran.out)["spec_errors"]
+    assert (ran.status, error["code"], error["line"]) == (2, "Q201", line)
     assert re.search(rf"error\[Q201\].*\n.*{re.escape(str(path))}:{line}:9", ran.err)
     assert "Traceback" not in ran.err
 

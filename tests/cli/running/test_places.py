@@ -14,7 +14,7 @@ from quorate.harness.lockstep import line_tracing
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.running.test_causes import ADAPTER, CODE, SPEC
 from quorate.tests.cli.specs import edited, write
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import by_depth, when_deep
 
 __all__ = ["intercepted_once"]
 
@@ -51,7 +51,7 @@ def _named(text: str) -> list[tuple[str, int]]:
 def test_the_changed_line_is_named(quorate, tmp_path, monkeypatch, name, stage, rank):
     project, mistake = name.split("/")
     monkeypatch.chdir(planted(PROJECTS / project, mistake, tmp_path))
-    monkeypatch.setenv("QUORATE_COUNTS", "crashes=60,schedules=150")
+    monkeypatch.setenv("QUORATE_COUNTS", f"crashes={by_depth(60, 200)},schedules=150")
     ran = quorate("conform", _NAMES[project][0], "--stages", stage)
     changed = changed_lines(Path(f"mistakes/{mistake}.patch").read_text(encoding="utf-8"))
     assert changed & {*_named(ran.out)[:rank]}, ran.out

@@ -1,6 +1,7 @@
 """Bounds, open choices and wrong input: no figure, and the reason."""
 
 import importlib.util
+import json
 import math
 from pathlib import Path
 
@@ -170,7 +171,8 @@ WRONG = [
 @pytest.mark.parametrize(("spec", "rates", "options", "words"), WRONG, ids=range(len(WRONG)))
 def test_wrong_input_is_named(measure, spec, rates, options, words):
     ran = measure(spec, rates, *options)
-    assert (ran.status, ran.out) == (2, "")
+    assert ran.status == 2
+    assert not ran.out or json.loads(ran.out)["spec_errors"]
     assert [one for one in words if one not in ran.err] == [], ran.err
     assert not Path("chain.prism").exists()
 
