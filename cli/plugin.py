@@ -214,7 +214,7 @@ def check_history(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..
     """
     from .testing import linearized
 
-    def check(history: Any, model: Any, **options: Any) -> HistoryResult:
+    def check(history: Any, model: Any = None, **options: Any) -> HistoryResult:
         history = from_root(request.config, history) if isinstance(history, str | Path) else history
         if isinstance(history, list | tuple) and all(isinstance(x, str | Path) for x in history):
             history = [from_root(request.config, one) for one in history]

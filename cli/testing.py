@@ -212,11 +212,12 @@ def linearized(
 ) -> HistoryResult:
     """Check a history. Raises UnexpectedResult unless it holds, and leaves a page in the folder."""
     from ..checkers.code.histories import Recorder, check_history
+    from ..checkers.code.histories.isolation.choice import TRANSACTIONS
     from ..checkers.code.histories.models import MODELS
     from ..reports.histories import drawing, render
     from .catalog.history_models import spec_model
 
-    if isinstance(model, str) and model not in MODELS:
+    if isinstance(model, str) and model not in (*MODELS, *TRANSACTIONS):
         model = spec_model(model, None, None, None, ())
     found = check_history(history, model, **options)
     doubted(found.omissions)

@@ -148,3 +148,13 @@ def test_the_node_that_answered_is_kept():
         call.node = "n2"
     found = check_history(recorder, "key-value")
     assert [one.node for one in found.history.operations] == ["n1", "n2"]
+
+
+@pytest.mark.parametrize("model", [(), ("list-append",)])
+def test_the_fixture_judges_transactions(history_recorder, check_history, model):
+    for steps in ([["append", "x", 1]], [["r", "x", []]]):
+        with history_recorder.call("txn", value=steps) as call:
+            call.result = steps
+    assert check_history(history_recorder, *model, isolation="serializable")
+    with pytest.raises(pytest.fail.Exception, match="G-single-realtime"):
+        check_history(history_recorder, *model)
