@@ -10,6 +10,7 @@ import sys
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from itertools import islice
 from pathlib import Path
 
 from ....support.limits import Deadline
@@ -42,6 +43,10 @@ class EventLogVerdict:
     detail: str
     command: str = ""
     doubts: tuple[Omission, ...] = ()
+    line: int = 0
+    """The line that the spec cannot follow."""
+    logged_by: float = math.inf
+    """A time of the run at which that line had been written."""
 
 
 class RunEventLogs:
@@ -53,14 +58,16 @@ class RunEventLogs:
         self._whole, self._beginning = folder / "events.ndjson", folder / "first-events.ndjson"
         self._fitting: dict[int, int] = {}
         self._is_too_long = False
+        self._growth: list[tuple[float, dict[int, int]]] = []
+        self._parts: list[tuple[int, int]] = []
 
     @property
     def seconds(self) -> float:
         """The time that a validation may need, as of the last `measure`."""
         return _SECONDS * sum(self._fitting.values())
 
-    def measure(self) -> None:
-        """Note the sizes of the logs, if they fit the memory.
+    def measure(self, now: float = math.inf) -> None:
+        """Note the sizes of the logs at a time of the run, if they fit the memory.
 
         Sizes count only if they are read twice alike. Then they are those of one moment, and no
         line within them depends on one beyond.
@@ -71,23 +78,34 @@ class RunEventLogs:
                 self._is_too_long = _BASE + _BYTES * sum(sizes.values()) > self._memory
                 if not self._is_too_long and sizes == _sizes(self._cluster, self._settings):
                     self._fitting = sizes
+                    self._growth.append((now, sizes))
 
     def collect(self) -> None:
         """Keep the logs of the dead nodes, whose folders are about to go."""
         if self._settings:
             self.measure()
-            collect(self._cluster, self._settings, self._whole)
+            self._parts = collect(self._cluster, self._settings, self._whole)
             if self._is_too_long and self._fitting:
-                collect(self._cluster, self._settings, self._beginning, self._fitting)
+                self._parts = collect(self._cluster, self._settings, self._beginning, self._fitting)
 
     def validate(self, arguments: list[str], until: Deadline) -> EventLogVerdict:
         """Validate the logs to their end, or else their beginning, with a doubt."""
-        if not (self._is_too_long and self._fitting):
-            return validate(self._whole, arguments, until, self._memory)
-        found = validate(self._beginning, arguments, until, self._memory)
-        share = 100 * self._beginning.stat().st_size // self._whole.stat().st_size
+        path = self._beginning if self._is_too_long and self._fitting else self._whole
+        found = validate(path, arguments, until, self._memory)
+        if found.line:
+            found = replace(found, logged_by=self._logged_by(path, found.line))
+        if path == self._whole:
+            return found
+        share = 100 * path.stat().st_size // self._whole.stat().st_size
         doubt = OmissionKind.LONG_LOG.of(f"{share}% of the event logs fit {size(self._memory)}")
         return replace(found, doubts=(doubt, *found.doubts))
+
+    def _logged_by(self, path: Path, line: int) -> float:
+        with path.open("rb") as lines:
+            end = sum(map(len, islice(lines, line)))
+        inode, start = next(one for one in reversed(self._parts) if one[1] < end)
+        times = (now for now, sizes in self._growth if sizes.get(inode, 0) >= end - start)
+        return next(times, math.inf)
 
 
 def _files(cluster: ProcessCluster, events: EventLogSettings) -> list[Path]:
@@ -104,19 +122,23 @@ def collect(
     events: EventLogSettings,
     path: Path,
     sizes: Mapping[int, int] | None = None,
-) -> None:
+) -> list[tuple[int, int]]:
     """Join the logs of dead nodes in one file, without the lines that a crash has cut.
 
-    `sizes` has the most bytes to take of each file, by its inode.
+    `sizes` has the most bytes to take of each file, by its inode. Returns the inodes, each with
+    the place at which its lines begin.
     """
+    parts = []
     with path.open("wb") as joined:
         for file in filter(Path.is_file, _files(cluster, events)):
-            left = math.inf if sizes is None else sizes.get(file.stat().st_ino, 0)
+            parts.append((inode := file.stat().st_ino, joined.tell()))
+            left = math.inf if sizes is None else sizes.get(inode, 0)
             with file.open("rb") as lines:
                 for line in lines:
                     if (left := left - len(line)) < 0 or not line.endswith(b"\n"):
                         break
                     joined.write(line)
+    return parts
 
 
 def validate(
@@ -149,4 +171,5 @@ def validate(
     if outcome is EventLogOutcome.NOT_DECIDED:
         detail += f"; {found['limit']}"
     doubts = (OmissionKind[one["kind"].upper()].of(one["subject"]) for one in found["doubts"])
-    return EventLogVerdict(outcome, detail, command, within("event logs", doubts))
+    line = stuck["line"] if stuck and outcome is EventLogOutcome.NOT_VALID else 0
+    return EventLogVerdict(outcome, detail, command, within("event logs", doubts), line)

@@ -269,7 +269,7 @@ class _StressRun:
             while nemesis.clock < check_at and not end().is_over:
                 nemesis.strike(min(check_at, nemesis.clock + 1), end())
                 found.window = began, self._journal.now()
-                self._logs.measure()
+                self._logs.measure(found.window[1])
                 with self._journal.lock:
                     made = sum(one.made for one in self._clients.tallies.values())
                 faults = counted(len(nemesis.injected), "fault")

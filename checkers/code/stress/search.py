@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import heapq
+import math
 import shutil
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
@@ -113,8 +114,9 @@ def _repeat(
 
 
 def _before_failure(outcome: StressRunResult) -> tuple[ScheduledFault, ...]:
-    """The faults that had begun when the history went wrong."""
-    faults, judged = [one.fault for one in outcome.injected], outcome.judgement
+    """The faults that had begun when the history or the event logs went wrong."""
+    logged = outcome.validated.logged_by if outcome.validated else math.inf
+    faults, judged = [x.fault for x in outcome.injected if x.start <= logged], outcome.judgement
     if judged is not None and judged.wrong is not None:
         early = [text for at, text in judged.history.faults if at < judged.wrong]
         del faults[sum(not text.startswith(("end-", "exit")) for text in early) :]

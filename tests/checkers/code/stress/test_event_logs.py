@@ -6,12 +6,15 @@ from contextlib import ExitStack
 
 import pytest
 
-from quorate.checkers.code.stress import events
+from quorate.checkers.code.stress import events, search
 from quorate.checkers.code.stress.cluster import TcpCluster
 from quorate.checkers.code.stress.events import EventLogOutcome, EventLogVerdict, RunEventLogs
+from quorate.checkers.code.stress.nemesis import InjectedFault
+from quorate.checkers.code.stress.run import StressRunResult, StressSettings
 from quorate.cli.catalog.targets import built_in_targets, find_target
 from quorate.support import toml
 from quorate.support.limits import Deadline
+from quorate.tests.checkers.code.stress.runs import crash
 
 LINE = "x" * 1023 + "\n"
 
@@ -54,6 +57,23 @@ def test_logs_beyond_the_memory_end_at_one_moment(
     assert (logs.seconds > early) == (not doubts)
     assert (tmp_path / "events.ndjson").read_text() == LINE * 300
     assert cluster.usage(cluster.served[0]) == (None, 0)
+
+
+@pytest.mark.parametrize(("line", "faults"), [(1, 1), (2, 1), (3, 2), (6, 3), (7, 1), (16, 2)])
+def test_faults_after_the_wrong_event_are_not_blamed(cluster, tmp_path, monkeypatch, line, faults):
+    """In each of three seconds there is one fault, and each node logs two lines."""
+    wrong = EventLogVerdict(EventLogOutcome.NOT_VALID, "", line=line)
+    monkeypatch.setattr(events, "validate", lambda *_: wrong)
+    logs, injected = RunEventLogs(cluster, tmp_path, None), []
+    for second in range(3):
+        injected.append(InjectedFault(crash("n1", second), second + 0.5))
+        grow(cluster, LINE * 2)
+        logs.measure(second + 1)
+    logs.collect()
+    result = StressRunResult(tmp_path, validated=logs.validate([], Deadline(0)), injected=injected)
+    monkeypatch.setattr(search, "run", lambda *_: result)
+    found = search.search(StressSettings(cluster.target, 0, Deadline(0)), tmp_path)
+    assert found.faults == tuple(one.fault for one in injected[:faults])
 
 
 def test_a_validation_is_stopped_at_the_memory_limit(tmp_path, monkeypatch):
