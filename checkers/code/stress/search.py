@@ -107,6 +107,8 @@ def _repeat(
         outcome = _briefly(setup, faults, folder)
         ends = outcome.violated or outcome.interrupted or outcome.nothing
         if ends or 1.5 * (setup.deadline.elapsed - before) > setup.deadline.remaining:
+            fired = {one.fault.label for one in outcome.injected}
+            outcome.never_injected = [x.label for x in faults if x.origin and x.label not in fired]
             return StressSearchResult(outcome, tuple(faults), runs=runs)
         for log in folder.glob("*.log"):
             log.unlink()

@@ -158,6 +158,13 @@ def test_aimed_faults_are_shrunk_and_repeated(quorate, monkeypatch):
     assert seen[-1] == shrunk
 
 
+def test_a_repeated_fault_whose_event_never_comes_is_a_doubt(tmp_path, monkeypatch):
+    monkeypatch.setattr(search, "run", lambda *_: StressRunResult(tmp_path))
+    setup = StressSettings(find_target("raft", None, None), 0, Deadline(0))
+    found = search.search(setup, tmp_path, {(1, "Vote")})
+    assert [*map(str, found.first.omissions)] == ["faults that never struck: 1@Vote"]
+
+
 STORE = """
 import json, sys
 from http.server import BaseHTTPRequestHandler, HTTPServer
