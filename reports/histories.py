@@ -40,22 +40,26 @@ def drawing(found: HistoryResult) -> dict[str, Any]:
     def label(one: Operation) -> str:
         return found.labels(one) if one in conflict else short(one) if one.f == "txn" else str(one)
 
+    def file(at: int) -> list[str]:
+        return [plain(history.file_of(at))] if history.files else []
+
     return {
         "headline": plain(found.headline),
         "verdict": found.verdict.value,
         "notes": [plain(one) for one in (*notes, *(() if anomalies else found.why))],
         "anomalies": anomalies,
         "caption": found.caption if conflict else "",
+        "unit": history.unit,
         "events": len(lines),
         "right": None if found else found.right,
-        "faults": [[at, plain(text), lines[at]] for at, text in history.faults],
+        "faults": [[at, plain(text), lines[at], *file(at)] for at, text in history.faults],
         "operations": [
             [
                 *(one.call, -1 if one.end == NEVER else one.end, lanes[one.process]),
                 *(_OUTCOMES.index(one.outcome), int(one in conflict), lines[one.call]),
                 *(plain(client(one).removeprefix("process ")), plain(label(one))),
                 -1 if one.end == NEVER else lines[one.end],
-                *([plain(history.file_of(one.call))] if history.files else ()),
+                *file(one.call),
             ]
             for one in every
         ],

@@ -11,9 +11,10 @@ let whole, shown, lanes, conflict, left, span, row, picked, dragged;
 let onDraw = () => {}; // for a script that draws more on the same axis
 
 const endOf = (one) => (one[END] < 0 ? shown.events : one[END]);
-const where = (one) =>
-  (one[END] < 0 ? `line ${one[LINE]}` : `lines ${one[LINE]}-${one[END_LINE]}`) +
-  (one[FILE] ? ` of ${one[FILE]}` : "");
+const placed = (first, last, file) =>
+  (last < 0 || last === first ? `${whole.unit} ${first}` : `${whole.unit}s ${first}-${last}`) +
+  (file ? ` of ${file}` : "");
+const where = (one) => placed(one[LINE], one[END_LINE], one[FILE]);
 const told = (one) =>
   `${where(one)}, process ${one[PROCESS]}: ${one[TEXT]}, ${WORDS[one[OUTCOME]]}`;
 
@@ -194,7 +195,7 @@ function under(event) {
   const [lane, slack] = [Math.floor(event.offsetY / row) - 1, (3 * span) / canvas.clientWidth];
   if (lane < 0) {
     const fault = shown.faults.findLast((one) => one[0] <= at + slack);
-    return fault ? `line ${fault[2]}, nemesis: ${fault[1]}` : "";
+    return fault ? `${placed(fault[2], -1, fault[3])}, nemesis: ${fault[1]}` : "";
   }
   const hit = (one) => one[LANE] === lane && one[CALL] <= at + slack && endOf(one) >= at - slack;
   const one = conflict.find(hit) ?? shown.operations.find(hit);
