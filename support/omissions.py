@@ -195,6 +195,13 @@ class OmissionKind(Enum):
         "the model does not read {}",
         "leave it out, or use a spec that reads it; a value that names an object belongs in `key`",
     )
+    UNCOMPARED_ANSWER = (
+        _DOUBT,
+        "{} was not compared, but taken to say that it is done",
+        "record null, or true or false, or use a spec that returns it",
+    )
+    MIXED_TYPES = _DOUBT, "values of different types are unequal: {}", "record them in one type"
+    MIXED_TIMES = _DOUBT, "the times {} may differ in unit or zone", "write all times alike"
     NO_WRITE_READ = _DOUBT, "no read saw a write of another transaction", "read what is written"
     UNSEEN_VERSIONS = (
         _LIMIT,
@@ -215,7 +222,7 @@ class OmissionKind(Enum):
     OWN_ORDER = (
         _DOUBT,
         "it was not decided if each process can keep its order where times are equal",
-        "record finer times",
+        "record finer times, or give the search more with --time-limit",
     )
     SEPARATE_FILES = (
         _DOUBT,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -15,7 +15,7 @@ from typing import Any
 
 from ....support.errors import UsageError
 from ....support.limits import Limit, LimitReached
-from ....support.omissions import OmissionKind
+from ....support.omissions import Omission, OmissionKind
 from ...result import Verdict
 from .deciding import FailingPrefixSearch, Linearizer, NoLinearization
 from .explaining import ConflictSentences, NonLinearizableExplainer
@@ -23,11 +23,12 @@ from .fields import Fields
 from .history import NEVER, History, Operation, before, with_positions
 from .isolation.choice import TRANSACTIONS, TransactionModel, judge_transactions, level_for
 from .limits import HistoryBudget
-from .models import MODELS, BadOperation, SequentialModel
+from .models import MODELS, BadOperation, SequentialModel, SetModel
 from .reading import File, read_history
 from .recorder import Recorder
 from .result import HistoryResult
-from .values import shown
+from .signatures import AMOUNT, COUNT, ClientAnswers, lookalikes, mixed_types
+from .values import named, shown
 
 Part = Sequence[Operation]
 Source = History | File | Iterable[File] | Iterable[Mapping[str, Any]]
@@ -35,7 +36,8 @@ Source = History | File | Iterable[File] | Iterable[Mapping[str, Any]]
 _FIRST_EFFORT = 2_000_000
 """Steps for each object in the first round, so that a hard one does not hide a wrong one."""
 _PREFIX_EFFORT = 50_000_000
-_TIE_EFFORT = 10_000_000
+_TIE_EFFORT = 200_000_000
+"""Steps for the order of processes at equal times, unless the user has given a time limit."""
 
 
 def check_history(
@@ -190,21 +192,64 @@ class _LinearizabilityCheck:
     def _note(self, **facts: Any) -> None:
         self.found = replace(self.found, **facts)
 
+    def _take(self, operations: list[Operation]) -> None:
+        self._operations = operations
+        self._note(history=replace(self.found.history, operations=operations))
+
+    def _each(self, step: Callable[[Operation], None]) -> None:
+        """Take a step for each operation. A BadOperation becomes a UsageError with its line."""
+        for one in self._budget.each(self._operations):
+            try:
+                step(one)
+            except BadOperation as error:
+                at = one.end if error.answer and one.end != NEVER else one.call
+                raise self.found.history.error_at(at, str(error)) from None
+
     def _admit(self, independent: bool) -> None:
-        history, admit = self.found.history, self._model.admit
+        model, uncompared = self._model, dict[str, Operation]()
         if independent:
-            self._operations = [replace(one) for one in self._budget.each(self._operations)]
-            self._note(history=replace(history, operations=self._operations))
-        with self._model.admitting(self._operations):
-            for one in self._budget.each(self._operations):
-                try:
-                    if independent:
-                        _unpair(one)
-                    admit(one)
-                except BadOperation as error:
-                    at = one.end if error.answer and one.end != NEVER else one.call
-                    raise history.error_at(at, str(error)) from None
-        self._note(unread=next(self._model.unread(self._budget.each(self._operations)), None))
+            self._take([replace(one) for one in self._budget.each(self._operations)])
+            self._each(_unpair)
+        answers, reading = self._client_answers(), self.found.history.reading
+
+        def admit_unusual(one: Operation) -> None:
+            if answers.is_taken_for_done(one):
+                uncompared.setdefault(one.f, one)
+                one = replace(one, result=None)
+            model.admit(one)
+
+        if reading and "return" in reading.fields and "result" not in reading.fields:
+            self._each(self._require_one_value)
+        with model.admitting(self._operations):
+            self._each(admit_unusual if answers.unusual else model.admit)
+        self._note(unread=next(model.unread(self._budget.each(self._operations)), None))
+        for one in uncompared.values():
+            subject = f"the answer {shown(one.result)} of {named(one.f)}"
+            where = self.found.history.where(one.end)
+            self._doubt(OmissionKind.UNCOMPARED_ANSWER.of(f"{subject} in {where}"))
+        keys = dict.fromkeys(map(attrgetter("key"), self._operations))
+        for number, text in islice(lookalikes(keys), 1):
+            self._doubt(OmissionKind.MIXED_TYPES.of(f"the keys {number} and {shown(text)}"))
+
+    def _client_answers(self) -> ClientAnswers:
+        """Read 0 and 1 as false and true where they can mean nothing else, and say so."""
+        model, history = self._model, self.found.history
+        answers = ClientAnswers(self._operations, model.signatures, history.responses)
+        if model.copies:
+            answers.allow_old_values(self._operations, model.initial)
+        if answers.bits:
+            if reading := history.reading:
+                remark = f"0 and 1 of {' and '.join(answers.bits)} as false and true"
+                reading = replace(reading, remarks=[*reading.remarks, remark])
+                self._note(history=replace(history, reading=reading))
+            self._take(list(map(answers.with_truth, self._budget.each(self._operations))))
+        return answers
+
+    def _require_one_value(self, one: Operation) -> None:
+        """A whole operation without a result has one field for its argument and its answer."""
+        if self._model.signatures.get(one.f) == (AMOUNT, COUNT):
+            advice = "--field value=NAME and --field result=NAME name their fields"
+            raise BadOperation(f"{one.f} has an amount and answers a count: {advice}")
 
     def _first_refuted(
         self, judge: Linearizer, parts: Sequence[Part]
@@ -294,7 +339,7 @@ class _LinearizabilityCheck:
         if self.found and ties:
             self._in_own_order(replace(judge, own_order=True), parts, ties)
         if self.found and as_listed is False and not history.by_time:
-            self._doubt(OmissionKind.EQUAL_TIMES)
+            self._doubt(OmissionKind.EQUAL_TIMES.of())
 
     def _in_own_order(
         self, judge: Linearizer, parts: Sequence[Part], ties: Sequence[tuple[Operation, Operation]]
@@ -302,25 +347,25 @@ class _LinearizabilityCheck:
         """Search with the order of each process, which also binds objects to each other."""
         part_of = {one: at for at, part in enumerate(parts) for one in part}
         try:
-            with self._budget.effort(_TIE_EFFORT + 100 * len(part_of)):
+            with self._budget.effort(math.inf if self._budget.has_deadline else _TIE_EFFORT):
                 first = self._first_refuted(
                     judge, [one for one in parts if any(_own_overlaps(one))]
                 )
-            if first is None and any(part_of[one] != part_of[other] for one, other in ties):
-                judge = replace(judge, model=self._model.whole())
-                with self._budget.effort(_TIE_EFFORT):
+                if first is None and any(part_of[one] != part_of[other] for one, other in ties):
+                    judge = replace(judge, model=self._model.whole())
                     first = self._first_refuted(judge, [self._operations])
         except LimitReached:
-            self._doubt(OmissionKind.OWN_ORDER)
-            return
+            self._note(verdict=Verdict.INCONCLUSIVE, right=None)
+            self._doubt(OmissionKind.OWN_ORDER.of())
+            raise
         if first:
             self._note(verdict=Verdict.VIOLATED, right=None)
             self._explain(judge, first[1], first[0])
             self._note(why=["the operations of each process keep their order", *self.found.why])
 
-    def _doubt(self, kind: OmissionKind) -> None:
+    def _doubt(self, doubt: Omission) -> None:
         history = self.found.history
-        self._note(history=replace(history, omissions=[*history.omissions, kind.of()]))
+        self._note(history=replace(history, omissions=[*history.omissions, doubt]))
 
     def _cut(self, part: Part, position: int) -> Part:
         """The part before a position, with the operations that have failed by then."""
@@ -347,7 +392,8 @@ class _LinearizabilityCheck:
             self._explain(judge, first[1], first[0])
 
     def _explain(self, judge: Linearizer, refuted: NoLinearization, part: Part) -> None:
-        told = NonLinearizableExplainer(judge, refuted, part)
+        has_ties = not judge.sequential and any(_own_overlaps(part))
+        told = NonLinearizableExplainer(judge, refuted, part, has_ties=has_ties)
         try:
             told.work()
         finally:
@@ -366,6 +412,11 @@ class _LinearizabilityCheck:
                 self._model.require_type(one)
             except BadOperation as error:
                 raise history.error_at(one.end, str(error)) from None
+        if self._model.copies or isinstance(self._model, SetModel):
+            is_table = bool(history.reading and "CSV" in history.reading.form)
+            given = self.found.conflict, self._operations, self._model.initial
+            for words in islice(mixed_types(*given, is_table=is_table), 1):
+                self._doubt(OmissionKind.MIXED_TYPES.of(words))
 
 
 def _own_overlaps(operations: Part) -> Iterator[tuple[Operation, Operation]]:

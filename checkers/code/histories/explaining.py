@@ -117,8 +117,15 @@ class NonLinearizableExplainer:
     """Improves step by step, so that a limit leaves something true."""
 
     def __init__(
-        self, judge: Linearizer, refuted: NoLinearization, everything: Sequence[Operation]
+        self,
+        judge: Linearizer,
+        refuted: NoLinearization,
+        everything: Sequence[Operation],
+        *,
+        has_ties: bool = False,
     ) -> None:
+        """With `has_ties`, the positions of one process's operations may overlap."""
+        self._exact = replace(judge, own_order=True) if has_ties else judge
         self._judge, self._refuted, self.everything = judge, refuted, everything
         conflict = None if refuted.is_revealed else refuted.conflict
         self._base = self._near = conflict.operations if conflict else refuted.operations
@@ -379,7 +386,7 @@ class NonLinearizableExplainer:
         for answer in tries[: max(1, min(20, 100_000 // len(every)))]:
             changed = replace(last, result=answer)
             with Limit.STEPS.suppressed():
-                if not self._judge.refute([changed if one is last else one for one in every]):
+                if not self._exact.refute([changed if one is last else one for one in every]):
                     self.alternatives.append(answer)
 
     @property

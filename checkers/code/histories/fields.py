@@ -11,10 +11,11 @@ from itertools import chain, compress, islice, repeat
 from typing import Any
 
 from ....support.errors import UsageError
+from ....support.omissions import Omission, OmissionKind
 from ....support.suggestions import unknown
 from .edn import BadLineError
 from .limits import HistoryBudget
-from .times import time_of
+from .times import AMBIGUOUS, ambiguous_row, time_of, unlike_times
 from .values import FALSE, SCALARS, TRUE, HashableMap, frozen, named, shown
 
 Event = tuple[int, Mapping[str, Any]]
@@ -25,6 +26,10 @@ Column = list[Any]
 
 ASKING = ("read", "get", "dequeue")
 """Operations whose answer is a value, even if it is null."""
+NEXT_FILE = 1 << 40
+"""A place is a line, plus this number for each file of the run that comes before its own."""
+RESPONSE = "python_type"
+"""The field with which a recorder marks an answer that is the response of a client."""
 USUAL_NAMES = {
     "process": "process client thread worker session proc pid tid",
     "type": "type kind event phase status outcome result",
@@ -44,7 +49,9 @@ _NAMES = {role: names.split() for role, names in USUAL_NAMES.items()}
 _WORDS = frozenset(chain.from_iterable(_NAMES.values()))
 _SUFFIX = re.compile(r"(id|name|time|timestamp|ts|at)?(ns|us|ms|s|secs?|nanos|micros|millis)?")
 _COUNTING = ("index", "opindex", "seq")
-_REMARKS = ("latency", "duration", "elapsed", "loglevel", "logger", "requestid", "traceid", "opid")
+_REMARKS = ("latency", "duration", "loglevel", "logger", "requestid", "traceid", "opid")
+_NANOSECONDS = {"ns": 1, "nanos": 1, "us": 10**3, "micros": 10**3, "ms": 10**6, "millis": 10**6}
+_NANOSECONDS |= dict.fromkeys(("s", "sec", "secs"), 10**9)
 _TYPES = {
     name: kind
     for kind, names in {
@@ -76,7 +83,8 @@ class HistoryReading:
     @property
     def is_news(self) -> bool:
         """False for events in memory whose fields have the names of their roles."""
-        return self.form != "events" or any(x != [role] for role, x in self.fields.items())
+        is_renamed = any(x != [role] for role, x in self.fields.items())
+        return self.form != "events" or is_renamed or bool(self.remarks)
 
     def __str__(self) -> str:
         roles = (
@@ -128,6 +136,15 @@ def _has_suffix(plain: str, stem: str) -> bool:
     return rest in ("", "name") or (rest == "id" and is_party)
 
 
+def _ending(name: str) -> re.Match[str] | None:
+    """The ending of a usual name, such as `timens` in `start_time_ns`. Its group 2 is the unit."""
+    plain, word = (
+        re.sub(r"[\W_]", "", name.rpartition(".")[2].lower()),
+        _word(name.rpartition(".")[2]),
+    )
+    return _SUFFIX.fullmatch(plain[len(word) :]) if plain != word else None
+
+
 def _kind(given: Any) -> str | None:
     return _TYPES.get(given.removeprefix(":").lower()) if isinstance(given, str) else None
 
@@ -158,6 +175,9 @@ class FieldTable:
         self._columns: dict[str, Column] = {}
         self._words: dict[str, str] = {}
         self.lines = array("q")
+        self.omissions: list[Omission] = []
+        self.responses: set[str] = set()
+        """The operations that have the field RESPONSE."""
 
     def add(self, events: Iterable[Event]) -> None:
         """Add rows. Raises BadLineError, LimitReached."""
@@ -208,13 +228,26 @@ class FieldTable:
                         self._unpack(outer)
                 if role != "ignore" and name not in self._columns:
                     raise self._missing(f"no field {named(name)}")
-        if not self._names("f"):  # Porcupine has the name of the operation within its input.
+        # Porcupine has the name of the operation within its input.
+        if not self._names("f") or any(map(self._holds_keys, self._usual("value"))):
             for name in (*self._usual("value"), *self._usual("result")):
                 self._unpack(name)
+
+    def _holds_keys(self, name: str) -> bool:
+        """True for arguments that are maps of a key and a value, in a file without other keys."""
+        if name == "value" or self._names("key"):
+            return False
+        given = {x for x in _frozen(self._columns[name], self.lines) if x is not None}
+        if not all(isinstance(one, HashableMap) for one in given):
+            return False
+        words = {_word(str(inner)) for inner in {x for one in given for x, _ in one.pairs}}
+        return "key" in words and words <= {"key", *_NAMES["value"]}
 
     def _usual(self, role: str) -> list[str]:
         taken = set(chain.from_iterable(self._mapped.values()))
         names = [x for x in self._columns if self._words[x] in _NAMES[role] and x not in taken]
+        if role == "result":  # `response_time` is no response.
+            names = [x for x in names if not _ending(x)]
         return sorted(names, key=lambda x: (_NAMES[role].index(self._words[x]), x != role))
 
     def _names(self, role: str, fits: Callable[[Column], bool] = lambda _: True) -> list[str]:
@@ -268,11 +301,17 @@ class FieldTable:
             kind == "invoke" or kind == "ok" or (is_whole and kind != "fault") for kind in kinds
         ]
         f, key, value = self._take("f"), self._take("key"), self._take("value")
+        self.responses = {x for x in compress(f, self._columns.pop(RESPONSE, ())) if type(x) is str}
         result = self._take("result", lambda one: self._has_answers(one, kinds, f, value))
         answer = result if "result" in self._reading.fields else value
         time = self._take("call") if is_whole else self._time(counts)
-        node = [x if type(x) in SCALARS else frozen(x, repr) for x in self._take("node")]
-        self._name_the_rest(counts, has_times=is_whole or "time" in self._reading.fields)
+        # An endpoint that is a path may name the key.
+        nodes = self._take(
+            "node", lambda one: not any(type(x) is str and x[:1] == "/" for x in one)
+        )
+        node = [x if type(x) in SCALARS else frozen(x, repr) for x in nodes]
+        calls = counts if is_whole else [kind == "invoke" for kind in kinds]
+        self._name_the_rest(counts, calls, process)
         fields = self._reading.fields
         self._reading.fields = {role: fields[role] for role in _NAMES if role in fields}
         found = EventColumns(self.lines, process, kinds, f, key, value, node, time)
@@ -304,9 +343,17 @@ class FieldTable:
 
     def _has_answers(self, column: Column, kinds: Column, f: Column, value: Column) -> bool:
         """False if the answers are under `value`, and the column says something else."""
+        rows = list(zip(kinds, f, value, (frozen(x, repr) for x in column), strict=True))
+        asked = {(name, given) for kind, name, given, _ in rows if kind == "invoke"}
+        told = {(name in ASKING, x) for kind, name, _, x in rows if kind == "ok"}
+        same = {x for _, x in told}
+        if asked and len(told) > len(same) == 1 and same.isdisjoint((None, *value)):
+            return False  # Reads and writes have one answer that nobody wrote, such as 200.
         return not _are_types(column) and not any(
-            kind == "ok" and name in ASKING and given is not None and (x is None or _kind(x))
-            for kind, name, given, x in zip(kinds, f, value, column, strict=True)
+            (name in ASKING and (x is None or _kind(x)))
+            or (asked and x != given and (name, given) not in asked)
+            for kind, name, given, x in rows
+            if kind == "ok" and given is not None
         )
 
     def _time(self, counts: Sequence[bool]) -> Column:
@@ -322,16 +369,25 @@ class FieldTable:
 
         return self._take("time", fits)
 
-    def _name_the_rest(self, counts: Sequence[bool], *, has_times: bool) -> None:
+    def _name_the_rest(
+        self, counts: Sequence[bool], calls: Sequence[bool], process: Column
+    ) -> None:
         """Sort out the fields without a role. Any that varies may be a key, a time or an answer."""
         reading = self._reading
+        has_times = bool(reading.fields.keys() & {"time", "return"})
         read = set(chain.from_iterable(reading.fields.values()))
         for name, column in self._columns.items():
             values, word = list(compress(column, counts)), self._words[name]
             if name in read:
                 continue
             if word in _COUNTING and {int}.issuperset(map(type, values)):
-                is_idle = has_times or values == sorted(values)
+                files = (line // NEXT_FILE for line in self.lines)
+                owners = repeat(None) if word == "index" else process
+                numbers = list(compress(zip(files, owners, column, strict=False), calls))
+                is_idle = len(set(numbers)) == len(numbers) or len(set(values)) == 1
+                is_idle = is_idle and (has_times or values == sorted(values))
+            elif word.startswith("elapsed"):  # If calls have it too, it may be the clock.
+                is_idle = has_times or not any(compress(column, calls))
             elif word in _NAMES["error"]:
                 is_idle = not any(values)
             else:
@@ -353,9 +409,20 @@ class FieldTable:
                 role = "call" if whole.time[row] is None else "return"
                 raise self._missing(f"no time of the {role}", role, row)
         ends = [end if kind == "ok" else None for kind, end in zip(whole.type, ends, strict=True)]
-        both = parsed_times(whole.time + ends, [*whole.line] * 2, self._budget)
+        both = whole.time + ends
+        endings = (_ending(self._reading.fields[role][0]) for role in ("call", "return"))
+        units = [_NANOSECONDS.get(one[2], 0) if one else 0 for one in endings]
+        if all(units) and units[0] != units[1]:
+            both = parsed_times(both, [*whole.line] * 2, self._budget, [])
+            both = [x and time_of(x) * units[at >= len(ends)] for at, x in enumerate(both)]
+        both = parsed_times(both, [*whole.line] * 2, self._budget, self.omissions)
         calls, ends = both[: len(ends)], both[len(ends) :]
-        rows = sorted(range(len(calls)), key=lambda x: (calls[x], ends[x] not in (None, calls[x])))
+        ranks = [(call, end not in (None, call)) for call, end in zip(calls, ends, strict=True)]
+        rows = sorted(range(len(calls)), key=ranks.__getitem__)
+        named_rows = (x for x in rows if whole.process[x] is not None)
+        kinds = [x if x == "fault" else "invoke" for x in whole.type]
+        if (tied := ambiguous_row(named_rows, ranks, whole.process, kinds)) is not None:
+            raise BadLineError(whole.line[tied], AMBIGUOUS)
         events = []
         for row in self._budget.each(rows):
             line, kind, f, value = whole.line[row], whole.type[row], whole.f[row], whole.value[row]
@@ -377,8 +444,19 @@ def _are_types(column: Column) -> bool:
     return any(map(_kind, column)) and all(one is None or _kind(one) for one in column)
 
 
-def parsed_times(column: Column, lines: Sequence[int], budget: HistoryBudget) -> Column:
-    """The times of a column as numbers, or None. Raises BadLineError."""
+def parsed_times(
+    column: Column, lines: Sequence[int], budget: HistoryBudget, doubts: list[Omission]
+) -> Column:
+    """The times of a column as numbers, or None; it may add a doubt. Raises BadLineError."""
+    found = _numbers(column, lines, budget)
+    if unlike := unlike_times(column, found):
+        doubts.append(
+            OmissionKind.MIXED_TIMES.of(" and ".join(shown(frozen(x, str)) for x in unlike))
+        )
+    return found
+
+
+def _numbers(column: Column, lines: Sequence[int], budget: HistoryBudget) -> Column:
     kinds = set(map(type, column)) - {type(None)}
     if kinds <= {int} or (kinds <= {int, float} and all(x == x for x in column)):
         return column

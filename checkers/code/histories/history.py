@@ -14,17 +14,16 @@ from ....support.memory import without_collector
 from ....support.omissions import Omission, OmissionKind
 from .edn import BadLineError
 from .fields import ASKING as ASKING
+from .fields import NEXT_FILE as NEXT_FILE
 from .fields import Event as Event
 from .fields import EventColumns, Fields, FieldTable, HistoryReading, parsed_times
 from .limits import HistoryBudget
-from .times import ambiguous_row, in_turn, overlapping
+from .times import AMBIGUOUS, ambiguous_row, in_turn, overlapping
 from .values import named, shown
 
 NEVER = 1 << 60
 """The position of an event that does not come."""
 ORDERS = ("lines", "time")
-NEXT_FILE = 1 << 40
-"""A place is a line, plus this number for each file of the run that comes before its own."""
 
 _STEPS = {sign + f: f for f in ("r", "read", "w", "write", "append") for sign in ("", ":")}
 _TAKING_ANY_VALUE = (*ASKING, "write", "put", "append", "enqueue", "add", "remove", "contains")
@@ -88,6 +87,8 @@ class History:
 
     It is empty if it is the same order.
     """
+    responses: Collection[str] = ()
+    """The operations that a recorder has answered with the response of a client."""
 
     @property
     def notes(self) -> list[str]:
@@ -145,7 +146,10 @@ class History:
                     return
                 if len(table.lines) > 1 and table.lines[0] == table.lines[-1]:
                     self.unit, table.lines = "event", array("q", range(1, len(table.lines) + 1))
-                _Pairing(self, reading, table.events(), budget).run(order)
+                columns = table.events()
+                self.responses = table.responses
+                self.omissions += table.omissions
+                _Pairing(self, reading, columns, budget).run(order)
                 self._name_transactions(actions, budget)
         except BadLineError as error:
             raise self.error(error.line, str(error)) from None
@@ -192,7 +196,8 @@ class _Pairing:
             self._in_any_files(range(len(events.line)), has_ties=False)
             return
         self._reading.order = "time"
-        events.time = parsed_times(events.time, events.line, self._budget)
+        if "return" not in fields:
+            events.time = parsed_times(events.time, events.line, self._budget, history.omissions)
         rows = self._by_time(order)
         has_ties = len(set(events.time)) < len(events.time)
         rows = self._in_any_files(rows, has_ties=has_ties)
@@ -253,8 +258,7 @@ class _Pairing:
             columns = events.time, events.process, events.type
             rows = list(in_turn(self._budget.each(rows), *columns))
             if (row := ambiguous_row(self._budget.each(rows), *columns)) is not None:
-                problem = "two operations of this process have one time, and its lines are unsorted"
-                raise BadLineError(events.line[row], f"{problem}: put them in order")
+                raise BadLineError(events.line[row], AMBIGUOUS)
         self._place(events.line if isinstance(rows, range) else map(events.line.__getitem__, rows))
         history.operations, history.faults = [], []
         waiting: dict[Any, Operation] = {}

@@ -50,6 +50,11 @@ class HistoryBudget:
             self._next_check = self._deadline.within(0.005)
 
     @property
+    def has_deadline(self) -> bool:
+        """True if there is a time limit."""
+        return self._deadline.seconds is not None
+
+    @property
     def is_over(self) -> bool:
         """True if the time or the effort is spent. Unlike memory, they do not come back."""
         return self.steps > self.most_steps or self._deadline.is_over

@@ -25,12 +25,14 @@ from .signatures import (
     ITEM,
     NO_VALUE,
     PAIR,
+    SUCCESS,
     TRUTH,
     Allowed,
     Signature,
     answers_otherwise,
     is_acknowledged,
 )
+from .signatures import SWAPS as SWAPS
 from .signatures import BadOperation as BadOperation
 from .unique_writes import Cell as Cell
 from .unique_writes import ConflictingOps
@@ -44,7 +46,6 @@ NOTHING = object()
 
 READS = ("read", "get", "r")
 _WRITES = ("write", "put", "w")
-SWAPS = ("cas", "compare-and-set", "compare_and_set")
 _IDLE = ANY, None, KEEP, None
 
 
@@ -94,7 +95,7 @@ class SequentialModel:
             if one.value is not None and one.f in bare and one.value != one.key:
                 # Knossos copies the answer of a read into its call.
                 is_copy = one.value == one.result or one.answered == NEVER
-                if not is_copy or bare[one.f] in (DONE, DONE_OR_FALSE):
+                if not is_copy or bare[one.f] in (DONE, DONE_OR_FALSE, SUCCESS):
                     yield "value", one
 
     def outcomes(self, state: Any, one: Operation) -> Iterable[Outcome]:
@@ -546,7 +547,7 @@ class LockModel(SequentialModel):
 
     name = "lock"
     signatures: Mapping[str, Signature] = {
-        "acquire": Signature(NO_VALUE, DONE_OR_FALSE),
+        "acquire": Signature(NO_VALUE, SUCCESS),
         "release": Signature(NO_VALUE, DONE),
     }
     initial = cell_initial = "free"
@@ -593,7 +594,7 @@ def _are_steps(value: Any) -> bool:
 _STEPS = "a list of [read, write or append, key, value]"
 _READ, _WRITE = Signature(NO_VALUE, ANY_VALUE), Signature(ANY_VALUE, DONE)
 _PLAIN = {"read": _READ, "write": _WRITE, "get": _READ, "put": _WRITE}
-_SWAPPING = dict.fromkeys(SWAPS, Signature(PAIR, DONE_OR_FALSE))
+_SWAPPING = dict.fromkeys(SWAPS, Signature(PAIR, SUCCESS))
 _KEYED = {
     "delete": Signature(NO_VALUE, DONE_OR_FALSE),
     "txn": Signature(

@@ -19,10 +19,16 @@ from weakref import WeakKeyDictionary
 from ....support.annotations import signature_of
 from ....support.errors import UsageError
 from ....support.files import write_whole
+from .fields import RESPONSE
+from .models import MODELS
 from .values import frozen, thawed
 
 T = TypeVar("T")
 Errors = type[BaseException] | tuple[type[BaseException], ...]
+
+_ACKNOWLEDGED = {
+    f for one in MODELS.values() for f, x in one.signatures.items() if x.answers.means_done
+}
 
 
 @dataclass
@@ -57,6 +63,8 @@ class Recorder:
         self, process: int | str, kind: str, f: str, key: Any, value: Any, node: Any = None
     ) -> None:
         event = {"process": process, "type": kind, "f": f, "value": _data(value)}
+        if kind == "ok" and f in _ACKNOWLEDGED and not isinstance(value, int | None):
+            event[RESPONSE] = type(value).__name__
         if key is not None:
             event["key"] = _data(key)
         if node is not None:

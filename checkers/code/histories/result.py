@@ -16,7 +16,14 @@ from .values import named, thawed
 
 _ROWS = 20
 _FAULTS = 3
-_MISREAD = OmissionKind.GUESSED_ORDER, OmissionKind.UNREAD_FIELD, OmissionKind.NO_TIME
+_MISREAD = (
+    OmissionKind.GUESSED_ORDER,
+    OmissionKind.UNREAD_FIELD,
+    OmissionKind.NO_TIME,
+    OmissionKind.MIXED_TIMES,
+    OmissionKind.MIXED_TYPES,
+    OmissionKind.UNCOMPARED_ANSWER,
+)
 
 
 @dataclass(frozen=True)
@@ -80,7 +87,7 @@ class HistoryResult:
         return OmissionKind.UNREAD_ARGUMENT.of(subject), *self._omissions()
 
     def _omissions(self) -> tuple[Omission, ...]:
-        """Of the history's own doubts, only those of order and fields could undo a violation."""
+        """Of the history's own doubts, only those of its reading could undo a violation."""
         found = self.history.omissions
         if self.verdict is Verdict.VIOLATED:
             order = [one for one in found if one.kind in _MISREAD]

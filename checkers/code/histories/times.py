@@ -8,12 +8,19 @@ from collections import defaultdict, deque
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import datetime
 from decimal import Decimal
-from itertools import groupby
+from itertools import groupby, pairwise
 from typing import Any
+
+AMBIGUOUS = (
+    "two operations of this process have one time, and its lines are unsorted: put them in order"
+)
 
 _NUMBER = re.compile(r"[+-]?\d{1,30}(\.\d*)?([eE][+-]?\d{1,2})?")
 _FRACTION = re.compile(r"[.,](\d+)")
 _GO_ZONE = re.compile(r" ([+-]\d{4})( [\w+-]+)?( m=[+-][\d.]+)?$")
+_ZONED = re.compile(r"\d:\d\d.*(Z|UTC|[+-]\d\d)")
+_EPOCH = 10**9
+"""Times since 1970 are larger, in any unit."""
 _SECONDS = {"h": "3600", "m": "60", "s": "1", "ms": "1e-3", "ns": "1e-9"}
 _SECONDS |= dict.fromkeys(("us", "\N{MICRO SIGN}s", "\N{GREEK SMALL LETTER MU}s"), "1e-6")
 _AMOUNT = re.compile(rf"(\d{{1,30}}+(?:\.\d++)?)({'|'.join(sorted(_SECONDS, key=len)[::-1])})")
@@ -43,6 +50,26 @@ def time_of(given: Any) -> int | Decimal:
         raise ValueError(error) from None
     fraction = _FRACTION.search(text)
     return whole + Decimal(f"0.{fraction[1]}") if fraction else whole
+
+
+def _notation(given: Any) -> str:
+    """The kind of clock that a time is from. A date with its zone is a number of seconds."""
+    text = given.isoformat() if isinstance(given, datetime) else given
+    if not isinstance(text, str) or _NUMBER.fullmatch(text.strip()) or _ZONED.search(text):
+        return "number"
+    return "duration" if _AMOUNT.match(text.strip()) else "date without a zone"
+
+
+def unlike_times(given: Sequence[Any], times: Sequence[Any]) -> tuple[Any, ...]:
+    """Two times as they were written, if they seem to differ in unit or zone; else none."""
+    notations = {} if given is times else {_notation(x): x for x in given if x is not None}
+    if len(notations) > 1:
+        return tuple(notations.values())[:2]
+    large = [one for one in times if one is not None and one >= _EPOCH]
+    for low, high in pairwise(sorted(large)) if large and max(large) > 500 * min(large) else ():
+        if high > 500 * low:
+            return given[times.index(low)], given[times.index(high)]
+    return ()
 
 
 def in_turn(

@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate.checkers.code.histories import check_history
+from quorate.checkers.code.histories import Recorder, check_history
 from quorate.checkers.code.histories.models import MODELS
 from quorate.checkers.result import Verdict
 from quorate.language import Spec, action
@@ -50,11 +50,16 @@ ARGUMENTS |= dict.fromkeys(("cas", "compare_and_set"), ARGUMENTS["compare-and-se
 def test_no_operation_passes_with_a_made_up_answer(model, answer):
     for f in MODELS[model].names:
         before = [("acquire", None, None)] * (f == "release")
+        line = 2 * len(before) + 2
         try:
-            said = check_history(events(*before, (f, ARGUMENTS.get(f), answer)), model).word
+            found = check_history(events(*before, (f, ARGUMENTS.get(f), answer)), model)
         except UsageError as error:
             said = str(error)
-        assert said.startswith(("not linearizable", f"history:{2 * len(before) + 2}: ")), f
+        else:
+            said = found.word
+            if answer == 77 and f"doubt: the answer 77 of {f} in line {line}" in str(found):
+                continue
+        assert said.startswith(("not linearizable", f"history:{line}: ")), f
 
 
 @pytest.mark.parametrize(
@@ -91,3 +96,91 @@ def test_nothing_returned_by_a_helper_and_bytes_within_a_result(name):
     history = events(("put", None, "ok"), ("look", None, {"names": [name], "counts": [1]}))
     expected = Verdict.HOLDS if name == "a" else Verdict.VIOLATED
     assert check_history(history, Shelf).verdict is expected
+
+
+def judged(found):
+    return bool(found), [one.kind.name for one in found.omissions if one.is_doubt]
+
+
+PUT, NOT_COMPARED = ("put", 5, None), ["UNCOMPARED_ANSWER"]
+
+
+@pytest.mark.parametrize(
+    ("model", "calls", "right", "doubts"),
+    [
+        ("key-value", [PUT, ("delete", None, 1), ("delete", None, 0)], True, []),
+        ("key-value", [PUT, ("delete", None, 1), ("delete", None, 1)], False, []),
+        ("key-value", [PUT, ("delete", None, 0), ("delete", None, 1)], False, []),
+        ("key-value", [PUT, ("delete", None, 0)], True, NOT_COMPARED),  # a status
+        ("key-value", [("delete", None, n) for n in (0, 1, 2)], True, NOT_COMPARED),  # revisions
+        (
+            "key-value",
+            [("put", 0, 0), ("delete", None, 0), ("put", 1, 1), ("delete", None, 1)],  # old values
+            True,
+            NOT_COMPARED,
+        ),
+        ("key-value", [("append", "ab", 2), ("get", None, "ab")], True, NOT_COMPARED),
+        ("key-value", [("put", "a", 17), ("get", None, None)], False, NOT_COMPARED),
+        ("cas-register", [PUT, ("cas", [5, 6], 1), ("cas", [5, 7], 0)], True, []),
+        ("cas-register", [PUT, ("cas", [5, 6], 0), ("cas", [5, 7], 1)], False, []),
+        ("queue", [("enqueue", "a", 1), ("dequeue", None, "a")], True, NOT_COMPARED),
+        ("set", [("add", 0, 1), ("add", 0, 0), ("contains", 1, 0)], True, []),
+        ("set", [("add", 2, 1), ("add", 1, 1), ("add", 1, 1)], False, []),
+        ("set", [("add", 0, 0), ("add", 1, 1), ("add", 1, 1)], True, []),  # the calls again
+        ("set", [("remove", 1, 1), ("add", 2, 1)], False, []),
+        ("lock", [("acquire", None, 1), ("acquire", None, 0)], True, []),
+    ],
+)  # fmt: skip
+def test_a_number_is_a_truth_value_or_is_not_compared(model, calls, right, doubts):
+    assert judged(check_history(events(*calls), model)) == (right, doubts)
+
+
+def test_the_output_says_that_numbers_were_read_as_truth_values():
+    found = check_history(events(("delete", None, 1)), "key-value")
+    assert "0 and 1 of delete as false and true" in str(found)
+
+
+class Client(dict):
+    def put(self, key, value):
+        self[key] = value
+        return object()
+
+    def cas(self, key, old, new):
+        return False, ["compare failed"]
+
+
+def test_a_recorded_response_is_a_doubt_also_in_a_saved_file(tmp_path):
+    recorder = Recorder()
+    client = recorder.wrap(Client(), keyed=True, put="put", get="get", pop="delete", cas="cas")
+    client.put("a", "x")
+    client.pop("a")
+    client.get("a")
+    recorder.save(tmp_path / "saved")
+    for source in (recorder, tmp_path / "saved"):
+        assert judged(check_history(source, "key-value")) == (True, NOT_COMPARED * 2)
+    client.cas("a", "x", "y")
+    with pytest.raises(UsageError, match=r":8: cas is answered .*write false"):
+        check_history(recorder, "key-value")
+
+
+@pytest.mark.parametrize(
+    ("model", "calls", "is_doubt"),
+    [
+        ("register", [("write", 1, None), ("write", "a", None), ("read", None, "1")], True),
+        ("register", [("write", "a", None), ("read", None, ["a"])], True),
+        ("set", [("add", 1, None), ("read", None, ["1"])], True),
+        ("register", [("write", 1, None), ("read", None, 2)], False),
+        ("key-value", [("append", 1, None), ("get", None, [2])], False),
+    ],
+)
+def test_a_violation_that_may_come_from_types_says_so(model, calls, is_doubt):
+    assert judged(check_history(events(*calls), model)) == (False, ["MIXED_TYPES"] * is_doubt)
+
+
+def test_types_that_a_table_has_lost(tmp_path):
+    path = tmp_path / "rows.csv"
+    path.write_text("op,value,start,end\nput,1,1,2\nappend,2,3,4\nget,12,5,6\n")
+    assert judged(check_history(path, "key-value")) == (False, ["MIXED_TYPES"])
+    put, get = events(PUT), events(("get", None, None))
+    history = [*(x | {"key": 1} for x in put), *(x | {"key": "1"} for x in get)]
+    assert judged(check_history(history, "key-value")) == (True, ["MIXED_TYPES"])

@@ -6,6 +6,7 @@ import pytest
 
 from quorate.checkers.code.histories import check_history
 from quorate.language import Spec, request
+from quorate.reports.histories import drawing
 from quorate.support.errors import UsageError
 
 
@@ -163,3 +164,63 @@ def test_each_file_may_number_its_own_processes(tmp_path):
     assert len({one.process for one in found.history.operations}) == 2
     with pytest.raises(UsageError, match="b:2: unknown type"):
         check_history(saved(tmp_path, a=put, b=[get[0], get[1] | {"type": "x"}]), "key-value")
+
+
+@pytest.mark.parametrize("name", ["response_time", "returned_at", "response", "result"])
+@pytest.mark.parametrize(
+    ("model", "calls"),
+    [
+        ("register", [("write", 1, 1), ("read", None, 1)]),
+        ("lock", [("acquire", None, True), ("acquire", None, False)]),
+    ],
+)
+def test_no_other_field_displaces_the_answers_under_value(name, model, calls):
+    history = []
+    for at, (f, value, answer) in enumerate(calls):
+        call = {"process": 0, "type": "invoke", "f": f, "value": value}
+        history += [call, call | {"type": "ok", "value": answer, name: 200 + at}]
+    found = check_history(history, model)
+    assert found
+    assert doubts(found) == [f"fields that were not read: {name}"]
+
+
+@pytest.mark.parametrize(
+    ("name", "keys"), [("index", [0, 1, 0]), ("endpoint", ["/kv/a", "/kv/b", "/kv/a"])]
+)
+def test_a_key_under_a_harmless_name_is_a_doubt(name, keys):
+    history = events(*((f, None, value) for f, _, value in TWO_KEYS), **{name: keys})
+    assert doubts(check_history(history, "register")) == [f"fields that were not read: {name}"]
+
+
+def test_an_elapsed_time_that_may_be_the_clock_is_a_doubt():
+    history = events(*STALE, names=("process", "type", "f", "key", "value", "elapsed_ms"))
+    found = check_history(history[2:] + history[:2], "register")
+    assert doubts(found) == ["fields that were not read: elapsed_ms"]
+
+
+def test_a_key_among_the_arguments_is_read():
+    add = {"op": "add", "args": {"key": "a", "value": 1}, "start": 1, "end": 2}
+    read = {"op": "read", "args": {"key": "a"}, "result": [1], "start": 3, "end": 4}
+    assert check_history([add, read], "set")
+    assert not check_history([add, read | {"result": []}], "set")
+
+
+def test_one_field_cannot_be_both_amount_and_count():
+    history = [{"op": "add-and-get", "value": n, "start": n, "end": n} for n in (1, 2)]
+    with pytest.raises(UsageError, match=r":1: add-and-get .*--field result=NAME"):
+        check_history(history, "counter")
+
+
+def test_the_page_names_the_file_of_each_operation_and_fault(tmp_path):
+    history, fault = events(*STALE), {"process": "nemesis", "type": "info", "f": "kill", "time": 1}
+    a, b = saved(tmp_path, a=history[:2], b=[fault, *history[2:]])
+    drawn = drawing(check_history([a, b], "key-value"))
+    assert [one[-1] for one in drawn["operations"]] == [str(a), str(b)]
+    assert [one[-1] for one in drawn["faults"]] == [str(b)]
+
+
+def test_a_status_is_no_answer_even_where_all_reads_find_null():
+    history = [x | {"response": 200} if x["type"] == "ok" else x for x in events(*STALE[::-1])]
+    found = check_history(history, "key-value")
+    assert found
+    assert doubts(found) == ["fields that were not read: response"]

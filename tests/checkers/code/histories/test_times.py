@@ -111,9 +111,46 @@ def test_the_order_of_processes_binds_keys_together():
     assert len(check_history(crossed(), "register").conflict) == 4
 
 
-def test_an_order_of_processes_that_is_too_hard_is_a_doubt(monkeypatch):
+def test_an_order_of_processes_that_is_too_hard_is_no_pass(monkeypatch):
     monkeypatch.setattr(check, "_TIE_EFFORT", 0)
-    assert "doubt: it was not decided if each process" in str(check_history(crossed(), "register"))
+    found = check_history(crossed(), "register")
+    assert (found.word, found.right) == ("not decided", None)
+    assert "doubt: it was not decided if each process" in str(found)
+    assert check_history(crossed(), "register", time_limit=1000).word == "not linearizable"
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "is_doubt"),
+    [
+        (1714564800000, 1714564801, True),
+        (1714564800000, "2024-05-01T12:00:01Z", True),
+        ("2024-05-01T12:00:00", "2024-05-01T12:00:01Z", True),
+        (1500, "2s", True),
+        (1714564800, "2024-05-01 14:00:01 +0200 CEST m=+0.003", False),
+        ("2024-05-01T14:00:00+02:00", "2024-05-01 12:00:01 UTC", False),
+        (5, 5_000_000_000, False),
+    ],
+)
+def test_times_of_different_clocks_are_a_doubt(first, second, is_doubt):
+    write, read = ("write", 1, first), ("read", None, second)
+    whole = [{"f": f, "value": x, "start": t, "end": t} for f, x, t in (write, read)]
+    for history in (whole, as_events([x | {"process": 0, "key": 0, "type": "ok"} for x in whole])):
+        assert ("doubt: the times" in str(check_history(history, "register"))) is is_doubt
+
+
+def test_unsorted_whole_operations_of_one_process_and_time_have_no_order():
+    def whole(f, value, time):
+        return {"process": 0, "f": f, "value": value, "start": time, "end": time}
+
+    history = [whole("read", None, 1), whole("write", 1, 3), whole("read", 1, 3)]
+    assert check_history(history, "register")
+    with pytest.raises(UsageError, match="its lines are unsorted"):
+        check_history(history[::-1], "register")
+
+
+def test_call_and_return_may_name_different_units():
+    write = {"f": "write", "value": 1, "start_ms": 1, "end_us": 2000}
+    assert not check_history([write, {"f": "read", "start_ms": 3, "end_us": 4000}], "register")
 
 
 def event(process, kind, f, value, time):
@@ -157,3 +194,13 @@ def test_a_missing_time_drops_no_other():
 )
 def test_a_time_keeps_all_its_digits(given, seconds):
     assert time_of(given) == Decimal(seconds)
+
+
+def test_an_answer_is_offered_only_if_the_order_of_its_process_allows_it():
+    calls = [(0, "write", 2, None, 0, 1), (1, "read", None, 2, 0, 1), (2, "write", 9, None, 1, 1)]
+    calls += [(2, "read", None, 9, 1, 1), (1, "read", None, None, 1, 2), (1, "read", None, 7, 5, 6)]
+    names = "process", "f", "value", "result", "start", "end"
+    for history in (calls, [*calls[2:4], *calls[:2], *calls[4:]]):
+        found = check_history([dict(zip(names, one, strict=True)) for one in history], "register")
+        assert not found
+        assert "→ 7 of process 1 could have answered" not in str(found)
