@@ -7,11 +7,12 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..history import Operation
+from ..models import READS
 from ..values import named, shown
 from .dependencies import REAL_TIME, WR, WW, Cycle, Dependency, gravity, kind_of, level_of
 from .inference import WrongRead
 from .levels import AnomalyKind, IsolationLevel
-from .transactions import READS, Transactions
+from .transactions import Transactions
 
 _ITEMS = 4
 _MOST_CYCLES = 50

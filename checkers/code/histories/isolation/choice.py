@@ -13,12 +13,12 @@ from .....support.limits import LimitReached
 from ....result import Verdict
 from ..history import History, Operation, before
 from ..limits import HistoryBudget
-from ..models import MODELS, NOTHING, KeyValueModel, Outcome, SequentialModel
+from ..models import MODELS, NOTHING, READS, KeyValueModel, Outcome, SequentialModel
 from ..result import HistoryResult
 from .check import IsolationCheck
 from .levels import IsolationLevel, level_named
 from .result import IsolationResult
-from .transactions import READS, NoDependencyGraph
+from .transactions import NoDependencyGraph
 
 TRANSACTIONS = ("transactions", "list-append", "rw-register")
 """The names of the model that a history has if none is given. The last two are Elle's."""
@@ -123,6 +123,8 @@ def judge_transactions(
         return None
     if found.verdict is Verdict.INCONCLUSIVE and not is_asked and not budget.is_over:
         return None
+    if found.verdict is not Verdict.INCONCLUSIVE:  # Each operation has been admitted.
+        found = replace(found, unread=next(model.unread(history.operations), None))
     return _with_prefix(found, model, budget, search) if name else found
 
 

@@ -10,9 +10,10 @@ from typing import Any
 from .....support.omissions import Omission, OmissionKind
 from .....support.plurals import counted
 from ....result import Verdict
+from ..differences import client
 from ..history import Operation
 from ..result import HistoryResult
-from ..values import named, thawed
+from ..values import thawed
 from .anomalies import Anomaly, AnomalyCycle, steps_of
 from .levels import IsolationLevel
 
@@ -107,8 +108,7 @@ class IsolationResult(HistoryResult):
 
     def origin(self, one: Operation) -> str:
         """The process, the node and the lines of a transaction."""
-        node = "" if one.node is None else f" on {named(one.node)}"
-        return f"process {named(one.process)}{node}, {self.history.where(one.call, one.end)}"
+        return f"{client(one)}, {self.history.where(one.call, one.end)}"
 
     def document(self) -> dict[str, Any]:
         """Also the levels and the anomalies."""

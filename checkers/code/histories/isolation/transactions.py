@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ..history import Operation
 from ..limits import HistoryBudget
+from ..models import MODELS, READS, BadOperation
 from ..values import named, shown
 
-READS = frozenset({"r", "read", "get"})
-_WRITES = frozenset({"w", "write", "put", "append"})
 EMPTY: tuple[Any, ...] = (None, (), "")
-_FORM = "a transaction is a list of [r, w or append, key, value]"
+_IN_FULL = {"r": "read", "w": "write"}
 
 Step = tuple[str, Any, Any]
 """A read, write or append, its key, and the value that it read or wrote."""
@@ -89,37 +88,14 @@ class Transactions:
 
 def _steps(one: Operation) -> Sequence[Step]:
     """The steps of an operation. A read, write or append alone is a transaction of one step."""
-    if one.f != "txn":
-        if one.f not in READS | _WRITES:
-            raise NoDependencyGraph(one.call, f"{named(one.f)} is no read, write or append")
-        if one.f in READS:
-            return [(one.f, one.key, one.result)] * (one.outcome == "ok")
-        if one.result not in (None, one.value):
-            problem = f"the answer to {named(one.f)} is null or its value, not {shown(one.result)}"
-            raise NoDependencyGraph(one.end, problem)
-        return [(one.f, one.key, one.value)]
-    if one.key is not None:
-        raise NoDependencyGraph(one.call, "a transaction has its keys in its steps, and no other")
-    called = _well_formed(one.value, one.call)
+    if one.f not in ("txn", "append", "write", "put", "w", *READS):
+        raise NoDependencyGraph(one.call, f"{named(one.f)} is no read, write or append")
+    try:
+        MODELS["key-value"].admit(replace(one, f=_IN_FULL[one.f]) if one.f in _IN_FULL else one)
+    except BadOperation as error:
+        raise NoDependencyGraph(one.end if error.answer else one.call, str(error)) from None
+    called = one.value if one.f == "txn" else [(one.f, one.key, one.value)]
     if one.outcome != "ok":
         return [step for step in called if step[0] not in READS]
-    answer = _well_formed(one.result, one.end)
-    if len(answer) != len(called) or any(
-        step != call and (step[0] not in READS or step[:2] != call[:2])
-        for step, call in zip(answer, called, strict=True)
-    ):
-        raise NoDependencyGraph(one.end, "the answer to a transaction has the steps of its call")
-    return answer
-
-
-def _well_formed(steps: Any, at: int) -> Sequence[Step]:
-    if type(steps) is not tuple:
-        raise NoDependencyGraph(at, f"{_FORM}, not {shown(steps)}")
-    for step in steps:
-        if (
-            type(step) is not tuple
-            or len(step) != 3
-            or not (step[0] in READS or step[0] in _WRITES)
-        ):
-            raise NoDependencyGraph(at, f"{_FORM}, and has no step {shown(step)}")
-    return steps
+    answers = one.result if one.f == "txn" else [(one.f, one.key, one.result)]
+    return [x if x[0] in READS else call for call, x in zip(called, answers, strict=True)]

@@ -207,3 +207,27 @@ def test_a_list_of_texts_stays_a_list_where_the_search_decides():
 def test_the_prefix_is_found_where_two_open_transactions_write_one_value():
     found = check_history(history("wx1 | ry7 | wx1 fail"), "key-value")
     assert (found.word, found.right, found.wrong) == ("not linearizable", 4, 4)
+
+
+def beside_a_transaction(f, value, answer, **fields):
+    call = {"process": 9, "type": "invoke", "f": f, "value": value, **fields}
+    return [*history("wx1"), call, {**call, "type": "ok", "value": answer}]
+
+
+@pytest.mark.parametrize("isolation", [None, "serializable"])
+def test_the_graph_takes_the_arguments_and_answers_that_the_search_takes(isolation):
+    def check(*operation, **fields):
+        return check_history(beside_a_transaction(*operation, **fields), isolation=isolation)
+
+    with pytest.raises(UsageError, match=r":3: .* has a value and no key"):
+        check("get", "x", 1)
+    with pytest.raises(UsageError, match=":4: put is answered false"):
+        check("put", 2, False, key="x")
+    assert check("put", 2, "OK", key="x").satisfied
+    assert check("txn", [["w", "x", 2]], [["w", "x", None]]).satisfied
+    (doubt,) = check("get", "y", 1, key="x").omissions
+    assert doubt.kind is OmissionKind.UNREAD_ARGUMENT
+
+
+def test_an_anomaly_names_the_node_as_a_conflict_does():
+    assert "process 9 via n3" in str(check_history(beside_a_transaction("r", None, 7, node="n3")))
