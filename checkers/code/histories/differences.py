@@ -8,15 +8,14 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any, NamedTuple
 
-from .history import ASKING, Operation
+from .history import Operation
 from .models import READS, steps
-from .values import HashableMap, named, shown
+from .values import EMPTY, HashableMap, named, shown
 
 _WIDTH = 60
 """Characters of a value that is shown in full."""
 _AROUND = 12
 _SPOTS = 4
-_BLANK = (None, "", ())
 
 
 class Difference(NamedTuple):
@@ -50,6 +49,11 @@ def has_steps(one: Operation) -> bool:
     )
 
 
+def steps_or_whole(one: Operation) -> Sequence[Operation]:
+    """The steps of an operation that has some; any other alone, even if it is called `txn`."""
+    return steps(one) if has_steps(one) else (one,)
+
+
 def changed_steps(one: Operation, right: Any) -> Iterator[tuple[int, Operation]]:
     """The reads of a transaction that differ from those of another answer, with their places."""
     for at, step in enumerate(steps(one)):
@@ -58,7 +62,7 @@ def changed_steps(one: Operation, right: Any) -> Iterator[tuple[int, Operation]]
 
 
 def _same(given: Any, right: Any) -> bool:
-    return bool(given == right or (right is None and given in _BLANK))
+    return bool(given == right or (right is None and given in EMPTY))
 
 
 def _elements(value: Any) -> frozenset[Any]:
@@ -77,7 +81,7 @@ def _parts(given: Any, right: Any) -> Iterator[Difference]:
     kind = type(right or given)
     if kind not in (tuple, str):
         return
-    given, right = (kind() if one in _BLANK else one for one in (given, right))
+    given, right = (kind() if one in EMPTY else one for one in (given, right))
     if type(given) is not type(right) or given == right:
         return
     at, words = _common(given, right), ""
@@ -106,7 +110,7 @@ class OperationLabels:
     """Writes operations with all their steps. Of a long value it keeps what the others bear on."""
 
     def __init__(self, operations: Iterable[Operation] = ()) -> None:
-        every = [x for one in operations for x in (steps(one) if has_steps(one) else (one,))]
+        every = [x for one in operations for x in steps_or_whole(one)]
         values = [x for one in every for x in (one.value, one.result) if x is not None]
         parts = [x for one in values if type(one) is tuple and len(one) == 2 for x in one]
         self._texts = [*dict.fromkeys(shown(one, sys.maxsize) for one in (*values, *parts))]
@@ -118,11 +122,7 @@ class OperationLabels:
         return self._plain(one)
 
     def _plain(self, one: Operation) -> str:
-        asks = one.f in ASKING or one.f in READS
-        value = None if asks and one.value == one.result else one.value
-        given = ", ".join(self.value(x) for x in (one.key, value) if x is not None)
-        tells = one.outcome == "ok" and (asks or one.result not in (None, one.value))
-        return f"{named(one.f)}({given})" + (f" → {self.value(one.result)}" if tells else "")
+        return one.written(self.value)
 
     def answer(self, one: Operation, other: Any) -> str:
         """Another answer to an operation. Of a transaction, only the steps that differ."""

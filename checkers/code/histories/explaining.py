@@ -21,12 +21,12 @@ from typing import Any, NamedTuple
 from ....support.limits import Limit
 from ....support.shrinking import shrink
 from .deciding import FailingPrefixSearch, Linearizer, NoLinearization
-from .differences import Difference, OperationLabels, client, differences, has_steps
+from .differences import Difference, OperationLabels, client, differences, has_steps, steps_or_whole
 from .history import ASKING, NEVER, History, Operation, before
 from .kernel import ADD, ANY, IS, SET
-from .models import NOTHING, READS, SWAPS, CounterModel, LockModel, steps
+from .models import NOTHING, READS, SWAPS, CounterModel, LockModel
 from .search import LinearizationSearch
-from .values import FALSE, named, shown
+from .values import EMPTY, FALSE, named, shown
 
 _EFFORT = 20_000_000
 """Steps for shrinking, and a quarter of them for the reasons: a few seconds."""
@@ -308,10 +308,10 @@ class NonLinearizableExplainer:
         model = self._judge.model
         if isinstance(model, CounterModel):  # An amount that equals a count is chance.
             return {}
-        reads = [step for one in readers for step in _steps(one) if _observed(step)]
+        reads = [step for one in readers for step in steps_or_whole(one) if _observed(step)]
         found: dict[Operation, Operation] = {}
         for one in self._judge.budget.each(among) if reads else ():
-            for step in _steps(one):
+            for step in steps_or_whole(one):
                 for read in () if model.reads(step) else reads:
                     if read.call != one.call < read.answered and _gives(step, read):
                         found[read] = max(one, found.get(read, one), key=_certainty)
@@ -327,8 +327,8 @@ class NonLinearizableExplainer:
             # A read after all others is wrong about their keys, whatever else it has seen.
             is_after = all(other.answered < read.call for other in others)
             if not is_plain and is_after and (others or one.f == "append"):
-                keys = {step.key for other in others for step in _steps(other)}
-                writes = (x for x in _steps(one) if x.f != "append" and _gives(x, read))
+                keys = {step.key for other in others for step in steps_or_whole(other)}
+                writes = (x for x in steps_or_whole(one) if x.f != "append" and _gives(x, read))
                 if read.key not in keys or not any(writes):
                     continue
             if one.f == "append" and sum(_gives(x, read) for x in self.everything) > 1:
@@ -337,7 +337,7 @@ class NonLinearizableExplainer:
                 self.sources.setdefault(one, []).append(read)
         for value in _observed(last) if model.copies and is_plain and not self.earlier else ():
             source = sources.get(last)
-            if source is None and value not in (model.initial, None, "", ()):
+            if source is None and value not in (model.initial, *EMPTY):
                 itself = last.f in SWAPS and last.value[-1] == value
                 self.remarks.append(f"nothing{' else' * itself} had written {shown(value)} by then")
             elif source is not None and source.outcome == "fail":
@@ -461,7 +461,7 @@ class ConflictSentences:
 
     def _sight(self, read: Operation, source: Operation) -> Iterator[str]:
         """The step of a transaction, or the append, that a read has seen."""
-        for step in [x for x in _steps(source) if _gives(x, read)][-1:]:
+        for step in [x for x in steps_or_whole(source) if _gives(x, read)][-1:]:
             if step is not source or step.f == "append":
                 writers = sum(_gives(x, read) for x in self._steps_on(read.key))
                 is_forced = writers == 1 and read.result != self._initial
@@ -474,7 +474,7 @@ class ConflictSentences:
             is_told = has_steps(one) or (other.f == "append" and not self._nearest)
             if not is_told or one.outcome != "ok" or other.outcome != "ok":
                 continue
-            pairs = product((x for x in _steps(one) if x.f in READS), _steps(other))
+            pairs = product((x for x in steps_or_whole(one) if x.f in READS), steps_or_whole(other))
             missed = [(read, x) for read, x in pairs if _misses(read, x)]
             for _, step in missed[:1] if other.call < one.answered else ():
                 grows = all(x.f in (*READS, "append") for x in self._steps_on(step.key))
@@ -483,10 +483,10 @@ class ConflictSentences:
 
     def _steps_on(self, key: Any) -> Iterator[Operation]:
         possible = (one for one in self._told.everything if one.outcome != "fail")
-        return (step for one in possible for step in _steps(one) if step.key == key)
+        return (step for one in possible for step in steps_or_whole(one) if step.key == key)
 
     def _step(self, step: Operation, whole: Operation) -> str:
-        within = f"{self.labels(step)} in " if len(_steps(whole)) > 1 else ""
+        within = f"{self.labels(step)} in " if len(steps_or_whole(whole)) > 1 else ""
         return within + self._who(whole)
 
     def _past(self) -> Iterator[str]:
@@ -523,10 +523,6 @@ def _is_long(core: Some) -> bool:
     return len(core) > _LISTED or max(alike.values()) > 2
 
 
-def _steps(one: Operation) -> Sequence[Operation]:
-    return steps(one) if has_steps(one) else (one,)
-
-
 def _certainty(one: Operation) -> int:
     return {"ok": 2, "fail": 0}.get(one.outcome, 1) if one.result is not FALSE else 0
 
@@ -536,7 +532,7 @@ def _observed(one: Operation) -> tuple[Any, ...]:
     if one.f in SWAPS and type(one.value) is tuple:
         return () if one.result is FALSE or one.value[:1] == (None,) else one.value[:1]
     asks = (one.value is None and one.f not in ("delete", "acquire", "release")) or one.f in ASKING
-    return (one.result,) if asks and one.result not in (None, "", ()) else ()
+    return (one.result,) if asks and one.result not in EMPTY else ()
 
 
 def _gives(write: Operation, read: Operation) -> bool:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from array import array
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import islice
 from operator import attrgetter, le
@@ -26,6 +26,7 @@ NEVER = 1 << 60
 ORDERS = ("lines", "time")
 
 _STEPS = {sign + f: f for f in ("r", "read", "w", "write", "append") for sign in ("", ":")}
+_KEYWORDS = {(one,) for one in _STEPS if one[0] == ":"}
 _TAKING_ANY_VALUE = (*ASKING, "write", "put", "append", "enqueue", "add", "remove", "contains")
 _BY_LINES = "--order lines ignores times"
 
@@ -52,11 +53,15 @@ class Operation:
     node: Any = None
 
     def __str__(self) -> str:
-        asks = self.f in ASKING
+        return self.written(shown)
+
+    def written(self, show: Callable[[Any], str]) -> str:
+        """The call and its answer, with each value as `show` writes it."""
+        asks = self.f in ASKING or self.f == "r"
         value = None if asks and self.value == self.result else self.value
-        given = ", ".join(shown(one) for one in (self.key, value) if one is not None)
+        given = ", ".join(show(one) for one in (self.key, value) if one is not None)
         tells = self.outcome == "ok" and (asks or self.result not in (None, self.value))
-        return f"{named(self.f)}({given})" + (f" → {shown(self.result)}" if tells else "")
+        return f"{named(self.f)}({given})" + (f" → {show(self.result)}" if tells else "")
 
 
 @dataclass
@@ -362,13 +367,7 @@ def _is_transaction(value: Any) -> bool:
 def _has_keywords(value: Any) -> bool:
     """True if the first micro-operation is written as JSON keeps a keyword, with its colon."""
     first = value[0] if type(value) is tuple and value else None
-    return type(first) is tuple and first[:1] in (
-        (":r",),
-        (":read",),
-        (":w",),
-        (":write",),
-        (":append",),
-    )
+    return type(first) is tuple and first[:1] in _KEYWORDS
 
 
 def _without_keywords(value: Any) -> Any:

@@ -46,6 +46,7 @@ NOTHING = object()
 
 READS = ("read", "get", "r")
 _WRITES = ("write", "put", "w")
+STEP_NAMES = frozenset({*READS, *_WRITES, "append"})
 _IDLE = ANY, None, KEEP, None
 
 
@@ -243,9 +244,10 @@ class KeyValueModel(RegisterModel):
             return
         if [step[:2] for step in one.result] != [step[:2] for step in one.value]:
             raise BadOperation("the answer to a txn has the steps of its call", answer=True)
-        for step in steps(one) if one.result != one.value else ():
-            if step.f not in READS and not is_acknowledged(step):
-                raise answers_otherwise(step, DONE.words)
+        if any(x != y and x[0] not in READS for x, y in zip(one.value, one.result, strict=True)):
+            for step in steps(one):
+                if step.f not in READS and not is_acknowledged(step):
+                    raise answers_otherwise(step, DONE.words)
 
     def unread(self, operations: Iterable[Operation]) -> Iterator[tuple[str, Operation]]:
         """Also the key of a transaction whose steps have others."""
@@ -586,8 +588,7 @@ class LockModel(SequentialModel):
 
 def _are_steps(value: Any) -> bool:
     return type(value) is tuple and all(
-        type(step) is tuple and len(step) == 3 and step[0] in (*READS, *_WRITES, "append")
-        for step in value
+        type(step) is tuple and len(step) == 3 and step[0] in STEP_NAMES for step in value
     )
 
 

@@ -10,6 +10,8 @@ from enum import Enum
 from typing import Any
 
 SCALARS = frozenset({int, str, type(None)})
+EMPTY: tuple[Any, ...] = (None, "", ())
+"""The answers for a key that nobody has written."""
 _SEQUENCES = list, tuple
 
 

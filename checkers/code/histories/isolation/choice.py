@@ -11,6 +11,7 @@ from typing import Any
 from .....support.errors import UsageError
 from .....support.limits import LimitReached
 from ....result import Verdict
+from ..differences import steps_or_whole
 from ..history import History, Operation, before
 from ..limits import HistoryBudget
 from ..models import MODELS, NOTHING, READS, KeyValueModel, Outcome, SequentialModel
@@ -47,32 +48,17 @@ class TransactionModel(KeyValueModel):
 
 def _reads_list_of_texts(operations: Sequence[Operation]) -> bool:
     """True if a key to which a text is appended is read as a list that begins with a text."""
-    appended, listed = set(), set()
-    for one in operations:
-        is_answered = one.outcome == "ok" and (one.f == "txn" or one.f in READS)
-        value = one.result if is_answered else one.value
-        steps = value if one.f == "txn" and type(value) is tuple else [(one.f, one.key, value)]
-        for step in steps:
-            match step:
-                case "append", key, str():
-                    appended.add(key)
-                case f, key, (str(), *_) if f in READS:
-                    listed.add(key)
-    return not appended.isdisjoint(listed)
+    every = [step for one in operations for step in steps_or_whole(one)]
+    appended = {one.key for one in every if one.f == "append" and isinstance(one.value, str)}
+    reads = (one.result for one in every if one.f in READS and one.key in appended)
+    return any(type(read) is tuple and read and isinstance(read[0], str) for read in reads)
 
 
 def _is_beyond_graph(operations: Sequence[Operation], model: SequentialModel) -> bool:
     """True if `key-value` appends otherwise than to an empty list: to a text, or a first value."""
     if model.initial in (None, ()):
         return _reads_list_of_texts(operations)
-    return any(
-        one.f == "append" or (one.f == "txn" and type(one.value) is tuple and _appends(one.value))
-        for one in operations
-    )
-
-
-def _appends(steps: tuple[Any, ...]) -> bool:
-    return any(type(step) is tuple and step[:1] == ("append",) for step in steps)
+    return any(step.f == "append" for one in operations for step in steps_or_whole(one))
 
 
 def level_for(

@@ -10,10 +10,10 @@ from typing import Any
 
 from ..limits import HistoryBudget
 from ..models import READS
-from ..values import shown
+from ..values import EMPTY, shown
 from .dependencies import NOBODY, REAL_TIME, RW, WR, WW, Dependency, UnorderedVersions, Version
 from .levels import AnomalyKind
-from .transactions import EMPTY, KeyWrites, NoDependencyGraph, Transactions
+from .transactions import KeyWrites, NoDependencyGraph, Transactions
 
 _FAILED = "{T0} read key {key} as {0}, although {T1}, which wrote {1}, has failed"
 _MOST_PAIRS, _PAIRS_EACH = 100_000, 4

@@ -8,10 +8,9 @@ from typing import Any
 
 from ..history import Operation
 from ..limits import HistoryBudget
-from ..models import MODELS, READS, BadOperation
-from ..values import named, shown
+from ..models import MODELS, READS, STEP_NAMES, BadOperation
+from ..values import EMPTY, named, shown
 
-EMPTY: tuple[Any, ...] = (None, (), "")
 _IN_FULL = {"r": "read", "w": "write"}
 
 Step = tuple[str, Any, Any]
@@ -88,7 +87,7 @@ class Transactions:
 
 def _steps(one: Operation) -> Sequence[Step]:
     """The steps of an operation. A read, write or append alone is a transaction of one step."""
-    if one.f not in ("txn", "append", "write", "put", "w", *READS):
+    if one.f != "txn" and one.f not in STEP_NAMES:
         raise NoDependencyGraph(one.call, f"{named(one.f)} is no read, write or append")
     try:
         MODELS["key-value"].admit(replace(one, f=_IN_FULL[one.f]) if one.f in _IN_FULL else one)
