@@ -2,7 +2,7 @@
 
 `reading` parses a file, `fields` finds the roles of its fields, and `history` pairs its events.
 `check` splits a history by key. `deciding` gives each part to `unique_writes` or to `search`, which
-drives `kernel`. `explaining` shrinks a "no".
+drives `kernel`. `explaining` shrinks a "no". Transactions go to `isolation`.
 """
 
 from __future__ import annotations

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import islice
 from operator import attrgetter
 from typing import Any
 
@@ -14,7 +15,8 @@ from .....support.plurals import counted
 from ....result import Verdict
 from ..history import Operation
 from ..limits import HistoryBudget
-from ..values import named
+from ..signatures import lookalikes
+from ..values import named, shown
 from .anomalies import Anomaly, of_cycles, of_read
 from .cycles import CycleSearch
 from .inference import InferredDependencies
@@ -43,6 +45,7 @@ class IsolationCheck:
         self._is_shortest = True
         self._unknown: dict[IsolationLevel, str] = {}
         self._unseen: list[Omission] = []
+        self._doubts: list[Omission] = []
 
     def result(self, asked: IsolationResult) -> IsolationResult:
         """Decide, and fill in a result that has the level. Raises NoDependencyGraph."""
@@ -61,6 +64,7 @@ class IsolationCheck:
         why += [edge.sentence for one in forbidden for x in one.cycles for edge in x.edges]
         return replace(
             asked,
+            history=replace(asked.history, omissions=[*asked.history.omissions, *self._doubts]),
             verdict=verdict,
             reason=reason,
             conflict=sorted(conflict, key=attrgetter("call")),
@@ -80,6 +84,7 @@ class IsolationCheck:
         transactions = Transactions(self._operations, self._initial, self._budget)
         graph = InferredDependencies(transactions, self._budget, dirty=False)
         self._unseen = list(_unseen(graph))
+        self._doubts = [*map(OmissionKind.MIXED_TYPES.of, islice(_mixed_types(graph), 1))]
         # A transaction that seems to have committed may only have been read too early.
         is_unsure = any(one.outcome != "ok" for one in transactions.operations)
         weakest = _COMMITTED if is_unsure else _UNCOMMITTED
@@ -146,6 +151,16 @@ def _unseen(graph: InferredDependencies) -> Iterator[Omission]:
     if graph.hidden:
         writes = counted(graph.hidden.total(), "write")
         yield OmissionKind.UNSEEN_VERSIONS.of(f"{writes} to {_keys(graph.hidden)}")
+
+
+def _mixed_types(graph: InferredDependencies) -> Iterator[str]:
+    """Words for the keys, or the garbage, that may only have been recorded in another type."""
+    among = graph.transactions
+    for number, text in lookalikes({step[1]: None for steps in among.steps for step in steps}):
+        yield f"the keys {number} and {shown(text)}"
+    if (read := graph.wrong.get(AnomalyKind.GARBAGE)) and read.key in among.keys:
+        for number, text in lookalikes([read.values[-1], *among.keys[read.key].writer]):
+            yield f"{number} and {shown(text)}"
 
 
 def _keys(counts: Counter[Any]) -> str:

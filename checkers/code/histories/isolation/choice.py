@@ -10,9 +10,10 @@ from typing import Any
 
 from .....support.errors import UsageError
 from .....support.limits import LimitReached
+from .....support.omissions import OmissionKind
 from ....result import Verdict
 from ..differences import steps_or_whole
-from ..history import History, Operation, before
+from ..history import History, Operation, before, with_positions
 from ..limits import HistoryBudget
 from ..models import MODELS, NOTHING, READS, KeyValueModel, Outcome, SequentialModel
 from ..result import HistoryResult
@@ -111,7 +112,23 @@ def judge_transactions(
         return None
     if found.verdict is not Verdict.INCONCLUSIVE:  # Each operation has been admitted.
         found = replace(found, unread=next(model.unread(history.operations), None))
+    if found and level is IsolationLevel.STRICT_SERIALIZABLE and not history.by_time:
+        found = _with_ties(found, model, budget)
     return _with_prefix(found, model, budget, search) if name else found
+
+
+def _with_ties(
+    found: IsolationResult, model: SequentialModel, budget: HistoryBudget
+) -> IsolationResult:
+    """Add a doubt to a pass that the order of the lines would refute."""
+    history = found.history
+    if history.listed:
+        with suppress(LimitReached):
+            operations = with_positions(history.operations, history.listed, budget)
+            if IsolationCheck(operations, model.initial, budget).result(found).anomalies:
+                doubts = [*history.omissions, OmissionKind.EQUAL_TIMES.of()]
+                return replace(found, history=replace(history, omissions=doubts))
+    return found
 
 
 def _with_prefix(

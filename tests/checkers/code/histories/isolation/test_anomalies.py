@@ -231,3 +231,17 @@ def test_the_graph_takes_the_arguments_and_answers_that_the_search_takes(isolati
 
 def test_an_anomaly_names_the_node_as_a_conflict_does():
     assert "process 9 via n3" in str(check_history(beside_a_transaction("r", None, 7, node="n3")))
+
+
+def test_a_pass_that_rests_on_equal_times_is_a_doubt():
+    events = [{**one, "time": 5} for one in history("ax1 | rx[] | rx[1]", in_turn=True)]
+    assert [one.kind for one in check_history(events).omissions] == [OmissionKind.EQUAL_TIMES]
+    assert not any(one.is_doubt for one in check_history(events, order="time").omissions)
+    assert not check_history(events, isolation="serializable").omissions
+
+
+def test_a_number_beside_the_text_that_spells_it_is_a_doubt():
+    keys = beside_a_transaction("txn", *[[["w", 1, 2], ["r", "1", None]]] * 2)
+    for events in (keys, history('wx1 | rx"1"'), history('ax1 | rx["1"]')):
+        assert OmissionKind.MIXED_TYPES in [one.kind for one in check_history(events).omissions]
+    assert not check_history(history("ax1 | rx[2]")).omissions
