@@ -16,14 +16,14 @@ from ..node.config import ConfigError
 try:
     import psycopg
     from psycopg import sql
-    from psycopg.conninfo import conninfo_to_dict
+    from psycopg.conninfo import conninfo_to_dict, make_conninfo
     from psycopg.pq import ExecStatus, TransactionStatus
 except ImportError:
     raise ConfigError(
         "this needs psycopg: pip install 'quorate-protocol-checker[postgres]'"
     ) from None
 
-from .connection import MeteredConnection
+from .connection import MeteredConnection, refusal_state
 from .values import ADAPTERS, SqlParameter
 
 Connection = MeteredConnection
@@ -39,8 +39,13 @@ _IDENTITY = """
     FROM pg_control_system(), pg_database WHERE datname = current_database()
 """
 _OWN_ROLE = b"; SET SESSION AUTHORIZATION DEFAULT; RESET ROLE"
+# DISCARD ALL, which would take a round trip of its own
+_DISCARD = b"""
+    CLOSE ALL; RESET ALL; DEALLOCATE ALL; UNLISTEN *; DISCARD PLANS; DISCARD TEMP;
+    DISCARD SEQUENCES; SELECT pg_advisory_unlock_all();
+"""
 _SETTINGS = """
-    SET extra_float_digits = 3;
+    SET extra_float_digits = 3; SET array_nulls = on;
     SET lock_timeout = {}; SET statement_timeout = {}; SET idle_in_transaction_session_timeout = {}
 """
 _OBSTACLES = "SELECT current_setting('max_prepared_transactions') = '0', pg_is_in_recovery()"
@@ -52,8 +57,9 @@ _PREPARED = (
 _DEFAULTS = {"connect_timeout": 5, "keepalives_idle": 5, "tcp_user_timeout": 10_000}
 # The SQLSTATEs of lost connections, conflicts, timeouts, shutdowns, a full disk and a full server.
 _PASSING = re.compile(r"080|40001|40P01|55P03|25P0[34]|57014|57P0[1235]|53[13]00")
-# libpq gives no SQLSTATE for a connection that the server has turned down.
-_TURNED_DOWN = re.compile(r"does not exist|authentication|password|pg_hba|permission|not permitted")
+# libpq's own lasting errors have no SQLSTATE. Unlike a server's, they are always in English.
+_TURNED_DOWN = re.compile(r"password|authentication|certificate|was required|invalid .*value")
+_FROM_SERVER = re.compile(r"failed: \S+:  ")  # a severity, in the server's language
 
 
 class DatabaseError(Exception):
@@ -127,30 +133,30 @@ class PostgresDatabase:
         """End an open transaction. If that fails, the server ends it with the connection."""
         with suppress(DatabaseError):
             async with self._using(connection), self._resetting(connection):
-                await connection.execute("ROLLBACK")
+                await connection.command(b"ROLLBACK")
 
     async def prepare(self, connection: Connection, gid: str) -> None:
         """Make an open transaction survive crashes. After an error it may be prepared or not."""
         async with self._using(connection), self._resetting(connection):
             # Deferred triggers run in the client's role. The node's must own what is prepared.
-            await connection.execute(
-                self._settings + b"; SET CONSTRAINTS ALL IMMEDIATE" + _OWN_ROLE
-            )
-            done = await connection.execute(sql.SQL("PREPARE TRANSACTION {}").format(gid))
-            if done.statusmessage != "PREPARE TRANSACTION":
+            before = self._settings + b"; SET CONSTRAINTS ALL IMMEDIATE" + _OWN_ROLE
+            command = sql.SQL("; PREPARE TRANSACTION {}").format(gid).as_bytes(connection)
+            done = await connection.command(before + command)
+            if done.command_status != b"PREPARE TRANSACTION":
                 raise DatabaseError("the transaction was rolled back")
 
     async def finish(self, gid: str, *, commit: bool) -> None:
         """Commit a prepared transaction or roll it back, unless that has been done."""
         command = sql.SQL("COMMIT PREPARED {}" if commit else "ROLLBACK PREPARED {}")
         async with self._using(await self._take()) as connection:
+            text = command.format(gid).as_bytes(connection)
             with suppress(psycopg.errors.UndefinedObject):
                 try:
-                    await connection.execute(command.format(gid))
+                    await connection.command(text)
                 except psycopg.errors.InsufficientPrivilege:  # Only its owner may finish it.
                     async with self._resetting(connection):
                         await connection.execute(_BECOME_OWNER, [gid])
-                        await connection.execute(command.format(gid))
+                        await connection.command(text)
 
     async def require_usable(self) -> None:
         """Raise if the server cannot prepare transactions."""
@@ -178,7 +184,7 @@ class PostgresDatabase:
         room = self._most_bytes - 1
         too_large = DatabaseError(f"the results exceed {self._most_bytes} bytes")
         with _translated():
-            await connection.execute("BEGIN")
+            await connection.command(b"BEGIN")
             for one in statements:
                 # A row on the wire has at most three times the bytes of its JSON.
                 connection.allowance = 3 * room + _SPARE_BYTES
@@ -198,13 +204,7 @@ class PostgresDatabase:
         if self._idle:
             return self._idle.pop()
         with _translated():
-            connection = await MeteredConnection.connect(
-                autocommit=True,
-                prepare_threshold=None,
-                context=ADAPTERS,
-                cursor_factory=psycopg.AsyncRawCursor,
-                **self._address,
-            )
+            connection = await self._connect()
             try:
                 connection.meter()
                 await connection.execute(self._settings)
@@ -215,14 +215,28 @@ class PostgresDatabase:
                 raise
         return connection
 
+    async def _connect(self) -> Connection:
+        try:
+            return await MeteredConnection.connect(
+                autocommit=True,
+                prepare_threshold=None,
+                context=ADAPTERS,
+                cursor_factory=psycopg.AsyncRawCursor,
+                **self._address,
+            )
+        except psycopg.OperationalError as error:
+            if not _FROM_SERVER.search(str(error)):
+                raise
+            state = await refusal_state(make_conninfo(**self._address), self._seconds / 4)
+            raise _error(error, state or "08001") from None
+
     @asynccontextmanager
     async def _resetting(self, connection: Connection) -> AsyncIterator[None]:
         """Leave the next client nothing of this one's session, or else close the connection."""
         try:
             yield
             connection.allowance = math.inf
-            await connection.execute("DISCARD ALL")
-            await connection.execute(self._settings + _OWN_ROLE)
+            await connection.command(_OWN_ROLE + b";" + _DISCARD + self._settings)
         except BaseException:
             if not connection.broken:
                 await connection.close()
@@ -246,7 +260,7 @@ class PostgresDatabase:
 
 async def _run(connection: Connection, statement: SqlStatement) -> object:
     parameters = [SqlParameter(one) for one in statement.parameters]
-    result = await connection.run(statement.sql.encode(), parameters)
+    result = await connection.run(text := statement.sql.encode(), parameters)
     if connection.pgconn.parameter_status(b"client_encoding") != b"UTF8":
         raise DatabaseError("a statement has changed client_encoding, but JSON is in UTF-8")
     count = result.command_tuples or 0
@@ -256,7 +270,7 @@ async def _run(connection: Connection, statement: SqlStatement) -> object:
         return {"count": count}
     if count > _MOST_ROWS:
         raise DatabaseError(f"a statement returns more than {_MOST_ROWS} rows")
-    return {"count": count, "rows": connection.rows(result)}
+    return {"count": count, "rows": await connection.rows(result, text, parameters)}
 
 
 @contextmanager
@@ -264,10 +278,14 @@ def _translated() -> Iterator[None]:
     try:
         yield
     except psycopg.Error as error:
-        said, state = error.diag, error.sqlstate
-        notes = said.message_detail, said.message_hint, state and f"SQLSTATE {state}"
-        reason = (said.message_primary or str(error))[:300]
-        reason += "".join(f" ({one[:300]})" for one in notes if one)
-        is_lost = isinstance(error, psycopg.OperationalError) and not _TURNED_DOWN.search(reason)
-        passing = bool(_PASSING.match(state)) if state else is_lost
-        raise DatabaseError(" ".join(reason.split()), passing=passing) from None
+        raise _error(error, error.sqlstate) from None
+
+
+def _error(error: psycopg.Error, state: str | None) -> DatabaseError:
+    said = error.diag
+    notes = said.message_detail, said.message_hint, state and f"SQLSTATE {state}"
+    reason = (said.message_primary or str(error))[:300]
+    reason += "".join(f" ({one[:300]})" for one in notes if one)
+    is_lost = isinstance(error, psycopg.OperationalError) and not _TURNED_DOWN.search(reason)
+    passing = bool(_PASSING.match(state)) if state else is_lost
+    return DatabaseError(" ".join(reason.split()), passing=passing)

@@ -3,6 +3,9 @@
 import asyncio
 import json
 import re
+import socket
+import threading
+from contextlib import suppress
 from decimal import Decimal
 from pathlib import Path
 
@@ -44,6 +47,7 @@ def server(running):
         create = f"CREATE DATABASE {name} OWNER app ENCODING {encoding} TEMPLATE template0"
         running.run("postgres", create)
         running.run(name, f"ALTER DATABASE {name} SET timezone = 'UTC'; SET ROLE app; {SCHEMA}")
+    running.run("latin", "ALTER DATABASE latin SET array_nulls = off")
     return running
 
 
@@ -74,8 +78,9 @@ def endless(moments):
 
 
 def duration(months, days, seconds):
-    clock = f"{seconds // 3600}H{seconds // 60 % 60}M{seconds % 60}.25S"
-    return re.sub(r"(?<!\d)0[YMDH]", "", f"P{months // 12}Y{months % 12}M{days}DT{clock}")
+    if not months and days < 0:
+        return f"-P{-days}DT{seconds}.25S"
+    return re.sub(r"(?<!\d)0[YMD]", "", f"P{months // 12}Y{months % 12}M{days}DT{seconds}.25S")
 
 
 TEXTS = st.text(st.characters(codec="utf-8", exclude_characters="\0"), max_size=6)
@@ -87,7 +92,7 @@ DOCUMENTS = st.recursive(
     lambda inner: st.lists(inner, max_size=3) | st.dictionaries(TEXTS, inner, max_size=3),
     max_leaves=4,
 ).filter(lambda one: not isinstance(one, str))  # A string is the text of a document.
-NUMERICS = DECIMALS.map(lambda one: format(one or Decimal(0), "f"))
+NUMERICS = DECIMALS.map(lambda one: str(Decimal(format(one or Decimal(0), "f"))))
 FLOATS = st.floats(allow_nan=False, allow_infinity=False).map(lambda one: Decimal(repr(one)))
 MOMENTS = st.datetimes().map(lambda one: one.isoformat())
 VALUES = {
@@ -108,7 +113,7 @@ VALUES = {
     "timestamp": endless(MOMENTS),
     "timestamptz": endless(MOMENTS.map("{}Z".format)),
     "interval": st.builds(duration, st.integers(0, 999), integers(20), st.integers(0, 10**9)),
-    "int4range": st.sampled_from(["empty", "[1,5)", "(,5)"]),
+    "int4range": st.sampled_from(["empty", "[1, 5)", "(,5)"]),
     "box": st.just("(1,1),(0,0)"),
     "json": DOCUMENTS,
     "jsonb": DOCUMENTS,
@@ -139,10 +144,28 @@ def test_every_common_type_goes_there_and_back(server, nodes):
 
 
 MEANINGS = [
-    ("amount - $1", [Decimal("999.9")], "0.10"),
+    ("amount - $1", [Decimal("999.9")], Decimal("0.1")),
     ("$1::numeric", [Decimal("12345678901234.56")], "12345678901234.56"),
     ("$1::text", [Decimal("1e400")], "1" + "0" * 400),
-    ("n * $1", [Decimal("1.50")], "4.50"),
+    ("n * $1", [Decimal("1.50")], Decimal("4.5")),
+    ("$1", [Decimal("1.000000000000000000001")], Decimal("1.000000000000000000001")),
+    ("$1", [[Decimal("1.5"), None]], [Decimal("1.5"), None]),
+    ("$1", [Decimal("-0.0")], 0),
+    ("(amount - $1)::numeric", [Decimal("999.9")], "0.10"),
+    ("$1::float8[]::text", [[Decimal("-0e1"), 1]], "{-0,1}"),
+    ("jsonb_build_array($1)", [Decimal("-0.0")], [0]),
+    ("jsonb_build_array($1, $2)", [[[]], [[1], [2, 3]]], [[[]], [[1], [2, 3]]]),
+    ("jsonb_build_object('a', $1) || $2", [1, 2], [{"a": 1}, 2]),
+    ("to_jsonb($1) || to_jsonb(twice($2))", [1, 2], [1, 4]),
+    ("twice($1) + generate_series($2, $3) + 2::int2 * $4", [1, 3, 3, 40_000], 80_005),
+    ("$1::int2 * $2 + twice($3)", [2, 40_000, 1], 80_002),
+    ("$1::interval = -interval '1 day 2 seconds'", ["-P1DT2S"], True),
+    ("$1::text", ["-P1DT2S"], "-P1DT2S"),
+    ("interval '1 day 2 hours'", [], "P1DT7200S"),
+    ("interval '-90 seconds'", [], "-PT90S"),
+    ("interval '36 hours'", [], "PT129600S"),
+    ("tsrange('2026-01-01', '2026-01-02')", [], "[2026-01-01 00:00:00, 2026-01-02 00:00:00)"),
+    ("0::numeric(20, 8)", [], "0E-8"),
     ("$1", [5], 5),
     ("$1 * $2", [300, 300], 90_000),
     ("twice($1)", [4], 8),
@@ -179,6 +202,13 @@ def test_text_is_converted_or_refused(server, nodes):
     status, reason = post(nodes, ["UPDATE notes SET words = '€'"], to="latin")
     assert (status, "has no equivalent" in reason) == (409, True)
     assert server.run("latin", "SELECT length(words) FROM notes") == [6]
+
+
+def test_a_null_in_a_list_stays_one_whatever_the_database_has_set(nodes):
+    assert post(nodes, ["SELECT $1::text[]", [None, "NULL"]], to="latin") == (
+        200,
+        [[[None, "NULL"]]],
+    )
 
 
 REFUSALS = [
@@ -284,8 +314,28 @@ def refusal(address, seconds, *texts):
 
 
 def test_a_connection_that_is_turned_down_is_a_lasting_error(server):
-    for wrong in ("dbname=missing", "password=wrong"):
+    for wrong in ("dbname=missing", "password=wrong", "options=--work_mem=x", "sslmode=x"):
         assert not refusal(f"{as_app(server, 'utf')} {wrong}", 60).passing
+
+
+@pytest.mark.parametrize(("state", "passing"), [("3D000", False), ("53300", True), ("57P03", True)])
+def test_a_server_may_turn_a_connection_down_in_any_language(state, passing):
+    fields = f"SSCHWERWIEGEND\0C{state}\0Mdas geht nicht\0\0".encode()
+
+    def turn_down():
+        with suppress(OSError):
+            while True:
+                with listening.accept()[0] as link:
+                    link.recv(1000)
+                    link.sendall(b"E" + (4 + len(fields)).to_bytes(4) + fields)
+
+    with socket.create_server(("127.0.0.1", 0)) as listening:
+        threading.Thread(target=turn_down, daemon=True).start()
+        address = f"host=127.0.0.1 port={listening.getsockname()[1]} sslmode=disable"
+        error = refusal(f"{address} gssencmode=disable", 60)
+        listening.shutdown(socket.SHUT_RDWR)
+    assert (error.passing, "das geht nicht" in str(error)) == (passing, True)
+    assert refusal(address, 60).passing
 
 
 def test_a_transaction_cannot_lift_its_limits(server):
