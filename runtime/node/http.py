@@ -204,7 +204,7 @@ class _HttpConnection(asyncio.Protocol):
             except httptools.HttpParserUpgrade as offer:
                 # The parser has skipped the body, so a new one reads the request without the offer.
                 part = self._head.without_upgrade() + part[offer.args[0] :]
-                self._parser = httptools.HttpRequestParser(self)
+                self._parser, self._head = httptools.HttpRequestParser(self), RequestHead()
         if self._head_size > _MAX_HEAD:
             if len(self._head.target) > _MAX_HEAD // 2:
                 raise HttpError(414, "the path is too long")
@@ -213,7 +213,7 @@ class _HttpConnection(asyncio.Protocol):
     # Called by the parser
 
     def on_message_begin(self) -> None:
-        self._receiving, self._head = True, RequestHead()
+        self._receiving = True
         self.deadline = monotonic() + self._server.settings.request_seconds
 
     def on_url(self, url: bytes) -> None:
@@ -222,15 +222,14 @@ class _HttpConnection(asyncio.Protocol):
 
     def on_header(self, name: bytes, value: bytes) -> None:
         if not self._head.version:  # Trailers are dropped.
-            self._head.add(name, value)
+            self._head.fields.append((name, value))
 
     def on_headers_complete(self) -> None:
         head = self._head
         head.version = self._parser.get_http_version()
-        head.check()
-        self._check_size(int(head.fields.get(b"content-length", 0)))
-        self._path = head.path()
-        self._expects = head.version == "1.1" and bool(head.fields.get(b"expect"))
+        length, expects = head.check()
+        self._check_size(length)
+        self._path, self._expects = head.path(), expects
 
     def on_body(self, body: bytes) -> None:
         self._check_size(len(self._body) + len(body))

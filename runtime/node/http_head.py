@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass, field
+from functools import lru_cache
 
 from .request import HttpError
 
@@ -22,13 +23,7 @@ class RequestHead:
     target: bytes = b""
     version: str = ""
     """Empty until the head is complete."""
-    fields: dict[bytes, bytes] = field(default_factory=dict)
-    """By name, in lower case. The values of a repeated field are joined, as in a list."""
-
-    def add(self, name: bytes, value: bytes) -> None:
-        """Note a field."""
-        name, value = name.lower(), value.strip().lower()
-        self.fields[name] = b"%b, %b" % (self.fields[name], value) if name in self.fields else value
+    fields: list[tuple[bytes, bytes]] = field(default_factory=list)
 
     def path(self) -> str:
         """The target without scheme and host, or `*` for the whole server. Raises HttpError."""
@@ -40,37 +35,49 @@ class RequestHead:
             raise HttpError(400, "the target is neither a path nor an HTTP URL")
         return target.decode()
 
-    def check(self) -> None:
-        """Raise HttpError if the request asks for something that would be ignored at a cost."""
-        fields = self.fields
-        if self.version not in _VERSIONS:
-            raise _wrong_version()
-        if self.method == "CONNECT":
-            raise HttpError(501, "a node is no proxy")
-        if not _HOST.fullmatch(fields.get(b"host", b"")):
-            raise HttpError(400, "Host must name one host")
-        if b"origin" in fields:  # Any page that a browser shows could write to loopback.
-            raise HttpError(403, "requests from web pages are not served")
-        if (coding := fields.get(b"transfer-encoding")) is not None:
-            if self.version == "1.0" or not coding.endswith(b"chunked"):
-                raise HttpError(400, "the length of the body is unknown")
-            if coding != b"chunked":
-                raise HttpError(501, "the only transfer coding is chunked")
-        if fields.get(b"expect", b"") not in (b"", b"100-continue"):
-            raise HttpError(417, "the only expectation is 100-continue")
-        if self.method not in ("GET", "HEAD", "OPTIONS"):
-            if fields.get(b"content-encoding", b"") not in (b"", b"identity"):
-                raise HttpError(415, "the body must not be compressed")
-            if b"content-range" in fields:
-                raise HttpError(400, "a body cannot be written in parts")
-            if not fields.keys().isdisjoint(_CONDITIONS):
-                raise HttpError(412, "a write cannot depend on If-Match or If-None-Match")
+    def check(self) -> tuple[int, bool]:
+        """The body's announced length, and whether the client waits to be asked for the body.
+
+        Raises HttpError if the request asks for something that would be ignored at a cost.
+        """
+        return _checked(self.method, self.version, tuple(self.fields))
 
     def without_upgrade(self) -> bytes:
         """The head as it would have been sent without the offer of another protocol."""
         lines = [b"%b %b HTTP/%b" % (self.method.encode(), self.target, self.version.encode())]
-        lines += [b"%b: %b" % one for one in self.fields.items() if one[0] != b"upgrade"]
+        lines += [b"%b: %b" % one for one in self.fields if one[0].lower() != b"upgrade"]
         return b"\r\n".join([*lines, b"", b""])
+
+
+@lru_cache(64)  # A client sends the same fields again and again.
+def _checked(method: str, version: str, lines: tuple[tuple[bytes, bytes], ...]) -> tuple[int, bool]:
+    fields: dict[bytes, bytes] = {}
+    for line in lines:  # The values of a repeated field are joined, as in a list.
+        name, value = line[0].lower(), line[1].strip().lower()
+        fields[name] = b"%b, %b" % (fields[name], value) if name in fields else value
+    if version not in _VERSIONS:
+        raise _wrong_version()
+    if method == "CONNECT":
+        raise HttpError(501, "a node is no proxy")
+    if not _HOST.fullmatch(fields.get(b"host", b"")):
+        raise HttpError(400, "Host must name one host")
+    if b"origin" in fields:  # Any page that a browser shows could write to loopback.
+        raise HttpError(403, "requests from web pages are not served")
+    if (coding := fields.get(b"transfer-encoding")) is not None:
+        if version == "1.0" or not coding.endswith(b"chunked"):
+            raise HttpError(400, "the length of the body is unknown")
+        if coding != b"chunked":
+            raise HttpError(501, "the only transfer coding is chunked")
+    if fields.get(b"expect", b"") not in (b"", b"100-continue"):
+        raise HttpError(417, "the only expectation is 100-continue")
+    if method not in ("GET", "HEAD", "OPTIONS"):
+        if fields.get(b"content-encoding", b"") not in (b"", b"identity"):
+            raise HttpError(415, "the body must not be compressed")
+        if b"content-range" in fields:
+            raise HttpError(400, "a body cannot be written in parts")
+        if not fields.keys().isdisjoint(_CONDITIONS):
+            raise HttpError(412, "a write cannot depend on If-Match or If-None-Match")
+    return int(fields.get(b"content-length", 0)), version == "1.1" and bool(fields.get(b"expect"))
 
 
 def unparsed(start: bytes, *, unknown_method: bool) -> HttpError:
