@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 from dataclasses import dataclass
 
+import msgspec
+
 from ...runtime.contract import Inspect
 from ...runtime.node.config import ConfigError, NodeSettings
 from ...runtime.node.node import NodeRuntime
@@ -16,6 +18,10 @@ from . import gossip, shared
 @dataclass(frozen=True)
 class _CounterSettings(NodeSettings):
     shared: bool = False
+
+
+class _AddBody(msgspec.Struct, forbid_unknown_fields=True):
+    amount: int = 1
 
 
 class CounterService(NodeService):
@@ -52,7 +58,7 @@ class CounterService(NodeService):
     @route("POST", "/counter")
     async def add(self, request: HttpRequest) -> object:
         """Add an `amount`, by default 1, and get the new `value`."""
-        amount = request.read(gossip.Add).amount
+        amount = request.read(_AddBody).amount
         if abs(amount) >> 32:
             raise HttpError(400, "an amount has at most 32 bits")
         if not self._is_shared:

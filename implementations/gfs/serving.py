@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import re
 import secrets
-from dataclasses import dataclass
 from typing import Any
+
+import msgspec
 
 from ...runtime.node.config import ConfigError
 from ...runtime.node.node import NodeRuntime
@@ -21,8 +22,7 @@ from .operation_log import GfsLogBackup
 _DEFAULTS = {"chunk_size": 1 << 20, "lease": 3000, "drift": 750, "dead_after": 1500}
 
 
-@dataclass(frozen=True)
-class _AppendBody:
+class _AppendBody(msgspec.Struct, forbid_unknown_fields=True):
     data: str
 
 

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from ...runtime.contract import JsonCodec
+from .options import MAX_LOCKS
 
 
 @dataclass(frozen=True, order=True)
@@ -42,13 +43,22 @@ class LockChange:
     last_session: int = 0
 
 
-CODEC = JsonCodec({"change": LockChange})
+@dataclass(frozen=True)
+class LockSnapshot(LockChange):
+    """The whole state of a database that has forgotten locks."""
+
+    floor: int = 0
+
+
+CODEC = JsonCodec({"change": LockChange, "snapshot": LockSnapshot})
 
 
 class LockDatabase:
-    """Sessions and locks. A free lock stays, since its generation must not start again."""
+    """Sessions and locks. Beyond twice `keep` locks, the free ones are forgotten."""
 
-    def __init__(self, changes: Iterable[LockChange] = ()) -> None:
+    def __init__(self, changes: Iterable[LockChange] = (), keep: int = MAX_LOCKS) -> None:
+        self.keep, self.floor = keep, 0
+        """`floor` is the highest generation of a forgotten lock. Unknown locks go on from there."""
         self.sessions: dict[LockSession, set[str]] = {}
         """For each session, the locks that it has or waits for."""
         self.locks: dict[str, LockState] = {}
@@ -58,7 +68,7 @@ class LockDatabase:
 
     def lock(self, name: str) -> LockState:
         """The state of a lock; one that was never used is free."""
-        return self.locks.get(name) or LockState(name)
+        return self.locks.get(name) or LockState(name, self.floor)
 
     def locks_of(self, session: LockSession) -> list[LockState]:
         """The locks that an open session has or waits for, by name."""
@@ -77,6 +87,11 @@ class LockDatabase:
             for session in self.sessions.keys() & lock.users:
                 self.sessions[session].add(lock.name)
             self.locks[lock.name] = lock
+        if isinstance(change, LockSnapshot):
+            self.floor = max(self.floor, change.floor)
+        if len(self.locks) > 2 * self.keep:
+            for lock in [x for x in self.locks.values() if not (x.users or x.delayed)]:
+                self.floor = max(self.floor, self.locks.pop(lock.name).generation)
 
     def report(self) -> dict[str, int]:
         """The numbers of sessions and of held locks."""
@@ -85,4 +100,5 @@ class LockDatabase:
 
     def snapshot(self) -> LockChange:
         """The change that turns an empty database into this one."""
-        return LockChange(tuple(self.locks.values()), tuple(self.sessions), (), self.last_session)
+        state = tuple(self.locks.values()), tuple(self.sessions), (), self.last_session
+        return LockSnapshot(*state, self.floor) if self.floor else LockChange(*state)

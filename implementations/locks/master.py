@@ -52,7 +52,7 @@ class LockMaster(BaseCore[object]):
         """Load the stored records. The driver then carries out `take_over()`."""
         switch_to_flawed(self, options.flaws)
         self.options, self.now = options, now
-        self.database = LockDatabase(changes)
+        self.database = LockDatabase(changes, options.max_locks)
         self.deadlines: dict[LockSession | LockDelayTimer, int] = {}
 
     def take_over(self) -> list[object]:

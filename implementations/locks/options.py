@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+MAX_LOCKS = 100_000
+
 
 @dataclass(frozen=True, kw_only=True)
 class LockOptions:
@@ -18,6 +20,8 @@ class LockOptions:
     """The most that a client's clock falls behind a master's in one lease, rounding included."""
     lock_delay: int = 0
     """The rest of a failed holder's lock. Without sequencers: the longest life of a write."""
+    max_locks: int = MAX_LOCKS
+    """The most locks in use. Beyond twice as many names, a cell forgets the free ones."""
     flaws: frozenset[str] = frozenset()
     """For tests only: the names of mistakes in `flaws.py`."""
 

@@ -58,7 +58,7 @@ class LockReplica(contract.BaseCore[object]):
         """Use `recover`, which also applies the stored state."""
         self.raft, self.options, self.now = server, options, now
         server.check_payloads(_check)
-        self.database = LockDatabase()
+        self.database = LockDatabase(keep=options.max_locks)
         """The committed state."""
         self.master: LockMaster | None = None
         self._snapshot_every = snapshot_every
@@ -151,7 +151,7 @@ class LockReplica(contract.BaseCore[object]):
                 case raft.Apply(_, command):
                     self.database.apply(CODEC.decode(command.data))
                 case raft.Restore(snapshot):
-                    self.database = LockDatabase([CODEC.decode(snapshot.data)])
+                    self.database = LockDatabase([CODEC.decode(snapshot.data)], self.database.keep)
                 case raft.ReadReady(number):
                     self._replies[number].confirmed = True
                 case raft.Accepted() | raft.ReadFailed():

@@ -39,6 +39,8 @@ class LoggingReplica(LockReplica):
     def _tell_raft(self, event: raft.Event) -> list[object]:
         if isinstance(event, raft.ClientRequest):
             self._lines[-1].update(index=self.raft.last_index + 1, change=json.loads(event.data))
+            if self.master and self.master.database.floor:
+                self._lines[-1]["floor"] = self.master.database.floor
         return super()._tell_raft(event)
 
     def _follow(self, caused: Iterable[raft.Effect]) -> list[object]:

@@ -12,6 +12,8 @@ from dataclasses import dataclass
 from time import monotonic
 from typing import Any
 
+import msgspec
+
 from ...runtime.contract import Inspect, Start
 from ...runtime.node.config import ConfigError, NodeSettings
 from ...runtime.node.driver import HostedCore
@@ -20,6 +22,7 @@ from ...runtime.node.request import ForwardRequest, HttpError, HttpRequest
 from ...runtime.node.service import NodeService, route
 from .application import Connect, Lock, Put, Status, Unlock
 from .files import FileServer
+from .options import MAX_LOCKS
 from .served_events import LoggingClient, LoggingReplica, at_file_server
 
 _FLAWS = (
@@ -31,13 +34,12 @@ _FLAWS = (
 @dataclass(frozen=True)
 class _LockSettings(NodeSettings):
     max_sessions: int = 256
-    max_locks: int = 100_000  # names in the cell, which keeps the last token of each for good
+    max_locks: int = MAX_LOCKS  # held or waited for in the cell
     max_session_locks: int = 1000  # held or waited for
     max_name_bytes: int = 1024
 
 
-@dataclass(frozen=True)
-class _FileBody:
+class _FileBody(msgspec.Struct, forbid_unknown_fields=True):
     data: str
 
 
@@ -53,6 +55,8 @@ class LockService(NodeService):
             raise ConfigError("a cell has fixed members: no node can join")
         node.require_same_founders()
         options = {"lease": 4000, "drift": 1000, "election_timeout": 500, **node.options}
+        assert isinstance(node.settings, _LockSettings)
+        options["max_locks"] = node.settings.max_locks
         self._replica = node.host(LoggingReplica, options=options)
         self._replica.describe = self._replica.timed(self._replica.core.describe)
         if node.name == node.founders[0]:
@@ -155,18 +159,19 @@ class LockService(NodeService):
 
     def _require_room(self, client: LoggingClient, lock: str) -> None:
         """Refuse a lock before the cell hears of it. Other nodes' open requests are not counted."""
-        limits, known = self.node.settings, self._replica.core.database.locks
+        limits, cell = self.node.settings, self._replica.core.database
         assert isinstance(limits, _LockSettings)
         if len(client.held) + len(client.wanted) >= limits.max_session_locks:
             raise HttpError(413, "the session has or awaits max_session_locks locks")
-        if lock in known:
-            return
-        if len(lock.encode()) > limits.max_name_bytes:
+        if len(lock.encode()) > limits.max_name_bytes and lock not in cell.locks:
             raise HttpError(413, f"the name has more than {limits.max_name_bytes} bytes")
-        clients = (self.node.cores[part].core for part in self._used)
-        new = {name for one in clients for name in one.wanted if name not in known}
-        if len(known) + len(new | {lock}) > limits.max_locks:
-            raise HttpError(413, "the cell has max_locks locks, and it keeps the free ones too")
+        # What this node's sessions have released may not have reached the cell yet.
+        here = {self.node.cores[part].name: self.node.cores[part].core for part in self._used}
+        used = [names for session, names in cell.sessions.items() if session.client not in here]
+        used += [names for one in here.values() for names in (one.held, one.wanted)]
+        is_new = not any(lock in names for names in used)
+        if is_new and sum(map(len, used)) >= limits.max_locks <= len(set().union(*used)):
+            raise HttpError(413, "the cell has max_locks locks that are held or awaited")
 
     def _drop(self, part: str) -> None:
         del self._used[part]

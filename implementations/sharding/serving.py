@@ -36,8 +36,7 @@ class _ShardingSettings(NodeSettings):
     copies: int = 2
 
 
-@dataclass(frozen=True)
-class _PutBody:
+class _PutBody(msgspec.Struct, forbid_unknown_fields=True):
     value: msgspec.Raw
 
 

@@ -34,6 +34,8 @@ class ChubbyLogMap(ServedLogMap):
         self._delay = max(delay * (LEASE + 1) // self._lease - 1, delay > 0)
         if 0 < 8 * delay < self._lease:
             self.unmodelled = "a lock_delay below an eighth of the lease"
+        if any("floor" in line for line in lines):
+            self.unmodelled = "a cell that has forgotten free locks"
         self.parameters |= {
             "lease": LEASE,
             "drift": 0,

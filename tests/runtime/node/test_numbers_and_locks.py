@@ -7,6 +7,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from quorate.implementations.locks.database import (
+    CODEC,
+    LockChange,
+    LockDatabase,
+    LockSession,
+    LockState,
+)
 from quorate.runtime.node.cluster import LocalCluster
 from quorate.runtime.node.json_values import exact_json
 from quorate.tests.depth import when_deep
@@ -60,4 +67,42 @@ def test_locks_have_limits(tmp_path):
 
         assert statuses("PUT", "large", "a", "b", "c", "a") == [413, 200, 200, 413, 200]
         assert statuses("DELETE", "a", "b") == [200, 200]
-        assert statuses("PUT", "c", "d", "a") == [200, 413, 200]
+        tokens = []
+        for name in ("a", *map(str, range(12)), "a"):
+            tokens.append(answer(node, "PUT", path + name)[1]["token"])
+            assert statuses("DELETE", name) == [200]
+        assert tokens[-1] > tokens[0] == 2
+        assert statuses("PUT", "a", "b") == [200, 200]
+        path = f"/sessions/{answer(node, 'POST', '/sessions')[1]['session']}/locks/"
+        assert statuses("PUT", "c", "d") == [200, 413]
+
+
+@given(st.lists(st.tuples(st.sampled_from("abcdefg"), st.booleans(), st.booleans()), min_size=9))
+def test_tokens_grow_although_free_locks_are_forgotten(steps):
+    cell, session, last, held = LockDatabase(keep=1), LockSession(1, "k"), {}, set()
+    for name, holds, restarts in steps:
+        token = cell.lock(name).generation + 1
+        assert token > last.get(name, 0)
+        last[name], held = token, held | {name} if holds else held - {name}
+        cell.apply(LockChange((LockState(name, token, session if holds else None),)))
+        if restarts:
+            cell = LockDatabase([CODEC.decode(CODEC.encode(cell.snapshot()))], keep=1)
+        assert all(cell.lock(one).holder for one in held)
+        assert len(cell.locks) <= max(2, len(held))
+
+
+@pytest.mark.parametrize(
+    ("protocol", "method", "path", "body"),
+    [
+        ("sharding", "PUT", "/kv/k", {"value": 1, "expect": 0}),
+        ("counters", "POST", "/counter", {"amout": 5}),
+        *when_deep(
+            ("gfs", "POST", "/files/f", {"data": "x", "offset": 0}),
+            ("locks", "PUT", "/sessions/s/files/f", {"data": "x", "token": 1}),
+        ),
+    ],
+)
+def test_a_field_that_would_be_ignored_is_refused(protocol, method, path, body, tmp_path):
+    with LocalCluster(protocol, {"n1": None}, tmp_path) as cluster:
+        status, said = answer(cluster.nodes[0], method, path, body)
+    assert (status, "unknown field" in said.get("error", "")) == (400, True)
