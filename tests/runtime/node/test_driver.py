@@ -39,18 +39,18 @@ def take_notes(node, hosted, left):
 
 def test_waiting_requests_share_one_sync_and_nothing_leaves_before_it(tmp_path, monkeypatch):
     def scenario(node, hosted, left):
-        monkeypatch.setattr(file, "_sync", lambda _: left.append("sync"))
+        monkeypatch.setattr(file, "sync", lambda _, data_only: left.append("sync"))
         take_notes(node, hosted, left)
 
     assert drive(tmp_path, scenario)[1] == ["sync", *["message", "answer"] * 3]
 
 
 def test_nothing_leaves_after_a_failed_sync(tmp_path, monkeypatch):
-    def fail(_):
+    def fail(_, data_only):
         raise OSError(5, "Input/output error")
 
     def scenario(node, hosted, left):
-        monkeypatch.setattr(file, "_sync", fail)
+        monkeypatch.setattr(file, "sync", fail)
         take_notes(node, hosted, left)
 
     node, left = drive(tmp_path, scenario)
