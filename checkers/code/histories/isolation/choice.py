@@ -25,7 +25,7 @@ from .transactions import NoDependencyGraph
 TRANSACTIONS = ("transactions", "list-append", "rw-register")
 """The names of the model that a history has if none is given. The last two are Elle's."""
 
-_PREFIX_EVENTS, _PREFIX_EFFORT = 20_000, 10_000_000
+_PREFIX_EFFORT = 10_000_000
 
 
 class TransactionModel(KeyValueModel):
@@ -137,7 +137,7 @@ def _with_prefix(
     budget: HistoryBudget,
     search: Callable[[], HistoryResult],
 ) -> IsolationResult:
-    """Add the longest linearizable prefix, unless the history is long."""
+    """Add the longest linearizable prefix."""
     history, size = found.history, len(found.history.lines)
 
     def is_wrong(last: int) -> bool:
@@ -149,9 +149,15 @@ def _with_prefix(
 
     if found:
         return replace(found, right=size)
-    if found.verdict is Verdict.VIOLATED and size <= _PREFIX_EVENTS:
+    if found.verdict is Verdict.VIOLATED:
         with suppress(LimitReached, NoDependencyGraph):
-            wrong = bisect_left(range(size), True, key=is_wrong)
+            # Most prefixes end with the last answer of an anomaly.
+            ends = ([one.end for one in x.transactions if one.end < size] for x in found.anomalies)
+            wrong = min(max(each, default=0) for each in ends)
+            if is_wrong(wrong - 1):
+                wrong = bisect_left(range(wrong - 1), True, key=is_wrong)
+            elif not is_wrong(wrong):
+                wrong = bisect_left(range(size), True, lo=wrong, key=is_wrong)
             return replace(found, right=wrong, wrong=wrong)
         # A prefix has no graph where two open transactions write one value, and one fails later.
         with suppress(UsageError), budget.effort(_PREFIX_EFFORT):
