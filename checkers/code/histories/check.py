@@ -147,7 +147,7 @@ def _read(
     first = list(islice(items, 1))
     if not first:
         raise UsageError("the history has no events")
-    actions = () if model.name in (*MODELS, *TRANSACTIONS) else model.names
+    actions = None if model.name in (*MODELS, *TRANSACTIONS) else model.names
     if isinstance(first[0], str | PathLike):
         read_history(
             [*first, *items],

@@ -49,19 +49,20 @@ _NAMES = {role: names.split() for role, names in USUAL_NAMES.items()}
 _WORDS = frozenset(chain.from_iterable(_NAMES.values()))
 _SUFFIX = re.compile(r"(id|name|time|timestamp|ts|at)?(ns|us|ms|s|secs?|nanos|micros|millis)?")
 _COUNTING = ("index", "opindex", "seq")
-_REMARKS = ("latency", "duration", "loglevel", "logger", "requestid", "traceid", "opid")
+_REMARKS = ("latency", "duration", "loglevel", "logger", "requestid", "traceid", "opid", "txnid")
 _NANOSECONDS = {"ns": 1, "nanos": 1, "us": 10**3, "micros": 10**3, "ms": 10**6, "millis": 10**6}
 _NANOSECONDS |= dict.fromkeys(("s", "sec", "secs"), 10**9)
 _TYPES = {
     name: kind
     for kind, names in {
         "invoke": "invoke call start",
-        "ok": "ok return success",
+        "ok": "ok return success succeeded committed",
         "fail": "fail failed aborted",
         "info": "info timeout unknown error",
     }.items()
     for name in names.split()
 }
+_SPELLINGS = {"set": "put", "del": "delete"}
 _MOST_COLUMNS = 60
 _NEEDED = "an event has process, type and f; a whole operation has f, and times of call and return"
 
@@ -278,8 +279,11 @@ class FieldTable:
         advice = f"--field {role}=NAME reads it from another field (there are: {names})"
         return BadLineError(self.lines[row], f"{problem}; {advice}")
 
-    def events(self) -> EventColumns:
-        """The events, two for a row that is a whole operation. Raises BadLineError."""
+    def events(self, *, has_own_names: bool) -> EventColumns:
+        """The events, two for a row that is a whole operation. Raises BadLineError.
+
+        Unless the model `has_own_names`, as a spec has, operations get their usual spelling.
+        """
         self._find_mapped()
         process, kinds = self._take("process"), self._kinds()
         is_whole = "invoke" not in kinds and bool(self._names("call") and self._names("return"))
@@ -301,6 +305,9 @@ class FieldTable:
             kind == "invoke" or kind == "ok" or (is_whole and kind != "fault") for kind in kinds
         ]
         f, key, value = self._take("f"), self._take("key"), self._take("value")
+        if not has_own_names:
+            spelled = {x: _SPELLINGS.get(x.lower(), x.lower()) for x in set(f) if type(x) is str}
+            f = list(map(spelled.get, f, f))
         self.responses = {x for x in compress(f, self._columns.pop(RESPONSE, ())) if type(x) is str}
         result = self._take("result", lambda one: self._has_answers(one, kinds, f, value))
         answer = result if "result" in self._reading.fields else value
@@ -311,7 +318,7 @@ class FieldTable:
         )
         node = [x if type(x) in SCALARS else frozen(x, repr) for x in nodes]
         calls = counts if is_whole else [kind == "invoke" for kind in kinds]
-        self._name_the_rest(counts, calls, process)
+        self._name_the_rest(counts, calls, process, kinds)
         fields = self._reading.fields
         self._reading.fields = {role: fields[role] for role in _NAMES if role in fields}
         found = EventColumns(self.lines, process, kinds, f, key, value, node, time)
@@ -370,7 +377,7 @@ class FieldTable:
         return self._take("time", fits)
 
     def _name_the_rest(
-        self, counts: Sequence[bool], calls: Sequence[bool], process: Column
+        self, counts: Sequence[bool], calls: Sequence[bool], process: Column, kinds: Column
     ) -> None:
         """Sort out the fields without a role. Any that varies may be a key, a time or an answer."""
         reading = self._reading
@@ -389,7 +396,7 @@ class FieldTable:
             elif word.startswith("elapsed"):  # If calls have it too, it may be the clock.
                 is_idle = has_times or not any(compress(column, calls))
             elif word in _NAMES["error"]:
-                is_idle = not any(values)
+                is_idle = not any(compress(column, (kind in ("invoke", "ok") for kind in kinds)))
             else:
                 is_same = not values or values.count(values[0]) == len(values)
                 has_value = bool(reading.fields.keys() & {"value", "result"})

@@ -133,12 +133,12 @@ class History:
         order: str | None = None,
         *,
         fields: Fields | None = None,
-        actions: Collection[str] = (),
+        actions: Collection[str] | None = (),
     ) -> None:
         """Pair the events of an empty history. Raises UsageError, LimitReached.
 
         Without an `order`, it is that of the times, if there are any. An operation that is one of
-        the `actions` of a spec is never taken for a transaction.
+        the `actions` of a spec is never taken for a transaction. None stands for a built-in model.
         """
         if order not in (None, *ORDERS):
             raise UsageError(f"unknown order {order!r} (allowed: {', '.join(ORDERS)})")
@@ -151,11 +151,11 @@ class History:
                     return
                 if len(table.lines) > 1 and table.lines[0] == table.lines[-1]:
                     self.unit, table.lines = "event", array("q", range(1, len(table.lines) + 1))
-                columns = table.events()
+                columns = table.events(has_own_names=actions is not None)
                 self.responses = table.responses
                 self.omissions += table.omissions
                 _Pairing(self, reading, columns, budget).run(order)
-                self._name_transactions(actions, budget)
+                self._name_transactions(actions or (), budget)
         except BadLineError as error:
             raise self.error(error.line, str(error)) from None
         self.omissions += OmissionKind.UNREAD_FIELD.each(map(named, reading.unread[:20]))

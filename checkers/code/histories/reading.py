@@ -54,7 +54,7 @@ def read_history(
     order: str | None = None,
     drop_cut_line: bool = False,
     fields: Fields | None = None,
-    actions: Collection[str] = (),
+    actions: Collection[str] | None = (),
 ) -> None:
     """Fill a history from a file, the files of one run, or stdin for `-`.
 

@@ -224,3 +224,15 @@ def test_a_status_is_no_answer_even_where_all_reads_find_null():
     found = check_history(history, "key-value")
     assert found
     assert doubts(found) == ["fields that were not read: response"]
+
+
+@pytest.mark.parametrize(("last", "word"), [(None, "linearizable"), (1, "not linearizable")])
+def test_a_log_of_redis_is_read_in_its_own_words(last, word):
+    rows = [("SET", 1, "committed", None), ("SET", 2, "aborted", "locked"), ("GET", 1, "ok", None)]
+    rows += [("DEL", None, "ok", None), ("GET", last, "ok", None)]
+    names = "start", "end", "cmd", "value", "status", "error"
+    log = [dict(zip(names, (2 * at, 2 * at + 1, *x), strict=True)) for at, x in enumerate(rows)]
+    found = check_history(log, "key-value")
+    assert (found.word, doubts(found)) == (word, [])
+    log[0]["error"] = "timed out"
+    assert "error" in doubts(check_history(log, "key-value"))[0]
