@@ -38,7 +38,7 @@ UNREADABLE = [
 
 @pytest.mark.parametrize(("protocol", "settings"), SERVED)
 def test_damaged_requests_and_messages_end_no_node(protocol, settings, tmp_path, monkeypatch):
-    monkeypatch.setattr(file, "sync_file", lambda _: None)
+    monkeypatch.setattr(file, "sync", lambda _, **__: None)
     for seed in range(by_depth(1, 10)):
         assert asyncio.run(fuzz(protocol, settings, tmp_path / str(seed), seed, 100)) == []
 
