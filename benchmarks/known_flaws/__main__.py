@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import argparse
 import sys
-from collections import Counter
+from collections import Counter, defaultdict
 from dataclasses import dataclass, replace
 from fnmatch import fnmatch
 from pathlib import Path
@@ -64,9 +64,8 @@ def _tried(group: FlawGroup, flaws: list[str], given: argparse.Namespace) -> tup
             return "found", f"seed {seed}: {result.reason}"
         logs = result.validated
         empty += bool(result.reason) or not logs or logs.verdict.value != "valid"
-    return "not found", f"{empty} of {given.runs} runs showed nothing or were not decided" * bool(
-        empty
-    )
+    doubt = f"{empty} of {given.runs} runs showed nothing or were not decided"
+    return "not found", doubt if empty else ""
 
 
 def _arguments() -> argparse.Namespace:
@@ -85,7 +84,7 @@ def _arguments() -> argparse.Namespace:
 
 def main() -> int:
     """Print a row for each flaw as it is done, and then the counts."""
-    given, counts = _arguments(), Counter[str]()
+    given, targets = _arguments(), defaultdict[str, Counter[str]](Counter)
     for group in known_flaws():
         rows = {
             f"{group.target}/{flaw}": [flaw]
@@ -101,11 +100,14 @@ def main() -> int:
                 )
             except UsageError as error:  # such as a database that is not installed
                 word, detail = "not tried", str(error).partition("\n")[0]
-            counts[word] += 1
+            targets[group.target][word] += 1
             print(f"{name:<54} {word:<11} {detail}".rstrip(), flush=True)
-    tally = ", ".join(f"{number} {word}" for word, number in counts.most_common())
-    print(f"of {counts.total()}: {tally}" if counts else "no flaw has such a name")
-    return int(not counts or (given.correct and counts["found"] > 0))
+    if not (every := sum(targets.values(), Counter[str]())):
+        print("no flaw has such a name")
+        return 1
+    for name, counts in [*targets.items(), (f"all {every.total()}", every)]:
+        print(f"{name}: {', '.join(f'{n} {word}' for word, n in counts.most_common())}")
+    return int(given.correct and every["found"] > 0)
 
 
 if __name__ == "__main__":
