@@ -30,7 +30,9 @@ Connection = MeteredConnection
 
 # No other statement is needed inside a transaction, and some would end it.
 _VERBS = "SELECT INSERT UPDATE DELETE MERGE WITH VALUES TABLE LOCK CREATE ALTER DROP TRUNCATE"
-_STATEMENT = re.compile(rf"\s*({'|'.join(_VERBS.split())})\b", re.IGNORECASE | re.ASCII)
+_STATEMENT = re.compile(rf"({'|'.join(_VERBS.split())})\b", re.IGNORECASE | re.ASCII)
+_BLANK = re.compile(r"\s+|--[^\n\r]*", re.ASCII)
+_COMMENT_MARK = re.compile(r"/\*|\*/")
 _MOST_ROWS = 10_000
 _MOST_IDLE = 16
 _SPARE_BYTES = 256 << 10  # for what the server sends besides rows: names of columns, and notices
@@ -80,12 +82,25 @@ class SqlStatement(msgspec.Struct, forbid_unknown_fields=True):
 
     def __post_init__(self) -> None:
         """Raise ValueError for a statement that could end the transaction, or be cut short."""
-        if not _STATEMENT.match(self.sql):
+        if not _STATEMENT.match(self.sql, _first_word(self.sql)):
             raise ValueError(f"a statement begins with one of {_VERBS.replace(' ', ', ')}")
         if "\0" in self.sql:
             raise ValueError("a statement cannot hold a NUL")
         for one in self.parameters:
             SqlParameter(one)
+
+
+def _first_word(text: str) -> int:
+    """The position after the blanks and comments at the start. As in PostgreSQL, comments nest."""
+    at = depth = 0
+    while True:
+        if depth or text.startswith("/*", at):
+            if not (found := _COMMENT_MARK.search(text, at)):
+                return len(text)
+            depth += 1 if found[0] == "/*" else -1
+        elif not (found := _BLANK.match(text, at)):
+            return at
+        at = found.end()
 
 
 class PostgresDatabase:
