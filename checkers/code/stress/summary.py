@@ -10,7 +10,9 @@ from typing import Any
 from ....support.omissions import sentences
 from ....support.plurals import counted
 from ...result import Verdict
+from ..histories.history import Operation
 from ..histories.isolation.result import IsolationResult
+from ..histories.values import shown
 from .clients import timings
 from .coverage import fault_tallies
 from .events import EventLogOutcome
@@ -56,7 +58,7 @@ def facts(outcome: StressRunResult, target: StressTarget) -> Iterator[tuple[str,
     if isinstance(judged, IsolationResult) and judged.allowed:
         yield "allowed", ", ".join(one.name for one in judged.allowed)
     if outcome.lost is not None:
-        example = f", such as {outcome.lost[0]}" if outcome.lost else ""
+        example = f", such as {_example(outcome.lost[0])}" if outcome.lost else ""
         yield "lost", counted(len(outcome.lost), "acknowledged write") + example
     if outcome.validated and outcome.validated.verdict is not EventLogOutcome.NOT_DECIDED:
         yield "event logs", f"{outcome.validated.verdict}: {outcome.validated.detail}"
@@ -67,6 +69,11 @@ def facts(outcome: StressRunResult, target: StressTarget) -> Iterator[tuple[str,
         yield "errors", f"{number:,} × {text}"
     limits = (one for one in outcome.omissions if not one.is_doubt)
     yield from (("note", one) for one in sentences(limits))
+
+
+def _example(write: Operation) -> str:
+    """A write. A transaction has all its steps, and not the answer that repeats them."""
+    return f"txn([{', '.join(map(shown, write.value))}])" if write.f == "txn" else str(write)
 
 
 def _course(samples: Sequence[int | None]) -> str:

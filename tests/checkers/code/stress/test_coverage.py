@@ -10,9 +10,11 @@ from pathlib import Path
 
 import pytest
 
+from quorate.checkers.code.histories.history import Operation
 from quorate.checkers.code.stress import ClientCall, Refused, WrongAnswer, summary
 from quorate.checkers.code.stress.clients import CallTally
 from quorate.checkers.code.stress.coverage import rare_operations, too_few_successes
+from quorate.checkers.code.stress.run import StressRunResult
 from quorate.checkers.code.stress.schedule import ScheduledFault
 from quorate.checkers.code.stress.workloads import WORKLOADS
 from quorate.tests.checkers.code.stress.runs import crash, isolate, strike
@@ -91,6 +93,14 @@ def side():
         held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         held.bind(("127.0.0.1", 0))
         yield str(held.getsockname()[1])
+
+
+def test_a_lost_transaction_is_shown_with_all_its_steps(tmp_path):
+    steps = [("append", key, 100 + key) for key in range(5)]
+    found = StressRunResult(tmp_path, lost=[Operation(0, "txn", None, steps, 0, 1, 1, "ok", steps)])
+    found.history.touch()
+    line = dict(summary.facts(found, None))["lost"]
+    assert line == f"1 acknowledged write, such as txn({json.dumps(steps)})"
 
 
 def test_partitions_of_nodes_that_meet_at_a_fixed_port_show_nothing(side):

@@ -154,6 +154,7 @@ def test_a_cluster_survives_a_kill_and_a_partition(name):
     assert not troubles(found)
     assert found.lost == []
     assert name != "raft" or found.validated.verdict == "valid", found.validated
+    assert name != "raft" or {x.kind.name for x in found.validated.doubts} == {"UNLOGGED_STATE"}
     assert [one["f"] for one in events(found) if one["process"] == "nemesis"] == [
         *("crash", "end-crash", "partition", "end-partition")
     ]
