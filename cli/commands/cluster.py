@@ -20,7 +20,7 @@ from ..terminal.options import FlawOption, int_option, path_option, seconds_opti
 from ..terminal.status import guarded, say, tell
 
 _HIDDEN = ("node", "ready", "peers", "connections", "open_requests", "log_bytes", "store_bytes")
-_OF_IDENTITY = ("cluster", "refusals")
+_OF_IDENTITY = ("cluster", "refusals", "claimed_by")
 _STARTING = 3.0  # seconds for which the states of a starting cluster are no news
 _TRACEBACK = 20  # lines
 _PAUSE = 0.5  # seconds between looks at a cluster that has started

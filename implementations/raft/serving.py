@@ -39,6 +39,7 @@ _FIXED = {
     "configuration_at_apply": False,
 }
 _FEW = 16  # entries; a follower that lacks more is catching up
+_TELLING = 5  # seconds for which a removed node is still dialled, to hear of its removal
 
 
 @dataclass(frozen=True)
@@ -89,6 +90,7 @@ class RaftStore(KeyValue):
         if node.options.get("reads") != "lease":
             self.hosted.clock_step = 25  # Without leases, time only decides on pre-votes.
         self._followers: list[str] = []
+        self._told_until: dict[str, float] = {}
         self._numbers = count(1)
         self._saved: events.Compact | None = None
         self._changing = asyncio.Lock()
@@ -161,7 +163,13 @@ class RaftStore(KeyValue):
             except ConfigError as error:
                 self.node.warn(str(error))
         for name in self.core.removed:
-            self.node.dial(name, None)
+            self.node.tell_removed(name)  # No entry reaches a follower after its removal.
+            if monotonic() > self._told_until.setdefault(name, monotonic() + _TELLING):
+                self.node.peers.hang_up(name)
+
+    def status(self) -> dict[str, Any]:
+        """See `KeyValue`. A node that knows of its removal says so."""
+        return super().status() | ({"removed": True} if self.node.removal else {})
 
     async def stop(self) -> None:
         """Hand leadership over, so that the others need not wait for a timeout."""
@@ -219,7 +227,9 @@ class RaftStore(KeyValue):
             if reason := self.node.peers.refusals().get(new.node):
                 raise HttpError(409, f"cannot add {new.node} at {new.address}: {reason}")
             if monotonic() > deadline:
-                raise HttpError(503, f"cannot reach {new.node}: start it with --set join=true")
+                address = self.node.config.peers.get(new.node, new.address)
+                advice = "give its --listen address, not its --http; it needs --set join=true"
+                raise HttpError(503, f"cannot reach {new.node} at {address}: {advice}")
             await asyncio.sleep(0.02)
 
     async def _catch_up(self, name: str) -> None:

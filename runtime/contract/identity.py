@@ -45,6 +45,8 @@ class PeerObjection(NamedTuple):
     text: str
     replaced: str = ""
     """The one of them that the other knows with another folder, if that is all."""
+    is_foreign: bool = False
+    """True if they are known to belong to different clusters."""
 
 
 @dataclass
@@ -78,7 +80,8 @@ class NodeIdentity:
         shared = {name for name in ours if ours[name] == others.get(name)}
         differing = (ours.keys() & others.keys()) - shared
         if not self._is_one_cluster(mine, theirs, shared, differing):
-            return PeerObjection(f"{mine.node} and {theirs.node} belong to different clusters")
+            text = f"{mine.node} and {theirs.node} belong to different clusters"
+            return PeerObjection(text, is_foreign=True)
         for one, witness in ((theirs, mine), (mine, theirs)):
             is_other = one.node in differing or witness.your_folder not in ("", one.folder)
             if is_other and not one.may_lose_data:

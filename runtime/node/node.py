@@ -28,6 +28,7 @@ from .peers import Item, PeerStreams
 from .request import ForwardRequest, HttpError, HttpRequest
 
 _FORWARDED, _ANSWERED = "/request", "/answer"  # in place of a core, whose name has no slash
+_REMOVED = "_removed"  # Earlier releases pass such a name over.
 _REQUEST = msgspec.msgpack.Decoder(tuple[int, str, str, bytes])
 _ANSWER = msgspec.msgpack.Decoder(tuple[int, Annotated[int, msgspec.Meta(ge=200, le=599)], bytes])
 _LATEST = 1 << 62  # A wrong time of a peer must leave room for this node's own.
@@ -56,6 +57,8 @@ class NodeRuntime:
         self.metrics = NodeMetrics()
         self.on_connection: Callable[[str, bool], None] = lambda peer, up: None
         self.draining = False
+        self.removal = ""
+        """The answer for clients, once this node knows that it is a member no more."""
         protocol = config.protocol.rpartition(":")[2]
         founders = () if settings.join else tuple(sorted([self.name, *config.peers]))
         identity = {"protocol": protocol, "node": self.name, "role": config.role}
@@ -129,11 +132,20 @@ class NodeRuntime:
             self.config.check_peer(peer, address := self.config.peers.get(peer, address))
         self.peers.dial(peer, address)
 
+    def tell_removed(self, name: str) -> None:
+        """Let a node know of its removal, if it is within reach. That changes only what it says."""
+        if name == self.name and not self.removal:
+            self.removal = f"{name} was removed from its cluster: ask a member, and stop this node"
+            self.warn(self.removal)
+        elif self.peers.is_up(name):
+            self.peers.send(name, ("", _REMOVED, b""))
+
     def refuse(self, request: HttpRequest, error: HttpError) -> None:
         """Answer with an error, or forward the request if the error names a node."""
         to = error.node if isinstance(error, ForwardRequest) else None
         if request.done or to is None or request.forwarded or not self.peers.is_up(to):
-            request.fail(error.status, str(error))
+            reason = self.removal if isinstance(error, ForwardRequest) else ""
+            request.fail(error.status, reason or str(error))
             return
         self._forwarded[number := next(self._ids)] = to, request
         data = msgspec.msgpack.encode((number, request.method, request.path, request.body))
@@ -277,6 +289,8 @@ class NodeRuntime:
                 number, status, body = _ANSWER.decode(data)
                 if number in self._forwarded:
                     self._forwarded.pop(number)[1].finish(status, body)
+            elif part == _REMOVED:
+                self.tell_removed(self.name)
             elif not part.startswith("_"):
                 raise ProtocolError(f"no core {part!r} runs here")
         except (ProtocolError, msgspec.DecodeError, UnicodeError, RecursionError) as error:

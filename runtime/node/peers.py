@@ -15,6 +15,7 @@ import os
 from collections import deque
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
+from time import monotonic
 from typing import Any, Protocol
 
 import grpc
@@ -31,6 +32,8 @@ _SERVICE, _METHOD = "quorate.v1.Peer", "Exchange"
 _GREETING = "_greeting"  # in place of a core; earlier releases pass such a name over
 _PEER = b"quorate-peer"  # a second name in each node's certificate, which clients' must not have
 _MAX_STREAMS = 256
+_MAX_CLAIMS = 16
+_OTHER_GROUP = "its protocol or its setting `cluster` differs"
 _OVERHEAD = 64  # bytes allowed for the framing of a message
 
 Item = tuple[str, str, bytes]
@@ -101,6 +104,7 @@ class PeerStreams:
         self._group = group.encode()
         self._me, self._founders = disk.identity, disk.founders
         self._links: dict[str, _PeerLink] = {}
+        self._claims: dict[str, float] = {}  # when each node of another cluster last dialled
         self._server: grpc.aio.Server | None = None
         self._pem = [file.read_bytes() for file in config.tls or ()]
         patience = int(max(config.timeout * 4, 2) * 1000)
@@ -169,9 +173,21 @@ class PeerStreams:
                 task.cancel()
             link.dialler = address and asyncio.create_task(self._keep_dialling(link, address))
 
+    def hang_up(self, name: str) -> None:
+        """Stop dialling a peer, and end its stream too: it can be answered only on a new one."""
+        if (link := self._links.get(name)) and link.address is not None:
+            self.dial(name, None)
+            if link.reader is not None:
+                link.reader.cancel()
+
     def is_up(self, name: str) -> bool:
         """True if messages can travel both ways."""
         return name in self._links and self._links[name].up
+
+    def claims(self) -> dict[str, str]:
+        """Advice about each node of another cluster that has dialled this one lately."""
+        oldest = monotonic() - max(10, 4 * self._config.timeout)
+        return {x: _advice(self._me.node, x) for x, at in self._claims.items() if at > oldest}
 
     def states(self) -> dict[str, bool]:
         """`is_up` for each peer that is dialled or connected."""
@@ -268,9 +284,13 @@ class PeerStreams:
         said = dict(context.invocation_metadata())
         name = said.get("from", "")
         if reason := self._objection(name, said, context):
+            if reason == _OTHER_GROUP:
+                self._note_claim(name)
             await context.abort(grpc.StatusCode.PERMISSION_DENIED, reason)
         if objection := self._admit(greetings.from_metadata, self._me, said):
             self._node.warn(f"refused {name}: {objection.text}")
+            if objection.is_foreign or objection.replaced == self._me.node:
+                self._note_claim(name)
             # An earlier release would end at the second status, however healthy it is.
             codes = grpc.StatusCode.PERMISSION_DENIED, grpc.StatusCode.FAILED_PRECONDITION
             code = codes[objection.replaced == name and greetings.KEY in said]
@@ -300,11 +320,17 @@ class PeerStreams:
     def _objection(self, name: str, said: dict[str, Any], context: Any) -> str | None:
         if said.get("to") != self._config.name or name in ("", self._config.name):
             return f"the node at this address is {self._config.name}"
-        if said.get("group-bin") != self._group:
-            return "its protocol or its setting `cluster` differs"
         if self._pem and not {name.encode(), _PEER} <= {*(context.peer_identities() or ())}:
             return f"its certificate lacks one of the DNS names {name} and {_PEER.decode()}"
-        return None
+        return _OTHER_GROUP if said.get("group-bin") != self._group else None
+
+    def _note_claim(self, name: str) -> None:
+        """Only tell the operator: either side may be wrong, and no peer may stop this node."""
+        self._claims.pop(name := name[:64], None)
+        self._claims[name] = monotonic()
+        if len(self._claims) > _MAX_CLAIMS:
+            del self._claims[next(iter(self._claims))]
+        self._node.warn(_advice(self._me.node, name))
 
     # Both directions
 
@@ -385,6 +411,15 @@ class PeerStreams:
         if up != link.up:
             link.up = up
             self._node.connected(link.name, up)
+
+
+def _advice(node: str, claimant: str) -> str:
+    return (
+        f"{claimant} takes {node} for a member of another cluster. If {node} belongs there, it "
+        "lacks that cluster's data: stop it, and check its --data, join and cluster, or see "
+        f"'A node that has lost its data' in the manual. If not, check the folder and the peers of "
+        f"{claimant}"
+    )
 
 
 async def _first_of(*tasks: asyncio.Task[None]) -> None:

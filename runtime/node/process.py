@@ -138,6 +138,7 @@ class _NodeProcess:
             "cluster": dict(sorted(node.identity.cluster.folders.items())),
             "peers": node.peers.states(),
             "refusals": node.peers.refusals(),
+            "claimed_by": node.peers.claims(),
             "connections": len(self.http.connections),
             "open_requests": len(node.open_requests),
             "log_bytes": node.driver.disk.log.size,

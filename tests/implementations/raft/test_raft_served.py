@@ -81,6 +81,54 @@ def test_data_and_sessions_outlive_kills_and_changes_of_members(tmp_path):
     assert validated(tmp_path, lines) is Status.VIOLATED
 
 
+def add(leader, new):
+    eventually(lambda: health(new))
+    member = {"node": new.name, "address": f"127.0.0.1:{new.peer_port}"}
+    assert new.name in change(leader, "POST", "/members", member)
+
+
+def test_a_member_that_has_founded_a_cluster_by_mistake_says_who_claims_it(tmp_path):
+    joining = LocalCluster("raft", {"n2": None}, tmp_path, ["--set=join=true"])
+    with LocalCluster("raft", {"n1": None}, tmp_path) as first, joining:
+        (old,), (new,) = first.nodes, joining.nodes
+        add(old, new)
+        assert health(new)["claimed_by"] == {}
+        new.stop()
+        shutil.rmtree(new.data)
+        new.arguments.remove("--set=join=true")
+        new.start()
+        advice = eventually(lambda: health(new).get("claimed_by"))["n1"]
+        assert "takes n2 for a member" in advice
+        assert "--data" in advice
+        assert advice in new.output.read_text()
+        assert answer(new, "PUT", "/kv/a", {"value": 1}) == OK
+        assert new.request("GET", "/health")[0] == 200
+
+
+def test_an_address_for_clients_is_named_as_the_wrong_one_for_a_member(tmp_path):
+    with LocalCluster("raft", {"n1": None}, tmp_path, ["--set=request_seconds=1"]) as cluster:
+        (node,) = cluster.nodes
+        member = {"node": "n2", "address": f"127.0.0.1:{node.port}"}
+        text = f"cannot reach n2 at {member['address']}: give its --listen address, not its --http"
+        eventually(lambda: text in str(node.request("POST", "/members", member)[1]))
+
+
+@pytest.mark.parametrize("leads", [False, True])
+def test_a_removed_node_says_that_it_was_removed(tmp_path, leads):
+    with LocalCluster("raft", dict.fromkeys(["n1", "n2"]), tmp_path) as cluster:
+        leader = leader_of(cluster.nodes)
+        gone, kept = sorted(cluster.nodes, key=lambda one: (one is leader) != leads)
+        assert change(kept, "DELETE", f"/members/{gone.name}") == [kept.name]
+        for restarts in (False, True):
+            if restarts:
+                gone.start()
+            eventually(lambda: health(gone).get("removed"))
+            eventually(lambda: f"{gone.name} was removed" in str(gone.request("GET", "/kv/a")))
+            assert gone.request("GET", "/kv/a")[0] == 503
+            assert "was removed" in gone.output.read_text()
+        assert "removed" not in health(kept)
+
+
 @pytest.mark.parametrize("damaged", [False, True])
 def test_a_folder_of_version_1_is_served_unless_it_is_damaged(tmp_path, damaged):
     (tmp_path / "n1").mkdir()
