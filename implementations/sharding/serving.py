@@ -63,8 +63,10 @@ class ShardedStore(NodeService):
             self._directory.describe = _describe_directory
 
     def is_ready(self) -> bool:
-        """True once the node has a view of the ring."""
-        return bool(self._store.core.views)
+        """True if the node has a view of the ring, and reaches all holders of some arc."""
+        node, views = self.node, self._store.core.views
+        reached = {node.name, *filter(node.peers.is_up, node.peers.states())}
+        return bool(views) and any(map(reached.issuperset, views[-1].ring.arcs))
 
     def tick(self) -> None:
         """Publish the first ring."""

@@ -79,6 +79,7 @@ class _PeerLink:
         self.answered = False  # on the stream that this node dialled
         self.fresh = True  # Before its first stream, a peer is probably still starting.
         self.up = False
+        self.tried = False  # A dial has ended, for whatever reason.
         self.told: ClusterIdentity | None = None  # in the writer's last greeting
         self.refusal: PeerObjection | None = None  # at the last dial
 
@@ -169,8 +170,10 @@ class PeerStreams:
         if link.address != address:
             self._links[name] = link
             link.address, link.refusal = address, None
-            for task in filter(None, (link.dialler, link.writer)):
-                task.cancel()
+            if link.dialler is not None:
+                link.dialler.cancel()
+            if link.writer is not None:  # Its stream says nothing about the new address.
+                self._reset(link)
             link.dialler = address and asyncio.create_task(self._keep_dialling(link, address))
 
     def hang_up(self, name: str) -> None:
@@ -196,6 +199,10 @@ class PeerStreams:
     def refusals(self) -> dict[str, str]:
         """The reason for each address at which the wrong node has answered."""
         return {name: one.refusal.text for name, one in self._links.items() if one.refusal}
+
+    def is_shut_out(self) -> bool:
+        """True if the peers that refuse this node outnumber it and those that it talks to."""
+        return len(self.refusals()) > 1 + sum(one.up for one in self._links.values())
 
     def send(self, to: str, item: Item) -> None:
         """Queue a message, or drop it. Never waits."""
@@ -234,6 +241,7 @@ class PeerStreams:
                     pause = 0.01
                 elif link.refusal is not None:
                     self._refused(link, link.refusal)
+            link.tried = True
             await asyncio.sleep(pause)
             pause = min(pause * 1.5, self._config.timeout / 2)
 
@@ -287,6 +295,8 @@ class PeerStreams:
             if reason == _OTHER_GROUP:
                 self._note_claim(name)
             await context.abort(grpc.StatusCode.PERMISSION_DENIED, reason)
+        if self._may_yet_be_taken_back(name, said):
+            await context.abort(grpc.StatusCode.UNAVAILABLE, "it is still asking its other peers")
         if objection := self._admit(greetings.from_metadata, self._me, said):
             self._node.warn(f"refused {name}: {objection.text}")
             if objection.is_foreign or objection.replaced == self._me.node:
@@ -316,6 +326,15 @@ class PeerStreams:
                 self._note(link)
                 if link.address is None and self._links.get(name) is link:
                     del self._links[name]
+
+    def _may_yet_be_taken_back(self, name: str, said: dict[str, Any]) -> bool:
+        """True if two empty nodes would found a cluster before this one has asked for its own."""
+        me, others = self._me, (one for one in self._links.values() if one.name != name)
+        if me.met or not me.may_lose_data or all(x.tried or not x.address for x in others):
+            return False
+        with suppress(ValueError):
+            return greetings.from_metadata(me, said).is_new
+        return False
 
     def _objection(self, name: str, said: dict[str, Any], context: Any) -> str | None:
         if said.get("to") != self._config.name or name in ("", self._config.name):

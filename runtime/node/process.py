@@ -133,7 +133,7 @@ class _NodeProcess:
         node.driver.guarded(node.driver.commit)  # The cores' state may not be durable yet.
         return {
             "node": node.name,
-            "ready": self.service.is_ready(),
+            "ready": self.service.is_ready() and not node.peers.is_shut_out(),
             **self.service.status(),
             "cluster": dict(sorted(node.identity.cluster.folders.items())),
             "peers": node.peers.states(),

@@ -1,7 +1,11 @@
 """A node belongs to one cluster: the rules in every order of events, and on real nodes."""
 
+import shutil
+import time
+from contextlib import ExitStack
 from random import Random
 
+import psutil
 import pytest
 
 from quorate.runtime.contract.identity import ClusterIdentity, NodeIdentity
@@ -153,3 +157,55 @@ def test_an_old_folder_is_refused_by_a_cluster_of_the_same_names_and_addresses(p
         assert health(n2)["peers"] == {"n1": True, "n3": False}
     finally:
         cluster.__exit__()
+
+
+def test_a_node_that_its_peers_refuse_is_not_healthy(tmp_path):
+    cluster = LocalCluster("counters", dict.fromkeys(("n1", "n2", "n3")), tmp_path)
+    n1, _, stranger = cluster.nodes
+    stranger.arguments.append("--set=cluster=other")
+    with cluster:
+        eventually(lambda: len(health(stranger).get("refusals", ())) == 2)
+        assert stranger.request("GET", "/health")[0] == 503
+        assert eventually(lambda: health(n1).get("refusals") and health(n1))["ready"]
+
+
+def test_a_shard_that_reaches_no_whole_arc_is_not_healthy(tmp_path):
+    with LocalCluster("sharding", dict.fromkeys(("n1", "n2")), tmp_path) as cluster:
+        n1, n2 = cluster.nodes
+        eventually(lambda: health(n1).get("ready") and health(n1)["peers"]["n2"])
+        n2.stop()
+        eventually(lambda: not health(n1)["peers"]["n2"])
+        assert n1.request("GET", "/health")[0] == 503
+
+
+def test_nodes_that_lost_their_folders_together_return_to_their_cluster(tmp_path):
+    """The node with the data is slow to answer, so the empty ones hear of each other first."""
+    names = dict.fromkeys(("n1", "n2", "n3"))
+    with LocalCluster("counters", names, tmp_path, ["--timeout=15"]) as cluster:
+        kept, *lost = cluster.nodes
+        eventually(lambda: len(health(kept).get("cluster", ())) == 3)
+        for node in lost:
+            node.stop()
+            shutil.rmtree(node.data)
+        process = psutil.Process(kept.process.pid)
+        with ExitStack() as paused:
+            for one in (process, *process.children(recursive=True)):
+                one.suspend()
+                paused.callback(one.resume)
+            for node in lost:
+                node.start()
+            eventually(lambda: all(map(health, lost)))
+            time.sleep(0.3)
+        for node in lost:
+            eventually(lambda node=node: health(node)["refusals"] or health(node)["peers"]["n1"])
+            assert health(node)["cluster"] == health(kept)["cluster"]
+
+
+def test_a_wrong_address_is_refused_although_the_new_member_has_dialled_in(tmp_path):
+    with LocalCluster("raft", {"n1": None}, tmp_path) as cluster:
+        (leader,) = cluster.nodes
+        own = f"127.0.0.1:{leader.peer_port}"
+        with LocalCluster("raft", {"n2": None}, tmp_path, ["--set=join=true", f"--peer=n1={own}"]):
+            eventually(lambda: health(leader).get("ready") and health(leader)["peers"].get("n2"))
+            status, body = leader.request("POST", "/members", {"node": "n2", "address": own})
+            assert (status, "the node at this address is n1" in body["error"]) == (409, True)
