@@ -263,6 +263,7 @@ class OmissionKind(Enum):
     UNUSED_LINK = _DOUBT, "{}", "if these nodes never talk, leave the faults of links out"
     UNMATCHED_PATTERN = _DOUBT, "{}", "write it relative to the node's folder"
     RARE_OPERATION = _DOUBT, "{}", "read the errors, and try --faults none or a longer run"
+    HUNG_CLIENT = _DOUBT, "{}", "let the client give a call up after `node.timeout`"
     SUSPECT_CLIENT = _DOUBT, "{}", "check that the client returns the system's answer"
     UNJUDGED_RUN = _DOUBT, "{}", "raise the limits, or run `histories` or `validate` on its files"
     UNFINISHED_READS = _DOUBT, "{}", "raise --time-limit, or --set patience"

@@ -111,6 +111,10 @@ class Workload:
         """The reason why a history could hardly have shown a violation, if there is one."""
         return ""
 
+    def suspicion(self, operations: Sequence[Operation]) -> str:
+        """A sign that the client or the target, and not the system, has caused a violation."""
+        return ""
+
     def unsettled(
         self, operations: Sequence[Operation], last: Mapping[str, Sequence[Operation]]
     ) -> Iterable[str]:

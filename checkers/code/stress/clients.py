@@ -52,7 +52,6 @@ class HistoryWriter:
         self.outcomes = Counter[tuple[str, str]]()
         """The number of events, by operation and type."""
         self.errors = Counter[str]()
-        self.last_success = 0.0
 
     def now(self) -> float:
         """The seconds since the run began."""
@@ -66,8 +65,6 @@ class HistoryWriter:
                 self._file.write(f"{json.dumps(event)}\n".encode())
                 self.lines += 1
                 self.outcomes[f, kind] += process != "nemesis"
-                if kind == "ok":
-                    self.last_success = event["time"]
             return self.lines - 1
 
     def blame(self, error: BaseException, doing: str) -> str:
@@ -195,7 +192,7 @@ class ClientPool:
         self.tallies: dict[str, CallTally] = {}
         """By operation, without the first and last calls. The journal's lock guards it."""
         self._going, self._over = threading.Event(), threading.Event()
-        self._busy: set[int] = set()
+        self._busy: dict[int, float] = {}
         self._numbers = count(cluster.target.clients)
         for number in range(cluster.target.clients):
             session = _ClientSession(self, number, cluster.served)
@@ -210,6 +207,10 @@ class ClientPool:
         with self.journal.lock:
             self._going.clear()
         return lambda: not self._busy
+
+    def open_calls(self) -> list[float]:
+        """The times at which the clients' calls began that have not ended."""
+        return [*self._busy.copy().values()]
 
     def close(self) -> None:
         """End all threads, but do not wait for one that hangs in the target's code."""
@@ -256,14 +257,14 @@ class ClientPool:
                     raise UsageError(f"the workload raised {error!r}") from error
                 if call is None:
                     return
-                self._busy.add(session.number)
+                self._busy[session.number] = self.journal.now()
                 tally = self.tallies.setdefault(call.f, CallTally())
                 tally.made, tally.last_call = tally.made + 1, self.journal.now()
             session.perform(call)
             if call.outcome == "ok" and call.result is not False:
                 with self.journal.lock:
                     tally.succeeded, tally.last_success = tally.succeeded + 1, self.journal.now()
-            self._busy.discard(session.number)
+            del self._busy[session.number]
             if random.random() < _WANDER:
                 session.move()
 

@@ -4,16 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 
 from ....support.omissions import Omission, OmissionKind
 from ....support.plurals import counted
-from .clients import CallTally
+from .clients import CallTally, ClientPool
 from .cluster import ProcessCluster
 from .nemesis import InjectedFault
 from .schedule import CLIENTS
 from .target import StressTarget
 
 _BETWEEN_NODES = ("partition", "one_way", "loss", "duplicate")
+_HUNG = 8  # timeouts, which is more than a call with all its repetitions takes
 _FEWEST, _FEWEST_OF_A_KIND, _LEAST_SHARE = 20, 5, 0.05  # of successes
 
 
@@ -60,7 +62,7 @@ def bypassed_links(cluster: ProcessCluster, injected: Sequence[InjectedFault]) -
 
 
 def unmatched_patterns(cluster: ProcessCluster) -> Iterator[Omission]:
-    """The target's patterns that match no file in the folder of a node."""
+    """The target's patterns that match no file with content in the folder of a node."""
     target, lacking = cluster.target, dict[str, list[str]]()
     for name, node in cluster.nodes.items():
         patterns = {
@@ -68,10 +70,21 @@ def unmatched_patterns(cluster: ProcessCluster) -> Iterator[Omission]:
             "files": target.events.files if target.events and node in cluster.served else "",
         }
         for key, pattern in patterns.items():
-            if pattern and not any(one.is_file() for one in node.place.data.glob(pattern)):
-                lacking.setdefault(f'`{key} = "{pattern}"`', []).append(name)
-    for setting, names in lacking.items():
-        yield OmissionKind.UNMATCHED_PATTERN.of(f"{setting} matches no file of {', '.join(names)}")
+            files = [*filter(Path.is_file, node.place.data.glob(pattern))] if pattern else []
+            if pattern and not any(one.stat().st_size for one in files):
+                found = "only empty files" if files else "no file"
+                lacking.setdefault(f'`{key} = "{pattern}"` matches {found}', []).append(name)
+    for text, names in lacking.items():
+        yield OmissionKind.UNMATCHED_PATTERN.of(f"{text} of {', '.join(names)}")
+
+
+def hung_clients(clients: ClientPool, began: float, ended: float) -> list[Omission]:
+    """The clients that are still in a call of the first half, although all faults have ended."""
+    target = clients.cluster.target
+    latest = min((began + ended) / 2, clients.journal.now() - _HUNG * target.timeout)
+    hung = sum(at < latest for at in clients.open_calls())
+    text = f"{hung} of {counted(target.clients, 'client')} hung in one call"
+    return [OmissionKind.HUNG_CLIENT.of(f"{text} for half of the run or more")] if hung else []
 
 
 def too_few_successes(calls: Mapping[str, CallTally], needs: Collection[str]) -> str:

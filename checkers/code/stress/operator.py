@@ -7,6 +7,7 @@ old ones. A wrong process gets no clients: it must not harm those of the right o
 from __future__ import annotations
 
 import json
+import re
 import shutil
 import threading
 import time
@@ -25,6 +26,7 @@ from .schedule import OF_OPERATORS, ScheduledFault
 from .target import StressTarget
 
 _PAUSE = 0.05
+_TO_START, _TO_MEET = 20.0, 1.0  # the most seconds for which the end of a fault waits for these
 _OLD_TIMEOUT, _OLD_ROUNDS, _OLD_KEYS = "--timeout=0.03", 3, 32
 
 
@@ -39,7 +41,7 @@ class OperatedCluster(TcpCluster):
         self._errands: list[threading.Thread] = []
         self._changing = threading.Lock()
         self._is_stopped = False
-        self._start_by = until.within(until.remaining / 2)
+        self._limit, self._start_by = until, until.within(until.remaining / 2)
 
     def start(self) -> None:
         """Run the old cluster, and then start the new one and let its nodes meet."""
@@ -83,22 +85,38 @@ class OperatedCluster(TcpCluster):
             self._holds["crash", name] += 1
             self._kill([node])
             self.network.run(self.network.revive(name))
-            wrong = self._stranger(fault, name, is_old=is_old, port=node.place.ports["peer"])
-            self._run(self._watch, fault, wrong)
+            port = node.place.ports["peer"]  # A second process could not listen there.
+            if all(one.place.ports["peer"] != port for one in self._strangers.values()):
+                wrong = self._stranger(fault, name, is_old=is_old, port=port)
+                self._run(self._watch, fault, wrong)
         return False
 
     def end(self, fault: ScheduledFault) -> None:
         """End the process. A new member stays until it is removed."""
         if fault.kind not in OF_OPERATORS:
             return super().end(fault)
+        wrong = None if fault.kind == "members" else self._strangers.get(fault.number)
+        if wrong:
+            self._give_time(fault, wrong)
         self._over[fault.number].set()
-        if fault.kind != "members" and (wrong := self._strangers.pop(fault.number, None)):
-            _end(wrong)
+        if wrong:
+            _end(self._strangers.pop(fault.number))
             shutil.rmtree(wrong.place.data)
         if fault.kind in ("old_folder", "empty_folder"):
             self._holds["crash", fault.nodes[0]] -= 1
             self.restart()
         return None
+
+    def _give_time(self, fault: ScheduledFault, wrong: NodeProcess) -> None:
+        """Let a fault that has not struck outlast the start of its process, on any machine."""
+
+        def has_started() -> bool:
+            has_ended = wrong.tree is None or wrong.tree.poll() is not None
+            return has_ended or bool(_ask(wrong, "GET", "/health")[0])
+
+        until = self._limit.within(min(_TO_START, self._limit.remaining / 4))
+        if fault not in self.network.struck and self._until(has_started, until):
+            self._until(lambda: fault in self.network.struck, until.within(_TO_MEET))
 
     def _stranger(
         self,
@@ -218,7 +236,11 @@ class OperatedCluster(TcpCluster):
 def _has_met_a_peer(node: NodeProcess) -> bool:
     if (health := _ask(node, "GET", "/health")[1]) is None:
         return node.tree is not None and node.tree.poll() == 2  # as an empty folder ends
-    return bool(health["refusals"]) or any(health["peers"].values())
+    if health["refusals"] or any(health["peers"].values()):
+        return True
+    # A node that is accepted but not dialled back has no peer that is up, and yet it is heard.
+    sent = re.search(rb"\nquorate_frames_sent_total (.+)", _exchange(node, "GET", "/metrics")[1])
+    return bool(sent and float(sent[1]))
 
 
 def _member(name: str, at: NodeProcess) -> dict[str, str]:
@@ -227,13 +249,21 @@ def _member(name: str, at: NodeProcess) -> dict[str, str]:
 
 def _ask(node: NodeProcess, method: str, path: str, body: object = None) -> tuple[int, Any]:
     """The status and JSON of an answer, past all proxies; 0 and None if there is none."""
+    status, data = _exchange(node, method, path, body)
+    try:
+        return status, json.loads(data)
+    except ValueError:
+        return 0, None
+
+
+def _exchange(node: NodeProcess, method: str, path: str, body: object = None) -> tuple[int, bytes]:
     try:
         with closing(HTTPConnection(HOST, node.place.ports["http"], timeout=1)) as link:
             link.request(method, path, None if body is None else json.dumps(body))
             answer = link.getresponse()
-            return answer.status, json.loads(answer.read())
-    except (OSError, ValueError, HTTPException):
-        return 0, None
+            return answer.status, answer.read()
+    except (OSError, HTTPException):
+        return 0, b""
 
 
 def _end(node: NodeProcess) -> None:

@@ -215,7 +215,7 @@ class _StressRun:
         self._eventual = type(self._workload).unsettled is not Workload.unsettled
         self._last: dict[str, list[int]] = {}
         self._judged = -1
-        self._has_settled, self._untested = False, ""
+        self._has_settled, self._untested, self._suspicion = False, "", ""
 
     def run(self, faults: Iterable[ScheduledFault], seconds: float) -> StressRunResult:
         found, setup, target = self._found, self._setup, self._target
@@ -235,6 +235,7 @@ class _StressRun:
             try:
                 self._cluster.start()
                 self._work(seconds)
+                found.gaps += coverage.hung_clients(self._clients, *found.window)
             except KeyboardInterrupt:
                 found.interrupted = True
             self._journal.close()
@@ -369,6 +370,8 @@ class _StressRun:
         last = {node: [reads[at] for at in some] for node, some in self._last.items()}
         found.complaints = _asked(workload.wrong, operations) or found.complaints
         self._untested = workload.untested(operations)
+        if found.is_wrong:
+            self._suspicion = workload.suspicion(operations) or self._untested
         found.lost = workload.lost(operations, last) if last else None
         return _asked(workload.unsettled, operations, last)
 
@@ -403,14 +406,15 @@ class _StressRun:
         if not found.nothing:
             found.gaps += coverage.rare_operations(found.calls, *found.window)
             found.gaps += coverage.harmless_faults(self._target, found.injected)
-        if found.is_wrong and self._untested and self._target.connect:
-            found.guesses.append(OmissionKind.SUSPECT_CLIENT.of(self._untested))
+        if found.is_wrong and self._suspicion and self._target.connect:
+            found.guesses.append(OmissionKind.SUSPECT_CLIENT.of(self._suspicion))
 
     def _why_nothing(self) -> str:
-        found, last = self._found, self._journal.last_success
+        found = self._found
         if reason := coverage.too_few_successes(found.calls, self._workload.needs):
             return reason
         began, ended = found.window
+        last = max(one.last_success for one in found.calls.values())  # without the last reads
         if last < (began + ended) / 2:  # Clients of a dead system make few calls, or none.
             return f"no operation succeeded after {last - began:.1f} of {ended - began:.1f} s"
         if self._eventual and not self._has_settled:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from copy import deepcopy
 from dataclasses import dataclass, field, fields, replace
 from functools import partial
 from pathlib import Path
@@ -177,8 +178,8 @@ class MethodCallClient:
         self._client = kind(node)
 
     def perform(self, call: ClientCall) -> Any:
-        """Call the method."""
-        return getattr(self._client, call.f)(*call.arguments)
+        """Call the method. It may change its arguments."""
+        return getattr(self._client, call.f)(*deepcopy(call.arguments))
 
     def close(self) -> None:
         """Call `close`, if there is one."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import reprlib
 from bisect import bisect
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -19,7 +20,31 @@ TransactionStep = tuple[str, int, Any]
 """`r`, `w` or `append`, the key, and the value. That of a read is None until it is answered."""
 
 
-class RegisterWorkload(Workload):
+class _WritingWorkload(Workload):
+    """Clients change a store that must be empty at the start."""
+
+    _odd_answer = ""
+
+    def _acknowledged(self, call: ClientCall, result: Any) -> Any:
+        """Raise Refused for `false`, and note an answer that may have been meant as one."""
+        if (result := _normalized(result)) is False:
+            raise Refused("answered false")
+        fields = result if isinstance(result, dict) and call.f != "cas" else {}
+        if fields.get("error") or any(one is False for one in fields.values()):
+            self._odd_answer = f"{call.f} counted as done, but was answered {reprlib.repr(result)}"
+        return result
+
+    def suspicion(self, operations: Sequence[Operation]) -> str:
+        """A refusal that was taken for a success, or data of an earlier run."""
+        first = min(_reads(operations), key=lambda one: one.answered, default=None)
+        if first and any(
+            self.wrong([one for one in operations if one.f != "read" or one is first])
+        ):
+            return "the very first read is wrong, so the nodes may have data of an earlier run"
+        return self._odd_answer and f"one {self._odd_answer}"
+
+
+class RegisterWorkload(_WritingWorkload):
     """Reads, writes and, if the client has it, compare-and-set.
 
     Clients fight over a few keys that move round a ring. So a store's size stays flat, and yet a
@@ -61,7 +86,7 @@ class RegisterWorkload(Workload):
         result = _normalized(result)
         if call.f == "read":
             return self._value(call, result)
-        _acknowledged(result)
+        self._acknowledged(call, result)
         parts = [*result.values()] if isinstance(result, dict) else result
         parts = parts if isinstance(parts, list | tuple) else ()
         if call.f == "cas" and any(x is False for x in parts):
@@ -119,12 +144,6 @@ def _normalized(result: Any) -> Any:
     return {"false": False, "true": True}.get(word, text)
 
 
-def _acknowledged(result: Any) -> Any:
-    if (result := _normalized(result)) is False:
-        raise Refused("answered false")
-    return result
-
-
 def _is_number(result: Any) -> bool:
     return type(result) in (int, float)
 
@@ -156,7 +175,7 @@ class EchoWorkload(Workload):
                 yield f"echo({shown(one.value)}) was answered {shown(one.result)}"
 
 
-class BroadcastWorkload(Workload):
+class BroadcastWorkload(_WritingWorkload):
     """Every acknowledged message reaches every node in the end, and no other than those sent."""
 
     needs = ("broadcast", "read")
@@ -173,7 +192,7 @@ class BroadcastWorkload(Workload):
     def answer(self, call: ClientCall, result: Any) -> Any:
         """A node without messages may answer null."""
         if call.f != "read":
-            return _acknowledged(result)
+            return self._acknowledged(call, result)
         if isinstance(result, list | tuple | set | frozenset | None):
             messages = [*map(_normalized, result or ())]
             if all(map(_is_number, messages)):
@@ -210,7 +229,7 @@ class BroadcastWorkload(Workload):
         return [one for one in sent if one.value not in seen]
 
 
-class CounterWorkload(Workload):
+class CounterWorkload(_WritingWorkload):
     """A counter that only grows. In the end each node has the sum of what was added."""
 
     needs = ("add", "read")
@@ -227,7 +246,7 @@ class CounterWorkload(Workload):
     def answer(self, call: ClientCall, result: Any) -> Any:
         """A counter may be missing until something is added."""
         if call.f != "read":
-            return _acknowledged(result)
+            return self._acknowledged(call, result)
         if not _is_number(value := _normalized(0 if result is None else result)):
             raise WrongAnswer("a number")
         return value
@@ -266,7 +285,7 @@ def _reads(operations: Sequence[Operation]) -> Iterator[Operation]:
     return (one for one in operations if one.f == "read" and one.outcome == "ok")
 
 
-class TransactionWorkload(Workload):
+class TransactionWorkload(_WritingWorkload):
     """Clients fight over a few keys. One that has had its share of writes makes way for a new one.
 
     No value is written twice, so that each read names the writes that it has seen.
@@ -278,11 +297,11 @@ class TransactionWorkload(Workload):
 
     def __init__(self) -> None:
         self._numbers, self._busy = count(1), [*range(self.BUSY)]
-        self._writes = Counter[int]()
+        self._writes, self._first = Counter[int](), _reading([0])
 
     def first(self) -> Iterable[ClientCall]:
         """Wait until the store serves."""
-        return [_reading([0])]
+        return [self._first]
 
     def calls(self, client: int, random: Random) -> Calls:
         """Half of the steps are reads. A transaction is never repeated."""
@@ -301,14 +320,17 @@ class TransactionWorkload(Workload):
 
     def answer(self, call: ClientCall, result: Any) -> Any:
         """The steps of the call, with what the reads have seen; or `false` for an abort."""
-        _acknowledged(result)
+        self._acknowledged(call, result)
         try:
             steps = [(f, key, value) for f, key, value in result]
         except (TypeError, ValueError):
             steps = []
         if [(f, key, None if f == "r" else value) for f, key, value in steps] != call.value:
             raise WrongAnswer("the steps of the transaction, with the reads filled in")
-        return [(f, key, self._seen(value) if f == "r" else value) for f, key, value in steps]
+        steps = [(f, key, self._seen(value) if f == "r" else value) for f, key, value in steps]
+        if call is self._first and steps[0][2] not in (None, []):
+            raise WrongAnswer("null, as the key has never been written")
+        return steps
 
     def _seen(self, value: Any) -> Any:
         if value is not None and not _is_number(value := _normalized(value)):

@@ -14,16 +14,21 @@ from quorate.checkers.code.histories.history import Operation
 from quorate.checkers.code.stress import ClientCall, Refused, WrongAnswer, summary
 from quorate.checkers.code.stress.clients import CallTally
 from quorate.checkers.code.stress.coverage import rare_operations, too_few_successes
-from quorate.checkers.code.stress.run import StressRunResult
+from quorate.checkers.code.stress.run import StressRunResult, StressSettings, run
 from quorate.checkers.code.stress.schedule import ScheduledFault
 from quorate.checkers.code.stress.workloads import WORKLOADS
+from quorate.cli.catalog.targets import find_target
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
 from quorate.tests.checkers.code.stress.runs import crash, isolate, strike
 from quorate.tests.depth import when_deep
 
 pytestmark = pytest.mark.usefixtures("quorate")
 
 CLIENT = """
-data = {}
+import threading
+
+data, lock = {}, threading.Lock()
 
 class Client:
     def __init__(self, node): pass
@@ -47,6 +52,34 @@ class Returns(Client):
 
 class Zero(Client):
     def read(self, key): return data.get(key, 0)
+
+class Hangs(Client):
+    def __init__(self, node): self.number = node.client
+    def read(self, key):
+        if 0 < self.number < 5: threading.Event().wait()
+        return data.get(key)
+
+class Declines(Client):
+    def write(self, key, value):
+        if value % 3: data[key] = value
+        return {"ok": bool(value % 3)}
+
+class InPlace(Client):
+    def txn(self, steps):
+        with lock:
+            for at, (f, key, value) in enumerate(steps):
+                if f == "r": steps[at] = f, key, [*data.get(key, ())]
+                else: data.setdefault(key, []).append(value)
+        return steps
+
+class Used(Client):  # with the data of an earlier run
+    def txn(self, steps): return [(f, key, value or [7001]) for f, key, value in steps]
+    def add(self, amount): pass
+    def broadcast(self, message): pass
+    def read(self): return 5000
+
+class UsedSet(Used):
+    def read(self): return [5000]
 """
 # The data is in the client. n2 only connects to some ports, and keeps sending to the last.
 PEER = """
@@ -158,6 +191,46 @@ def test_hardly_a_write(tally, doubt):
 def test_a_wrong_answer_is_an_error_in_the_client(quorate, client, said):
     ran = quorate("stress", target(client), "--faults=none", "--time-limit=600")
     assert (ran.status, said in " ".join(ran.err.split())) == (2, True), ran.err
+
+
+def test_clients_that_hang_are_a_doubt():
+    found = strike(target("Hangs"), [], 0.6, "timeout=0.03")
+    assert any("of 5 clients hung in one call" in one for one in doubts(found))
+
+
+def test_the_last_reads_do_not_make_up_for_a_dead_second_half(tmp_path):
+    setup = StressSettings(find_target(target(), None, None), 0, Deadline(600))
+    found = run(setup, [crash("n1", 0.3, 99)], tmp_path, 1.2)
+    assert found.verdict == "showed nothing"
+
+
+def test_a_client_may_fill_the_steps_in_place():
+    assert not strike(target("InPlace"), [], 0.3, workload="txn-list-append").violated
+
+
+def test_transactions_on_a_store_that_is_not_empty_get_no_verdict():
+    with pytest.raises(UsageError, match="never been written"):
+        strike(target("Used"), [], 0.3, workload="txn-list-append")
+
+
+@pytest.mark.parametrize(
+    ("client", "workload", "doubt"),
+    [
+        ("Declines", "lin-kv", "one write counted as done, but was answered {'ok': False}"),
+        ("Used", "g-counter", "the very first read is wrong"),
+        *when_deep(("UsedSet", "broadcast", "the very first read is wrong")),
+    ],
+)
+def test_a_violation_that_the_target_may_have_caused_has_a_doubt(client, workload, doubt):
+    found = strike(target(client), [], 0.5, workload=workload)
+    assert found.violated
+    assert [one[: len(doubt)] for one in doubts(found)] == [doubt]
+
+
+def test_an_event_log_that_stays_empty_is_a_doubt():
+    name = target(more='events = { files = "e.log" }')
+    Path(name).write_text(Path(name).read_text() + 'files = { "e.log" = "" }\n')
+    assert '`files = "e.log"` matches only empty files of n1' in doubts(strike(name, [], 0.2))
 
 
 def test_a_client_that_never_reads_a_value_is_suspected():

@@ -52,3 +52,14 @@ def test_old_folders_lose_writes_just_without_the_check_of_identity(name, flaws,
         one for one in runs if all(x.struck for x in one.injected) and (one.violated or not flaws)
     )
     assert (found.violated, found.exits) == (bool(flaws), [])
+
+
+def test_a_fault_has_struck_just_if_its_process_met_the_cluster(tmp_path):
+    """All end before their processes have started, and the last finds its port taken."""
+    faults = [
+        ScheduledFault(1, "wrong_address", 0.1, 0.01, ("n1",)),
+        ScheduledFault(2, "old_folder", 0.2, 0.03, ("n2",)),
+        ScheduledFault(3, "empty_folder", 0.21, 0.01, ("n2",)),
+    ]
+    found = operated(tmp_path, "raft", faults, 0.5, "no_cluster_identity")
+    assert [one.struck for one in found.injected] == [True, True, False]
