@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from typing import Any
 
-from .values import FALSE, TRUE, StrictEqualityValue, frozen
+from .values import FALSE, TRUE, StrictEqualityValue, float_of, frozen
 
 _WORD = r'[^\s,;"()\[\]{}\\]'
 _REST_OF_TEXT = re.compile(r'(?:[^"\\]++|\\.)*+"', re.DOTALL)
@@ -49,7 +49,7 @@ def _atom(token: str) -> Any:
     if _INTEGER.fullmatch(token):
         return int(token.removesuffix("N"))
     if len(token) < 100 and _FLOAT.fullmatch(token):
-        return float(token.removesuffix("M"))
+        return float_of(token.removesuffix("M"))
     return _CONSTANTS.get(token, token)
 
 
@@ -79,7 +79,7 @@ def _translated(lines: Sequence[str]) -> list[Any] | None:
     text = text % tuple(pieces[1::2]) if pieces[1:] else text
     try:
         found: list[Any] = json.loads(
-            f"[{text}]", object_hook=_map_of, parse_constant=int, strict=False
+            f"[{text}]", object_hook=_map_of, parse_constant=int, parse_float=float_of, strict=False
         )
     except (ValueError, TypeError, RecursionError):
         return None

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import chain, compress, islice, repeat
+from operator import contains
 from typing import Any
 
 from ....support.errors import UsageError
@@ -175,6 +176,9 @@ class FieldTable:
         self._mapped, self._reading, self._budget = mapped_names(fields), reading, budget
         self._columns: dict[str, Column] = {}
         self._words: dict[str, str] = {}
+        self._with_value = 0
+        """The number of rows that have a field `value`, even if it is null."""
+        self._second_answers: list[Column] = []
         self.lines = array("q")
         self.omissions: list[Omission] = []
         self.responses: set[str] = set()
@@ -195,6 +199,7 @@ class FieldTable:
             for name, column in self._columns.items():
                 part: Column = list(map(dict.get, rows, repeat(name)))
                 column += _frozen(part, lines) if name == "value" else part  # to save memory
+            self._with_value += sum(map(contains, rows, repeat("value")))
             self.lines.extend(lines)
 
     def _add_column(self, name: str, column: Column, word: str = "") -> None:
@@ -354,8 +359,12 @@ class FieldTable:
         asked = {(name, given) for kind, name, given, _ in rows if kind == "invoke"}
         told = {(name in ASKING, x) for kind, name, _, x in rows if kind == "ok"}
         same = {x for _, x in told}
-        if asked and len(told) > len(same) == 1 and same.isdisjoint((None, *value)):
-            return False  # Reads and writes have one answer that nobody wrote, such as 200.
+        if asked and len(same) == 1 and same.isdisjoint((None, *value)):
+            if len(told) > 1:
+                return False  # Reads and writes have one answer that nobody wrote, such as 200.
+            if self._with_value == len(rows):  # Nothing tells which of the two has the answers.
+                self._second_answers.append(column)
+                return False
         return not _are_types(column) and not any(
             (name in ASKING and (x is None or _kind(x)))
             or (asked and x != given and (name, given) not in asked)
@@ -402,6 +411,7 @@ class FieldTable:
                 has_value = bool(reading.fields.keys() & {"value", "result"})
                 is_same = is_same and not any(x is False or x is FALSE for x in values[:1])
                 is_idle = word.startswith(_REMARKS) or (is_same and (has_value or not any(values)))
+            is_idle = is_idle and not any(column is one for one in self._second_answers)
             is_idle = is_idle or name in self._mapped.get("ignore", ())
             (reading.ignored if is_idle else reading.unread).append(name)
         if reading.unread and not reading.fields.keys() & {"value", "result"}:

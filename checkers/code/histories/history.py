@@ -246,10 +246,14 @@ class _Pairing:
         is_named = bool(self._reading.fields.keys() & {"process", "return"})
         if is_named or not files:
             try:
-                return self._paired(rows, has_ties=has_ties)
+                paired = self._paired(rows, has_ties=has_ties)
             except BadLineError:
                 if not files:
                     raise
+            else:
+                if files and "process" in self._reading.fields:
+                    self._reading.remarks.append("a process is the same in all files")
+                return paired
         self._reading.remarks.append("each file has its own processes")
         events.process = [
             files[line // NEXT_FILE] + ("" if one is None else f"/{named(one)}")

@@ -24,6 +24,7 @@ from .edn import BadLineError
 from .fields import Event, Fields, HistoryReading
 from .history import NEXT_FILE, History
 from .limits import HistoryBudget
+from .values import float_of
 
 _BLOCK = 1 << 18
 _LONGEST = 200_000_000
@@ -178,7 +179,7 @@ def _events(lines: _LineReader) -> tuple[str, Iterator[Event]]:
 
 def _json_document(text: str) -> Iterator[Event]:
     """The objects in a list, or one after the other, however they are spread over lines."""
-    decode, line, counted, at = json.JSONDecoder().raw_decode, 1, 0, 0
+    decode, line, counted, at = json.JSONDecoder(parse_float=float_of).raw_decode, 1, 0, 0
     is_open = False
     while (at := cast(re.Match[str], _BLANK.match(text, at)).end()) < len(text):
         line, counted = line + text.count("\n", counted, at), at
@@ -245,7 +246,7 @@ def _json(blocks: Iterator[list[str]]) -> Iterator[Event]:
     number = 1
     for block in blocks:
         try:  # One call for all lines takes a quarter of the time.
-            found = json.loads(f"[{','.join(block)}]")
+            found = json.loads(f"[{','.join(block)}]", parse_float=float_of)
         except (ValueError, RecursionError):
             found = []
         if len(found) == len(block):
@@ -254,7 +255,7 @@ def _json(blocks: Iterator[list[str]]) -> Iterator[Event]:
             for at, line in enumerate(block):
                 try:
                     if line.strip():
-                        yield number + at, json.loads(line.lstrip("\ufeff"))
+                        yield number + at, json.loads(line.lstrip("\ufeff"), parse_float=float_of)
                 except (ValueError, RecursionError) as error:
                     rest = chain(block[at + 1 :], chain.from_iterable(blocks))
                     is_closed = line.rstrip()[-1] == "}" and line.count("{") == line.count("}")

@@ -11,6 +11,8 @@ from decimal import Decimal
 from itertools import groupby, pairwise
 from typing import Any
 
+from .values import LongFloat
+
 AMBIGUOUS = (
     "two operations of this process have one time, and its lines are unsorted: put them in order"
 )
@@ -32,6 +34,8 @@ def time_of(given: Any) -> int | Decimal:
         return given
     if isinstance(given, str):
         text = given.strip()
+    elif isinstance(given, LongFloat):
+        text = given.digits
     elif isinstance(given, datetime):
         text = given.isoformat()
     else:

@@ -13,6 +13,7 @@ SCALARS = frozenset({int, str, type(None)})
 EMPTY: tuple[Any, ...] = (None, "", ())
 """The answers for a key that nobody has written."""
 _SEQUENCES = list, tuple
+_FLOAT_DIGITS = 17
 
 
 class StrictEqualityValue(Enum):
@@ -31,6 +32,22 @@ class HashableMap:
     """A map, as a set of pairs."""
 
     pairs: frozenset[tuple[Any, Any]]
+
+
+class LongFloat(float):
+    """A number with more digits than a float holds. A time needs them all."""
+
+    digits: str
+
+
+def float_of(digits: str) -> float:
+    """The number that a file has, for the `parse_float` of a parser."""
+    number = float(digits)
+    if len(digits) < _FLOAT_DIGITS or repr(number) == digits:
+        return number
+    number = LongFloat(number)
+    number.digits = digits
+    return number
 
 
 def truth(holds: bool) -> StrictEqualityValue:

@@ -1,6 +1,7 @@
 """Every field is read in its role, or named."""
 
 import json
+import re
 
 import pytest
 
@@ -236,3 +237,26 @@ def test_a_log_of_redis_is_read_in_its_own_words(last, word):
     assert (found.word, doubts(found)) == (word, [])
     log[0]["error"] = "timed out"
     assert "error" in doubts(check_history(log, "key-value"))[0]
+
+
+def test_a_constant_beside_every_value_is_named_and_not_taken_for_the_answer():
+    log = events(("get", "a", None), response=[200])
+    found = check_history(log, "key-value")
+    assert found
+    assert "response" in doubts(found)[0]
+    del log[1]["value"]
+    assert not check_history(log, "key-value")
+
+
+@pytest.mark.parametrize("form", ["lines", "array", "edn"])
+def test_a_time_keeps_digits_that_a_float_would_lose(form, tmp_path):
+    moment = "1700000000.0000000"
+    rows = [
+        f'{{"f": "{f}", "value": {x}, "start": {moment}{at}0, "end": {moment}{at}5}}'
+        for f, x, at in (("read", "null", 2), ("write", 1, 1))
+    ]
+    text = f"[{','.join(rows)}]" if form == "array" else "\n".join(rows)
+    if form == "edn":
+        text = re.sub(r'"(\w+)":?', r":\1", text).replace("null", "nil")
+    (tmp_path / "log").write_text(text + "\n")
+    assert check_history(tmp_path / "log", "register").word == "not linearizable"
