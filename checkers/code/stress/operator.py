@@ -204,7 +204,7 @@ class OperatedCluster(TcpCluster):
         self._watch(fault, wrong)
         node = self.nodes[fault.nodes[0]]
         for name, at in [(wrong.place.name, wrong), ("typo", wrong), ("typo", node)]:
-            if self.target.protocol == "raft" and not self._over[fault.number].is_set():
+            if self.target.changes_members and not self._over[fault.number].is_set():
                 _ask(node, "POST", "/members", _member(name, at))
 
     def _recruit(self, fault: ScheduledFault, leader: NodeProcess) -> None:

@@ -254,7 +254,8 @@ class _StressRun:
         """Leave time at the end: for the nodes to recover, for the judge and for the event logs."""
         found, nemesis, target = self._found, self._nemesis, self._target
         whole, patience = self._setup.deadline.remaining, target.patience
-        after = 0.2 + min(whole / (4 if target.events and seconds == math.inf else 50), 60)
+        validates = target.events and target.events.validate and seconds == math.inf
+        after = 0.2 + min(whole / (4 if validates else 50), 60)
         most = 0.6 * whole if self._eventual else 1 + whole / 10
         recovery = min(patience + 2 * target.timeout + 1, most)
 

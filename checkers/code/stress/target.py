@@ -26,7 +26,7 @@ MOST_NODES = 32
 MOST_CLIENTS = 256
 _REALS = ("rate", "timeout", "lasts", "patience")
 _KEYS = ["nodes", "client", "workload", "parameters", "lists", "events", "faults", "clients"]
-_KEYS += ["isolation"]
+_KEYS += ["isolation", "changes_members"]
 
 Loader = Callable[[str], Any]
 """Imports `file.py:name` or `package.module:name`."""
@@ -103,6 +103,8 @@ class StressTarget:
     patience: float = 10.0
     isolation: str | None = None
     """The level that the system promises, if it is not the workload's usual one."""
+    changes_members: bool = False
+    """True for served nodes that answer `POST /members`."""
 
     @property
     def nodes(self) -> list[str]:
@@ -143,7 +145,7 @@ class StressTarget:
             absent.add("aimed")
         if not self.protocol:
             absent.update(OF_OPERATORS)
-        if self.protocol != "raft":
+        if not (self.protocol and self.changes_members):
             absent.update(OF_MEMBERS)
         return [kind for kind in USUAL if kind not in absent]
 
@@ -206,6 +208,7 @@ def read_target(path: Path, name: str, load: Loader) -> StressTarget:
         *(name, groups, workload, operations, connect),
         folder=path.parent.absolute(),
         values={**values, **lists},
+        changes_members=top.entry("changes_members", False).typed(bool),
         events=_events(top.entry("events", {})),
         clients=_number(top.entry("clients", StressTarget.clients), int, MOST_CLIENTS),
         **{key: _number(top.entry(key, getattr(StressTarget, key)), float, 1e6) for key in _REALS},
