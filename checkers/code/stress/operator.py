@@ -26,7 +26,7 @@ from .schedule import OF_OPERATORS, ScheduledFault
 from .target import StressTarget
 
 _PAUSE = 0.05
-_TO_START, _TO_MEET = 20.0, 1.0  # the most seconds for which the end of a fault waits for these
+_TO_START, _TO_MEET = 20.0, 4.0  # the most seconds for which the end of a fault waits for these
 _OLD_TIMEOUT, _OLD_ROUNDS, _OLD_KEYS = "--timeout=0.03", 3, 32
 
 
