@@ -90,6 +90,10 @@ class ReachableCode:
                 self._seen[id(value)] = value
                 self._visit(value, name)
 
+    def __deepcopy__(self, _: object) -> ReachableCode:
+        """Itself: a copy of a state has the same code."""
+        return self
+
     def by_name(self) -> dict[str, type]:
         """The classes that the modules of this code know."""
         scopes = [vars(sys.modules[name]) for name in self.modules if name in sys.modules]

@@ -68,7 +68,9 @@ class ComputedDefault:
         node = ast.parse(self.text, mode="eval").body
         match node:
             case ast.DictComp(
-                ast.Name(key), value, [ast.comprehension(ast.Name(name), ast.Name(), [])]
+                ast.Name(key),
+                ast.expr() as value,
+                [ast.comprehension(ast.Name(name), ast.Name(), [])],
             ) if key == name and not names_read(value, [key]):
                 node = value
             case ast.Call(ast.Name("set" | "frozenset"), [ast.Name()]):

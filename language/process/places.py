@@ -325,9 +325,9 @@ class Places:
         return next(map(self._made, values), MISSING)
 
     def _made(self, node: ast.expr) -> Any:
-        if isinstance(node, ast.DictComp | ast.ListComp):
-            cls, item = (dict, node.value) if isinstance(node, ast.DictComp) else (list, node.elt)
-            return _of(cls, self._made(item))
+        match node:
+            case ast.DictComp(value=ast.expr() as item) | ast.ListComp(elt=item):
+                return _of(dict if isinstance(node, ast.DictComp) else list, self._made(item))
         return self._hint(node, Mentions(()), set())
 
     def operands(

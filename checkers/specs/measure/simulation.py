@@ -241,7 +241,9 @@ class _MonteCarloEstimator:
                 events = [np.count_nonzero(one.edges) for one in both if np.ndim(one.edges)]
                 if name == "mean":  # Only the states that differ from most tell something.
                     events = [np.count_nonzero(amounts[timed] != np.median(amounts))]
-                period.events[name] += min(events or [scene.turns(question.share, False).sum()])
+                period.events[name] += int(
+                    min(events or [scene.turns(question.share, False).sum()])
+                )
             for counter, some in ((period.taken, taken.kind), (period.possible, taken.possible)):
                 counter.update(dict(enumerate(np.bincount(some).tolist())))
             if question.recovery:

@@ -120,7 +120,11 @@ def stored_as(body: Builder, expr: Expr, kind: Type, node: ast.expr, label: str)
             whole = SetType(element) if op is Op.SET else SeqType(element, len(parts))
             expr = class_flow.keep_class(body.unit, expr, Apply(whole, op, parts, span=expr.span))
         case (
-            (ast.SetComp(elt=value) | ast.GeneratorExp(elt=value) | ast.DictComp(value=value)),
+            (
+                ast.SetComp(elt=value)
+                | ast.GeneratorExp(elt=value)
+                | ast.DictComp(value=ast.expr() as value)
+            ),
             Comprehension(fold=Fold.SET | Fold.MAP),
             (SetType(element) | MapType(value=element)),
         ):

@@ -124,6 +124,7 @@ def dict_comprehension(body: Builder, node: ast.DictComp, expected: types.Type |
         if not total:
             advice = "write {k: ... for k in self.nodes}: a map has a value for every key"
             body.fail(Code.SUBSET, "this does not give every key a value", node, advice)
+        assert node.value is not None  # `{**x for ...}` has been spelled out
         value = body.expression_hinted(node.value, hint)
     kind = types.MapType(binder.type, value.type)
     return Comprehension(kind, Fold.MAP, binders, value, span=body.span(node))

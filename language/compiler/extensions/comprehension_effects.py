@@ -22,6 +22,7 @@ def collected(body: Builder, written: Comprehending) -> tuple[list[ast.stmt], as
         if not isinstance(key, ast.Name):  # An assignment would evaluate it after the value.
             key = body.new_name(key)
             turn.append(_store(key, node.key))
+        assert node.value is not None  # `{**x for ...}` has been spelled out
         turn.append(ast.Assign([ast.Subscript(name, key, ast.Store())], node.value))
         match node.generators:
             case [ast.comprehension(ast.Name(key.id), ast.Attribute(ast.Name("self"), attr), [])]:

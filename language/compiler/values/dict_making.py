@@ -141,6 +141,7 @@ def comprehended(
 ) -> Expr:
     """A dict comprehension that may leave keys out. Its names are bound."""
     hint = wanted_type(expected)
+    assert node.value is not None  # `{**x for ...}` has been spelled out
     value = value_for(body, node.value, None if hint is None else hint.value)
     block = blocks.PureBlock(body, node)
     loose = (one for one in binders if ordering.is_loose(body.unit, one.source))

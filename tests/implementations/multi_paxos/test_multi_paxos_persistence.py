@@ -120,7 +120,8 @@ def test_a_crash_at_each_write(kind: str, stored: bool, step: int, tmp_path: Pat
         for effect in effects:  # with the log, and never forced
             if isinstance(effect, Persist):
                 log.append(effect.record.key, encode(effect.record), forced=False)
-    recovered, todo = PaxosReplica.recover("b", ABC, load(crashed(log, tmp_path)))
+    with crashed(log, tmp_path) as left:
+        recovered, todo = PaxosReplica.recover("b", ABC, load(left))
     assert promised(recovered.ledger) == promised((core if stored else before).ledger)
     assert recovered.leadership is None
     assert todo[-1] == SetTimer(PaxosTimer.ELECTION)

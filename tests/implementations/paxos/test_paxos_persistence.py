@@ -103,7 +103,8 @@ def test_an_acceptor_crashes_at_each_write(
         else:
             persist(effects, log)
         states.append(dict(core.instances))
-    recovered = Acceptor.recover("a", ("l",), load(crashed(log, tmp_path)))
+    with crashed(log, tmp_path) as left:
+        recovered = Acceptor.recover("a", ("l",), load(left))
     assert dict(recovered.instances) == states[crash if before else crash + 1]
     after = recovered.handle(STEPS[crash])  # the request comes again, as it may
     assert dict(recovered.instances) == states[crash + 1]

@@ -3,6 +3,8 @@
 import signal
 import subprocess
 import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 from quorate.runtime.storage import MemoryLog, SqliteLog, StorageLog
@@ -24,12 +26,15 @@ def killed_after(script: str, folder: Path) -> SqliteLog:
     return SqliteLog(path)
 
 
-def crashed(log: MemoryLog | SqliteLog, folder: Path) -> StorageLog:
+@contextmanager
+def crashed(log: MemoryLog | SqliteLog, folder: Path) -> Iterator[StorageLog]:
     """Crash a log in memory, or copy the files of the open `log.sqlite` in a folder."""
     if isinstance(log, MemoryLog):
         log.crash()
-        return log
+        yield log
+        return
     for path in folder.glob("log.sqlite*"):
         if path.suffix != ".sqlite-shm":
             (folder / f"copy-{path.name}").write_bytes(path.read_bytes())
-    return SqliteLog(folder / "copy-log.sqlite")
+    with log, SqliteLog(folder / "copy-log.sqlite") as copy:
+        yield copy

@@ -450,7 +450,7 @@ class _ByRefRewriter:
             case ast.ListComp(item, parts) | ast.GeneratorExp(item, parts):
                 item = self._as(item, AddressMode.ADDRESS)
                 return edited(node, elt=item, generators=self._generators(parts))
-            case ast.DictComp(_, item, parts):
+            case ast.DictComp(_, ast.expr() as item, parts):
                 item = self._as(item, AddressMode.ADDRESS)
                 return self._with(node, value=item, generators=self._generators(parts))
             case ast.Call():
