@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import ValuesView
 from decimal import MAX_EMAX, MAX_PREC, MIN_EMIN, Context, Decimal, Inexact
 
 import msgspec
@@ -9,6 +10,8 @@ import msgspec
 from .request import HttpError
 
 _EXACT = Context(MAX_PREC, Emin=MIN_EMIN, Emax=MAX_EMAX, traps=[Inexact])
+_DEEPEST = 1000
+"""Levels of nesting. Python 3.11 stops there by itself, and nodes on later ones must agree."""
 
 
 def _number(text: str) -> float | msgspec.Raw:
@@ -23,10 +26,23 @@ def _number(text: str) -> float | msgspec.Raw:
 _DECODER = msgspec.json.Decoder(float_hook=_number)
 
 
+def _require_shallow(value: object) -> None:
+    level = [value]
+    for _ in range(_DEEPEST):
+        lists = (one.values() if isinstance(one, dict) else one for one in level)
+        level = [x for one in lists if isinstance(one, list | ValuesView) for x in one]
+        if not level:
+            return
+    raise ValueError("it is nested too deeply")
+
+
 def exact_json(value: msgspec.Raw, *, sort: bool) -> bytes:
     """A value in compact form. With sorted keys, equal values get equal bytes. Raises HttpError."""
     try:
-        return msgspec.json.encode(_DECODER.decode(value), order="sorted" if sort else None)
+        decoded = _DECODER.decode(value)
+        if len(value) > 2 * _DEEPEST:
+            _require_shallow(decoded)
+        return msgspec.json.encode(decoded, order="sorted" if sort else None)
     except (ValueError, RecursionError) as error:
         raise HttpError(400, f"bad body: {str(error)[:200]}") from None
     except Inexact:

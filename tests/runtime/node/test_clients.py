@@ -59,7 +59,7 @@ BAD = {
     "not JSON": (put(b"{"), 400),
     "not UTF-8": (put(b'{"value":"\xff"}'), 400),
     "half a character": (put(b'{"value":"\\ud800"}'), 400),
-    "too deep": (put(b'{"value":%b%b}' % (b"[" * 130_000, b"]" * 130_000)), 400),
+    "too deep": (put(b'{"value":%b%b}' % (b"[" * 2000, b"]" * 2000)), 400),
     "a misspelt field": (put(b'{"value":1,"sesion":1}'), 400),
     "no sequence": (put(b'{"value":1,"session":1}'), 400),
     "a huge sequence": (put(b'{"value":1,"session":1,"sequence":%d}' % 2**70), 400),
