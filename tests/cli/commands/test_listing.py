@@ -73,7 +73,7 @@ def test_what_cannot_be_listed(
 
 
 def test_a_manifest_that_is_wrong_is_said(quorate: Quorate, lock: str, tmp_path: Path) -> None:
-    write(tmp_path, "manifest.toml", MANIFEST.replace("= 3 }", "= 3"))
+    write(tmp_path, "manifest.toml", MANIFEST.replace("= 3 }", "= }"))
     ran = quorate("list", lock)
     assert (ran.status, ran.out) == (2, "")
     assert "manifest.toml:9: not TOML" in ran.err
