@@ -224,8 +224,8 @@ class PeerStreams:
         """End all streams."""
         links = list(self._links.values())
         tasks = [task for one in links for task in (one.dialler, one.writer, one.reader) if task]
-        for task in tasks:
-            task.cancel()
+        while running := [task for task in tasks if task.cancel()]:  # gRPC may swallow one.
+            await asyncio.wait(running, timeout=0.1)
         await asyncio.gather(*tasks, return_exceptions=True)
         if self._server is not None:
             await self._server.stop(None)
@@ -233,8 +233,9 @@ class PeerStreams:
     # Dialling
 
     async def _keep_dialling(self, link: _PeerLink, address: HostPort) -> None:
-        pause = 0.01
-        while True:
+        pause, task = 0.01, asyncio.current_task()
+        # A call that fails while it is being cancelled raises its own error instead.
+        while task is not None and not task.cancelling():
             # A new channel for each attempt, or gRPC's own backoff would add to ours.
             async with self._channel(link.name, address) as channel:
                 if await self._use(link, channel):
