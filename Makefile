@@ -78,7 +78,7 @@ test-deep: bytecode browser $(UV) $(if $(QUORATE_TLC),,$(TLC))
 	@sh .ci/make-arm $(VENV)/arm $(UV)
 	if command -v java >/dev/null; then export QUORATE_TLC="$${QUORATE_TLC:-$(CURDIR)/$(TLC)}"; fi; \
 		QUORATE_ARM="$(CURDIR)/$(VENV)/arm/python" \
-		$(BIN)/python -m pytest -n 2 --dist worksteal -rfEs --deep
+		$(BIN)/python -m quorate.tests.parts --deep $(OPTIONS)
 
 test-long: test-deep
 
