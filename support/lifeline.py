@@ -2,6 +2,15 @@
 
 A lifeline is a pair of sockets, of which only the parent holds one end. A thread in the fork blocks
 on the other, and kills the fork at end of file.
+
+A fork has only the thread that made it, so the locks of all other threads stay taken there:
+
+- Our own threads are joined before a fork, which `tests/forks.py` enforces. Two remain, and hold no
+  lock at that moment: that of `_watch`, and the one that prints stages, which a fork waits out.
+- Others cannot be stopped: a user's, a library's such as Ray, or one that hangs in the code under
+  test. Python renews its locks for imports and logging, and we renew those of the standard streams.
+  A fork then waits only if it calls code that shares a lock with such a thread. That call hangs
+  like any other of that code, until its time limit or Ctrl-C, to which the parent still reacts.
 """
 
 from __future__ import annotations
@@ -9,9 +18,11 @@ from __future__ import annotations
 import _thread
 import contextlib
 import functools
+import io
 import multiprocessing
 import os
 import signal
+import sys
 import threading
 import warnings
 import weakref
@@ -40,9 +51,13 @@ def start(work: Callable[..., object], *given: object, daemon: bool = True) -> B
     """Fork a child that runs `work` and dies with this process."""
     context, watched = multiprocessing.get_context("fork"), _of_process()[0]
     process = context.Process(target=_work, args=(watched, work, *given), daemon=daemon)
-    with warnings.catch_warnings():  # the thread of `_watch` holds no lock
+    with warnings.catch_warnings():  # Python cannot tell the threads named above from unsafe ones
         warnings.filterwarnings("ignore", r".* is multi-threaded, use of fork", DeprecationWarning)
-        process.start()
+        _forking.is_ours = True
+        try:
+            process.start()
+        finally:
+            _forking.is_ours = False
     return process
 
 
@@ -73,17 +88,34 @@ def _after_fork() -> None:
     _of_process.cache_clear()
     if hasattr(_forking, "ends"):
         _watch(_forking.ends[0])
+    if vars(_forking).pop("is_ours", False):
+        _renew_streams()
+
+
+def _renew_streams() -> None:
+    """Give the standard streams new locks and empty buffers, in place, since others refer to them.
+
+    `multiprocessing` has flushed them before the fork, and goes on to close stdin.
+    """
+    for stream in (sys.stdin, sys.stdout, sys.stderr, sys.__stdout__, sys.__stderr__):
+        with contextlib.suppress(OSError, ValueError):  # it may be closed
+            buffer: Any = getattr(stream, "buffer", None)
+            if type(buffer) in (io.BufferedReader, io.BufferedWriter):
+                buffer.__init__(buffer.raw)
 
 
 os.register_at_fork(before=_before_fork, after_in_child=_after_fork)
 
 
 def _watch(watched: Connection[Any, Any]) -> None:
-    """Kill this process, and its process group if it leads one, when the lifeline closes."""
+    """Kill this process, and its process group if it leads one, when the lifeline closes.
+
+    The thread is harmless to further forks: it takes no lock, and makes no object that could start
+    the garbage collector, whose finalisers might. A signal cannot replace it on every system.
+    """
 
     def wait() -> None:
-        with contextlib.suppress(EOFError):
-            watched.recv_bytes()
+        os.read(watched.fileno(), 1)
         os.kill(-os.getpid() if os.getpgrp() == os.getpid() else os.getpid(), signal.SIGKILL)
 
     with blocked(signal.valid_signals()):  # signals must go to the main thread

@@ -21,6 +21,7 @@ from quorate.language.spec import sizes
 from quorate.support.errors import UsageError
 from quorate.tests.clock import ManualClock
 from quorate.tests.depth import set_depth
+from quorate.tests.forks import no_fork_beside_our_threads, threads_are_noted  # noqa: F401
 from quorate.tests.imports import forgetting
 
 # The same examples on every run: a failure in CI is a failure here, and a pass is repeatable.

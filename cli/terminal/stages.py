@@ -1,7 +1,7 @@
 """Prints the current stage on stderr after a second without other output.
 
 A thread watches the clock, because compilers and solvers block the main thread. It bypasses
-Python's streams, so that a forked process cannot inherit a locked one.
+Python's streams, which the main thread may be using. A fork waits until the thread sleeps.
 """
 
 from __future__ import annotations
@@ -35,6 +35,7 @@ class _ProgressStage:
 _stages: list[_ProgressStage] = []  # nested, outermost first
 _shown = _began = 0.0
 _speaks = _on_screen = False
+_awake = _thread.RLock()
 
 
 def begin(stage: str, since: float | None = None) -> None:
@@ -102,12 +103,13 @@ def seen() -> None:
 def _watch() -> None:
     while _speaks:
         time.sleep(_POLL_SECONDS)
-        now = time.perf_counter()
-        stage = _current(now)
-        if _speaks and stage and now - _shown > (_AGAIN if stage.read else _SILENCE):
-            stage.read = True
-            seen()
-            _write(f"{plain(stage.text)} ({now - _began:.0f} s)")
+        with _awake:  # any new object may start finalisers in this thread, and they take locks
+            now = time.perf_counter()
+            stage = _current(now)
+            if _speaks and stage and now - _shown > (_AGAIN if stage.read else _SILENCE):
+                stage.read = True
+                seen()
+                _write(f"{plain(stage.text)} ({now - _began:.0f} s)")
 
 
 def _current(now: float) -> _ProgressStage | None:
@@ -133,8 +135,13 @@ def _put(text: str) -> None:
 
 
 def _forked() -> None:
-    global _speaks, _on_screen
+    global _speaks, _on_screen, _awake
     _speaks = _on_screen = False
+    _awake = _thread.RLock()
 
 
-os.register_at_fork(after_in_child=_forked)
+os.register_at_fork(
+    before=lambda: _awake.acquire(),
+    after_in_parent=lambda: _awake.release(),
+    after_in_child=_forked,
+)

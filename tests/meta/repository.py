@@ -78,6 +78,8 @@ ONE_OF_EACH = (  # a pattern, its module in support, and code that may not impor
         *("system", "support.supervisor"),
     ),
     (r"inspect\.(signature|get_annotations)\(", "annotations", "cli.terminal.options"),
+    # `tests/forks.py` sees only the threads of `threading`.
+    (r"\bstart_new_thread\(", "lifeline", "cli.terminal.stages"),
     (r"did you mean", "suggestions", "runtime.contract"),
     (r"\bPopen\(|\bcreate_subprocess_\w+\(|start_new_session", "programs"),
     (

@@ -9,14 +9,19 @@ import os
 import signal
 import subprocess
 import sys
+import threading
 import time
 from collections.abc import Callable
+from contextlib import closing
 from pathlib import Path
 
 import pytest
 
+from quorate.harness.lockstep.session_run import ReplayStopped, ThreadExecutor
+from quorate.support import lifeline
 from quorate.support.limits import Deadline, LimitReached
 from quorate.support.processes import ProcessDied, ProcessPool, apart, shared
+from quorate.tests.forks import unsafe_forks
 
 BUSY = """
 import fcntl, os, time
@@ -155,3 +160,64 @@ def test_shared_raises_a_failure_and_apart_returns_it() -> None:
         next(found)
     each = {index: str(one) for index, one in apart(lambda n: n or os._exit(7), [5, 0], 2)}
     assert each == {0: "5", 1: "its process ended (exit status 7)"}
+
+
+HOLDING = """
+import io, os, sys, threading
+from quorate.support.processes import ProcessPool
+
+class Slow(io.RawIOBase):
+    readable = writable = lambda _: True
+    def write(self, data):
+        if threading.current_thread() is not threading.main_thread() and not ending.is_set():
+            inside.set()
+            ending.wait()
+        return len(data)
+    readinto = write
+
+inside, ending = threading.Event(), threading.Event()
+sys.stdin = io.TextIOWrapper(io.BufferedReader(Slow()))
+sys.stdout = kept = io.TextIOWrapper(io.BufferedWriter(Slow()))
+
+def hold():
+    threading.Thread(target=lambda: {}, daemon=True).start()
+    inside.wait()
+
+os.register_at_fork(before=hold)
+(one,) = ProcessPool(time_limit=lambda _: 20).run(lambda _: print(file=kept, flush=True), [0])
+os._exit(one.error is not None)
+"""
+
+
+@pytest.mark.parametrize("call", ["sys.stdin.read()", "print(flush=True)"])
+def test_a_worker_can_use_the_streams_that_a_foreign_thread_was_in(call: str) -> None:
+    ended = subprocess.run(
+        [sys.executable, "-Werror", "-c", HOLDING.format(call)], capture_output=True, check=False
+    )
+    assert (ended.returncode, ended.stderr) == (0, b"")
+
+
+@pytest.mark.parametrize("nested", [False, True])
+def test_a_fork_beside_one_of_our_threads_is_noticed(nested: bool) -> None:
+    def fork_beside_a_thread() -> None:
+        with closing(ThreadExecutor(60)):
+            lifeline.start(int).join()
+
+    if nested:
+        lifeline.start(fork_beside_a_thread, daemon=False).join()
+    else:
+        fork_beside_a_thread()
+    assert "fork_beside_a_thread" in unsafe_forks()
+    lifeline.start(int).join()
+    assert not unsafe_forks()
+
+
+def test_a_fork_beside_a_call_that_hangs_is_allowed() -> None:
+    inside, ending = threading.Event(), threading.Event()
+    with closing(ThreadExecutor(0.01)) as calls:
+        while not inside.is_set():
+            with pytest.raises(ReplayStopped):
+                calls("a step", lambda: inside.set() or ending.wait())
+    lifeline.start(int).join()
+    ending.set()
+    assert not unsafe_forks()

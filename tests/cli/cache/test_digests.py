@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-import os
 from pathlib import Path
 
 import pytest
@@ -11,10 +10,8 @@ import pytest
 from quorate.cli.cache.digests import identity
 from quorate.cli.catalog import registry
 from quorate.cli.catalog.registry import Model
+from quorate.support import lifeline
 from quorate.tests.cli.specs import LOCK, write
-
-# The forks here only import and digest, whatever threads earlier tests have left.
-pytestmark = pytest.mark.filterwarnings("ignore:This process .* is multi-threaded")
 
 _numbers = itertools.count()
 SPEC = (
@@ -36,12 +33,7 @@ def digest(folder: Path, spec: str = SPEC, limits: str = LIMITS) -> str | None:
     place = folder / str(next(_numbers))
     write(place, "limits.py", limits)
     file = write(place, "lock.py", spec)
-    here = os.fork()  # modules are imported once
-    if here == 0:
-        found = of(registry.find(f"{file}:Lock"))
-        write(place, "digest", str(found))
-        os._exit(0)
-    os.waitpid(here, 0)
+    lifeline.start(lambda: write(place, "digest", str(of(registry.find(f"{file}:Lock"))))).join()
     text = (place / "digest").read_text()
     return None if text == "None" else text
 

@@ -25,10 +25,8 @@ from quorate.cli.catalog.registry import from_manifest
 from quorate.cli.catalog.settings import resolve_settings
 from quorate.cli.running.engines import CheckLimits
 from quorate.cli.running.instances import build
+from quorate.support import lifeline
 from quorate.tests.cli.specs import write
-
-# The forks here only import and digest, whatever threads earlier tests have left.
-pytestmark = pytest.mark.filterwarnings("ignore:This process .* is multi-threaded")
 
 SPEC = '''
 from __future__ import annotations
@@ -505,16 +503,16 @@ def looked_up(folder: Path) -> tuple[bool, str]:
 def apart(folder: Path, work: Callable[[], object]) -> Any:
     """The answer of a process that has imported nothing of the folder yet."""
     verdicts.engine_version()  # computed once, and inherited
-    here = os.fork()
-    if here == 0:
+
+    def answered() -> None:
         try:
             sys.path.insert(0, str(folder))  # as PYTHONPATH does
             answer: Any = work()
         except BaseException as error:  # noqa: BLE001 - told by the test
             answer = f"{type(error).__name__}: {error}"
         write(folder, "answer", json.dumps(answer))
-        os._exit(0)
-    os.waitpid(here, 0)
+
+    lifeline.start(answered, daemon=False).join()
     return json.loads((folder / "answer").read_text())
 
 

@@ -18,6 +18,7 @@ from quorate.checkers.result import SymmetryObstacle
 from quorate.checkers.specs.explorer.bfs.search import SearchProgress as Figures
 from quorate.cli.terminal import stages
 from quorate.cli.terminal.progress import ProgressDisplay
+from quorate.support import lifeline
 from quorate.tests.cli.specs import write
 
 PROGRAM = Path(sys.executable).parent / "quorate"
@@ -67,6 +68,21 @@ def test_each_stage_is_said_once(said: list[str]) -> None:
     with stages.doing("printing"):
         time.sleep(0.1)
     assert said == ["checking", "compiling"]
+
+
+def test_a_fork_waits_until_the_thread_sleeps(
+    said: list[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def write_slowly(_: str) -> None:
+        said.append("begun")
+        time.sleep(0.1)
+        said.append("ended")
+
+    monkeypatch.setattr(stages, "_write", write_slowly)
+    stages.begin("checking")
+    until(lambda: "begun" in said)
+    (child := lifeline.start(lambda: sys.exit(said[-1] != "ended"))).join()
+    assert child.exitcode == 0
 
 
 def test_the_silence_begins_with_the_command_not_when_it_is_loaded(
