@@ -45,6 +45,8 @@ from ..terminal.spec_errors import entries_of
 from .code_lines import lines_in, raced_lines
 
 REPLAY = "replay"
+_DEFAULTS = InstanceEntry("defaults", {})
+"""The instance of a manifest that lists none."""
 
 
 @dataclass(frozen=True)
@@ -89,9 +91,10 @@ def code_cases(
     found = []
     for manifest in manifests:
         own = [one for one in judged if one.model == manifest.name and one.engine == EXPLORE]
-        for code in manifest.implementations if manifest.instances else ():
+        for code in manifest.implementations:
             if code.fast or slow:
-                found.append(ConformanceJob(manifest, manifest.driven_on(code), code))
+                entry = manifest.driven_on(code) if manifest.instances else _DEFAULTS
+                found.append(ConformanceJob(manifest, entry, code))
                 found += _tried(manifest, code, own)
         for lift in manifest.lifts:
             tried = _tried(manifest, ImplementationEntry(lift.name), own)

@@ -128,6 +128,46 @@ def test_nothing_to_judge_is_no_success(quorate: Quorate) -> None:
     assert "there is no instance to judge" in ran.err
 
 
+UNLISTED = """
+from quorate.harness import Control
+from quorate.language import Spec, action
+
+
+class Switch(Spec):
+    on: bool = False
+
+    @action
+    def press(self) -> None:
+        self.on = True
+
+
+class Stuck:
+    control = Control.IN_PROCESS
+
+    def start(self, parameters, flaws):
+        return self
+
+    def apply(self, label, before, after):
+        pass
+
+    def project(self):
+        return {"on": False}
+
+    def close(self):
+        pass
+"""
+
+
+def test_code_is_tested_although_its_manifest_lists_no_instance(quorate: Quorate) -> None:
+    model = '[model]\nname = "switch"\nspec = "switch:Switch"\ntitle = "A switch"\n'
+    code = '[[implementations]]\nname = "stuck"\nadapter = "switch:Stuck"\n'
+    write(Path(), "specs/switch/switch.py", UNLISTED)
+    write(Path(), "specs/switch/manifest.toml", model + code)
+    ran = quorate("ci")
+    assert ran.status == 1
+    assert "stuck differs from the spec at step 1, press()" in ran.out
+
+
 def test_parts_are_all_together(quorate: Quorate) -> None:
     judged = []
     for part in ("1/3", "2/3", "3/3"):
