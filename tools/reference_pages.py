@@ -23,6 +23,7 @@ from typing import Any
 
 from .. import moved
 from ..cli.catalog.schema import descriptions
+from ..language.declare.temporal import ClaimDecorator
 from ..support.installation import ROOT
 
 PAGES = sorted(ROOT.glob("docs/reference/*.md"))
@@ -68,6 +69,8 @@ def _entry(module: ModuleType, asked: str) -> Iterator[str]:
         yield "\n".join(
             item for one, item in _members(thing, node) if not selected or one in members.split(",")
         )
+    elif isinstance(thing, ClaimDecorator):
+        yield thing.__doc__ or ""
     else:
         yield from _constant(module, name)
 

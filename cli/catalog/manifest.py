@@ -195,7 +195,7 @@ class InstanceEntry:
     flaws: tuple[str, ...] = ()
     """The flaws that are switched on."""
     properties: tuple[str, ...] | None = None
-    """The properties to check, perhaps with `deadlock`; by default all."""
+    """The properties to check, perhaps with `deadlock`; by default all but `asked_for`."""
     expected: str = "holds"
     """`holds`, `violated` or `error`."""
     violates: str | None = None

@@ -245,7 +245,7 @@ class Map(MutableCollection, Generic[K, V]):
 
 
 class Seq(ListMethods, Generic[T]):
-    """A sequence of bounded length."""
+    """A list that is copied when it is stored. Declare its length with `at_most` if you like."""
 
     __slots__ = ()
     _items: list[Any]
@@ -335,7 +335,7 @@ Sequence.register(Seq)  # so that `case [first, *rest]` matches
 
 
 class Bag(MutableCollection, Generic[T]):
-    """A multiset. `in`, iteration and `count` see an element once, whatever its copies."""
+    """A multiset. A loop sees each element once, whereas `len` and `count` count its copies."""
 
     __slots__ = ("_items",)
     _items: dict[Any, int]
