@@ -22,7 +22,7 @@ import tempfile
 import threading
 import time
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from concurrent.futures._base import LOGGER
 from contextlib import ExitStack, contextmanager, suppress
@@ -46,6 +46,7 @@ _gmtime, _localtime, _gettime = time.gmtime, time.localtime, time.clock_gettime
 _getaddrinfo, _seed, _as_completed = socket.getaddrinfo, random.Random.seed, asyncio.as_completed
 _lock, _LOCKS = threading.Lock, (_thread.LockType, _thread.RLock)
 _TAKING = "acquire", "release", "_acquire_restore"
+_FEW = 256  # objects that `gc.get_referrers` looks for faster than a loop in Python
 _all_tasks = asyncio.all_tasks
 _users = 0
 _undo = ExitStack()
@@ -192,15 +193,16 @@ def _put(holder: dict[Any, Any], key: Any, value: Any) -> None:
     holder[key] = value
 
 
-def _replace(new: dict[int, Any], old: Iterable[Any], *spared: object) -> None:
+def _replace(new: dict[int, Any], old: Collection[Any], *spared: object) -> None:
     """Replace objects in all variables, attributes, closures and default arguments."""
     ours = {id(globals()), id(vars(threads)), *map(id, spared)}
     ours |= {id(cell) for one in new.values() for cell in getattr(one, "__closure__", None) or ()}
     ours |= {id(x._virtual.args) for x in new.values() if type(vars(x).get("_virtual")) is partial}
     ours |= {id(part) for one in new.values() for part in (one, vars(one), *vars(one).values())}
-    holders = [one for one in gc.get_referrers(*old) if id(one) not in ours and one is not old]
+    holders = [one for one in _referrers(old) if id(one) not in ours and one is not old]
     tuples = [one for one in holders if type(one) is tuple]
-    for holder in (*holders, *gc.get_referrers(*tuples)):
+    for holder in (*holders, *_referrers(tuples)):
+        replaced = {}
         for value, put in [*_contents(holder)]:
             if type(value) is tuple and any(id(one) in new for one in value):
                 put(now := tuple(new.get(id(one), one) for one in value))
@@ -208,13 +210,25 @@ def _replace(new: dict[int, Any], old: Iterable[Any], *spared: object) -> None:
                 put(now := new[id(value)])
             else:
                 continue
-            _undo.callback(_restore, holder, now, partial(put, value))
+            replaced[id(now)] = now, value
+        if replaced:
+            _undo.callback(_restore, holder, replaced)
 
 
-def _restore(holder: Any, now: Any, put_back: Callable[[], object]) -> None:
-    if any(value is now for value, _ in _contents(holder)):  # the program may have changed it
-        with suppress(IndexError):
-            put_back()
+def _referrers(objects: Collection[Any]) -> list[Any]:
+    """Like `gc.get_referrers`, which compares each reference on the heap with each argument."""
+    if len(objects) <= _FEW:
+        return gc.get_referrers(*objects) if objects else []
+    wanted = set(map(id, objects))
+    return [
+        one for one in gc.get_objects() if not wanted.isdisjoint(map(id, gc.get_referents(one)))
+    ]
+
+
+def _restore(holder: Any, replaced: dict[int, tuple[Any, Any]]) -> None:
+    for value, put in [*_contents(holder)]:  # the program may have changed or moved them
+        if id(value) in replaced:
+            put(replaced[id(value)][1])
 
 
 def _contents(holder: Any) -> Iterator[tuple[Any, Callable[[Any], object]]]:

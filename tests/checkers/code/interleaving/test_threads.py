@@ -9,6 +9,7 @@ from quorate.checkers.code.interleaving import interleave
 from quorate.checkers.code.interleaving.enumeration import ChoiceRecorder, ThreadEnumeration
 from quorate.checkers.code.interleaving.result import SavedSchedule
 from quorate.checkers.code.interleaving.running import run
+from quorate.harness.event_loop import intercepting
 from quorate.harness.event_loop.schedule import Schedule
 from quorate.harness.event_loop.threads import as_program
 from quorate.support.errors import UsageError
@@ -56,7 +57,9 @@ def test_two_reads_are_parted_only_on_request_and_the_schedule_keeps_that():
     assert "AssertionError" in found.reason
 
 
-def test_locks_that_were_made_on_import_wait_in_virtual_time():
+@pytest.mark.parametrize("few", [0, 10**6], ids=["among all objects", "among referrers"])
+def test_locks_that_were_made_on_import_wait_in_virtual_time(few, monkeypatch):
+    monkeypatch.setattr(intercepting, "_FEW", few)
     gc.unfreeze()  # as in the command
     try:
         assert search(threaded.locks_of_import, 8)
