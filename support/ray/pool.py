@@ -2,6 +2,9 @@
 
 A Ray worker forks a process for the work, as a local pool does. So time limits, crashes and the
 isolation of users' modules are the same, and Ray's workers never load a user's code.
+
+A run is wanted while its name is in Ray's key-value store, and its tasks end themselves when the
+name is gone. `ray.cancel` does not fit: it can miss a task, and abort the driver.
 """
 
 from __future__ import annotations
@@ -13,13 +16,13 @@ import shutil
 import sys
 import uuid
 from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
 from .. import lifeline
 from ..errors import UsageError
-from ..limits import LimitReached
+from ..limits import Deadline, LimitReached
 from ..processes import FinishedTask, ForkedWorker, ProcessDied, ProcessPool, Result, Task
 from . import local
 from .connection import RayConnection, gist
@@ -30,6 +33,7 @@ RETRIES = 3
 
 _QUEUED = 8  # tasks submitted for each core, so that none waits for the driver
 _POLL = 0.1  # seconds
+_ASKING = 0.5  # between a task's questions whether it is still wanted
 _TIDYING = 5.0
 _KILLED = ("signal SIGKILL", "signal SIGTERM")
 _OWN_SETTINGS = ("QUORATE_CACHE", local.HOME)
@@ -101,7 +105,7 @@ class _SharedTaskInput:
     site: _DriverEnvironment
     work: bytes
     pool: ProcessPool
-    name: str = field(default_factory=lambda: uuid.uuid4().hex)
+    name: str = field(default_factory=lambda: f"quorate-{uuid.uuid4().hex}")
 
 
 # In the driver
@@ -117,9 +121,7 @@ class _SubmittedTask:
     busy: bool = True
 
     def kill(self) -> None:
-        import ray
-
-        ray.cancel(self.reference)
+        """Do nothing: the task ends with its run."""
 
 
 @dataclass(frozen=True)
@@ -131,14 +133,21 @@ class _RayPool(ProcessPool):
     def run(
         self, work: Callable[[Task], Result], tasks: Iterable[Task]
     ) -> Generator[FinishedTask[Task, Result]]:
+        from ray.experimental import internal_kv
+
         there = ProcessPool(reuse=self.reuse, capture=True, prepare=self.prepare)
         job = _SharedTaskInput(self.site, sent(work), there)
         attempt = _remote(
             _attempt, num_cpus=1, max_retries=RETRIES, retry_exceptions=(_WorkerKilled,)
         )
-        return super().run(
-            lambda task: attempt.remote(job, sent(task), self.time_limit(task)), tasks
-        )
+        internal_kv._internal_kv_put(job.name, b"")
+        try:
+            yield from super().run(
+                lambda task: attempt.remote(job, sent(task), self.time_limit(task)), tasks
+            )
+        finally:
+            if internal_kv._internal_kv_initialized():
+                internal_kv._internal_kv_del(job.name)
 
     def _assign(
         self, workers: list[Any], work: Callable[[Any], Any], number: int, task: Any
@@ -157,7 +166,6 @@ class _RayPool(ProcessPool):
         for one in [one for one in workers if late or one.reference in ready]:
             workers.remove(one)
             if one.reference not in ready:
-                one.kill()
                 yield FinishedTask(one.number, one.task, error=LimitReached())
                 continue
             try:
@@ -182,6 +190,26 @@ class _WorkerKilled(Exception):
     """Something outside ended the work, as happens when a machine shuts down. Ray retries it."""
 
 
+@dataclass
+class _Demand:
+    """Whether the driver still waits for the tasks of a run."""
+
+    name: str
+    known: Deadline = field(init=False)
+
+    def ask(self) -> None:
+        """Raise LimitReached if it does not."""
+        from ray.experimental import internal_kv
+
+        if not internal_kv._internal_kv_exists(self.name):
+            raise LimitReached
+        self.known = Deadline(_ASKING)
+
+    def ask_if_due(self) -> None:
+        if self.known.is_over:
+            self.ask()
+
+
 _assistant: dict[str, ForkedWorker] = {}
 """The process that works on the latest job, by the job's name."""
 
@@ -192,13 +220,18 @@ def _attempt(
     """Run a task. Return its pickled value and error, and the mirror that its paths are in."""
     import ray
 
-    mirror = job.site.mirror()
-    if job.name not in _assistant:
-        _dismiss()
-        if mirror is not None:
-            mirror.unpack(lambda: ray.get(job.site.files))
-        _assistant[job.name] = ForkedWorker(job.pool, _ForkedTask(job, mirror))
-    ended = _assistant[job.name].do(task, seconds)
+    demand, mirror = _Demand(job.name), job.site.mirror()
+    try:
+        demand.ask()
+        if job.name not in _assistant:
+            _dismiss()
+            if mirror is not None:
+                mirror.unpack(lambda: ray.get(job.site.files))
+            pool = replace(job.pool, on_wait=demand.ask_if_due)
+            _assistant[job.name] = ForkedWorker(pool, _ForkedTask(job, mirror))
+        ended = _assistant[job.name].do(task, seconds)
+    except LimitReached as unwanted:  # Ray would print an error that nobody fetches
+        return sent((None, unwanted)), mirror
     if isinstance(ended.error, ProcessDied) and str(ended.error) in _KILLED:
         raise _WorkerKilled(str(ended.error))
     answer = ended.value or sent((None, ended.error))

@@ -8,6 +8,7 @@ from contextlib import ExitStack, chdir, closing
 from dataclasses import replace
 from pathlib import Path
 
+import psutil
 import pytest
 
 from quorate.support.limits import Deadline, LimitReached
@@ -56,7 +57,7 @@ def wait_in(task):
 @on_two_nodes
 def test_all_cores_work_and_endless_tasks_go_on(tmp_path, lost_nodes):
     def lose_the_node():
-        if len(list(tmp_path.iterdir())) == 3 + lost_nodes:
+        if len(list(tmp_path.iterdir())) >= 3 + lost_nodes:
             node.close()
             (tmp_path / "go").touch()
 
@@ -68,6 +69,25 @@ def test_all_cores_work_and_endless_tasks_go_on(tmp_path, lost_nodes):
             with closing(pool.run(wait_in, itertools.repeat(bytes(tmp_path)))) as endless:
                 processes = {one.result() for one in itertools.islice(endless, 50)}
     assert len(processes) < 25  # they are used again
+
+
+def hang_in(task):
+    Path(os.fsdecode(task), str(os.getpid())).touch()
+    signal.pause()
+
+
+@on_two_nodes
+def test_tasks_end_with_their_run_and_those_in_the_queue_never_begin(tmp_path):
+    def give_up():
+        if len(list(tmp_path.iterdir())) >= 3:
+            raise KeyboardInterrupt
+
+    with connect("local") as cluster, pool_on(cluster, []) as pool:
+        with pytest.raises(KeyboardInterrupt):
+            next(replace(pool, on_wait=give_up).run(hang_in, itertools.repeat(bytes(tmp_path))))
+        until(lambda: not any(psutil.pid_exists(int(one.name)) for one in tmp_path.iterdir()))
+        assert [one.result() for one in pool.run(act, ["later"] * 9)] == ["later"] * 9
+    assert len(list(tmp_path.iterdir())) == 3
 
 
 def lose(task):
