@@ -187,14 +187,15 @@ class Adapter(Protocol):
 
 @runtime_checkable
 class TrustingAdapter(Protocol):
-    """An adapter of something that relies on others to keep to the spec, and cannot refuse."""
+    """An adapter that lists steps which the code need not refuse when the spec forbids them."""
 
     @property
     def trusted(self) -> Collection[str | Kind]:
         """Actions, or kinds of action, that are assumed to occur only when the spec allows them.
 
         For example, a transaction does not begin twice, and in a synchronous network a time-out
-        occurs only after a failure.
+        occurs only after a failure. Quorate then does not try them where the spec forbids them, as
+        it otherwise would under `--beyond`, in overlaps and in lassos.
         """
 
 
