@@ -122,7 +122,13 @@ class LocalCluster:
 
 
 def free_ports(count: int) -> list[int]:
-    """Ports on loopback that are free now."""
+    """Ports on loopback for servers that set SO_REUSEADDR, as nearly all do.
+
+    Each is left in TIME_WAIT, so that for a minute the system picks it for nobody else.
+    """
     with ExitStack() as stack:
         held = [stack.enter_context(socket.create_server((_HOST, 0))) for _ in range(count)]
+        for one in held:
+            with socket.create_connection(one.getsockname()):
+                one.accept()[0].close()
         return [one.getsockname()[1] for one in held]

@@ -3,13 +3,14 @@
 import json
 import re
 import socket
+import sys
 import urllib.request
 from contextlib import ExitStack
 
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
-from quorate.runtime.node.cluster import LocalCluster
+from quorate.runtime.node.cluster import LocalCluster, free_ports
 from quorate.tests.runtime.node.nodes import PATIENCE, answer, leader_of
 
 LIMITS = ["--set=request_seconds=2", "--set=max_connections=20", "--set=max_request_bytes=5000"]
@@ -35,6 +36,14 @@ def statuses(link):
 
 def put(body, path=b"/kv/k", more=b"Connection: close\r\n"):
     return b"PUT %b HTTP/1.1\r\n%bContent-Length: %d\r\n\r\n%b" % (path, more, len(body), body)
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="the rules for TIME_WAIT are those of Linux")
+def test_a_free_port_is_kept_for_its_server():
+    address = "127.0.0.1", free_ports(1)[0]
+    with socket.socket() as other, pytest.raises(OSError, match="in use"):
+        other.bind(address)
+    socket.create_server(address).close()
 
 
 def test_get_put_and_compare_and_set(node):
