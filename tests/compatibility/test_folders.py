@@ -35,9 +35,10 @@ def identity_in(folder):
 
 def test_the_data_is_whole_and_all_nodes_get_one_identity(kept):
     with LocalCluster("raft", dict.fromkeys(("n1", "n2", "n3")), kept) as cluster:
-        assert answer(cluster.nodes[2], "GET", "/kv/colour") == (200, {"value": "red"})
-        eventually(lambda: all(sum(health(x)["peers"].values()) == 2 for x in cluster.nodes))
-    first, *others = (identity_in(one.data).cluster for one in cluster.nodes)
+        nodes = cluster.nodes
+        assert answer(nodes[2], "GET", "/kv/colour") == (200, {"value": "red"})
+        eventually(lambda: all(sum(health(x).get("peers", {}).values()) == 2 for x in nodes))
+    first, *others = (identity_in(one.data).cluster for one in nodes)
     assert (first.founders, others) == (("n1", "n2"), [first, first])
 
 

@@ -28,7 +28,8 @@ def eventually(condition: Callable[[], Any]) -> Any:
 
 
 def health(node: LocalNode) -> dict[str, Any]:
-    return node.request("GET", "/health", timeout=1)[1] or {}
+    """Empty only if the node is not running: a slow one is waited for."""
+    return node.request("GET", "/health", timeout=PATIENCE)[1] or {}
 
 
 def leader_of(nodes: Iterable[LocalNode]) -> LocalNode:

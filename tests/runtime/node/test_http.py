@@ -11,16 +11,24 @@ from email.utils import parsedate_to_datetime
 
 import pytest
 
+from quorate.runtime.node.cluster import LocalCluster
 from quorate.tests.depth import when_deep
-from quorate.tests.runtime.node.nodes import PATIENCE
-from quorate.tests.runtime.node.test_clients import connect, node, put, statuses
-
-__all__ = ["node"]
+from quorate.tests.runtime.node.nodes import PATIENCE, leader_of
+from quorate.tests.runtime.node.test_clients import connect, put, statuses
 
 VALUE = b'{"value":1}'
 CHUNKS = b'4;a=b\r\n{"va\r\n7\r\nlue":1}\r\n0\r\nOrigin: x\r\nExpect: y\r\n\r\n'
 CHUNKED = b"Transfer-Encoding: chunked"
 H2C = b"Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk"
+
+
+@pytest.fixture(scope="module")
+def node(tmp_path_factory):
+    folder, patient = tmp_path_factory.mktemp("one"), [f"--set=request_seconds={PATIENCE}"]
+    with LocalCluster("raft", {"n1": None}, folder, patient) as cluster:
+        yield leader_of(cluster.nodes)
+        assert cluster.nodes[0].stop() == 0
+        assert len(cluster.nodes[0].output.read_text().splitlines()) == 1
 
 
 def message(line, *fields, body=b""):
@@ -167,6 +175,6 @@ def test_a_usual_client_writes_whole_and_in_chunks_and_reads(node, program, tmp_
         "java": ["Client.java", url, body],
     }[program]
     ran = subprocess.run(
-        [program, *words], cwd=tmp_path, capture_output=True, text=True, check=False
+        [program, *words], cwd=tmp_path, capture_output=True, text=True, check=False, timeout=300
     )
     assert ran.stdout.split() == ['{"ok":true}', '{"ok":true}', body], ran.stderr

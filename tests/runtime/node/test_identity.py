@@ -207,5 +207,5 @@ def test_a_wrong_address_is_refused_although_the_new_member_has_dialled_in(tmp_p
         own = f"127.0.0.1:{leader.peer_port}"
         with LocalCluster("raft", {"n2": None}, tmp_path, ["--set=join=true", f"--peer=n1={own}"]):
             eventually(lambda: health(leader).get("ready") and health(leader)["peers"].get("n2"))
-            status, body = leader.request("POST", "/members", {"node": "n2", "address": own})
+            status, body = answer(leader, "POST", "/members", {"node": "n2", "address": own})
             assert (status, "the node at this address is n1" in body["error"]) == (409, True)

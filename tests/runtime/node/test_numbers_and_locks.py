@@ -17,7 +17,7 @@ from quorate.implementations.locks.database import (
 from quorate.runtime.node.cluster import LocalCluster
 from quorate.runtime.node.json_values import exact_json
 from quorate.tests.depth import when_deep
-from quorate.tests.runtime.node.nodes import answer, exactly
+from quorate.tests.runtime.node.nodes import answer, eventually, exactly, health
 
 NUMBERS = ["0.1000000000000000000001", "1e400", "-1e-400", "9007199254740993.0", str(7**99)]
 
@@ -57,9 +57,10 @@ def test_a_store_keeps_numbers_exactly(protocol, tmp_path):
 
 
 def test_locks_have_limits(tmp_path):
-    limits = "max_locks=3", "max_session_locks=2", "max_name_bytes=4"
+    limits = "max_locks=3", "max_session_locks=2", "max_name_bytes=4", "lease=600000"
     with LocalCluster("locks", {"n1": None}, tmp_path, [f"--set={x}" for x in limits]) as cluster:
         [node] = cluster.nodes
+        eventually(lambda: health(node).get("ready"))  # A client asks again only after a while.
         path = f"/sessions/{answer(node, 'POST', '/sessions')[1]['session']}/locks/"
 
         def statuses(method, *names):

@@ -25,15 +25,16 @@ def isolate(node: str, at: float, lasts: float, nodes=NODES) -> ScheduledFault:
 
 
 def strike(
-    name, faults, seconds, *settings, maelstrom=None, workload=None, flaws=()
+    name, faults, seconds, *settings, maelstrom=None, workload=None, flaws=(), until=None
 ) -> StressRunResult:
+    """Runs get longer until one has shown something, or is one that `until` accepts."""
     target = with_settings(find_target(name, maelstrom, workload), settings, flaws)
     setup = StressSettings(target, 0, Deadline(600))
     for longer in (0, 2, 8, 30):
         found = run(setup, faults, Path(mkdtemp(dir=".")), seconds + longer)
-        if found.violated or not found.nothing:
+        if until(found) if until else (found.violated or not found.nothing):
             return found
-    raise AssertionError(found.nothing)
+    raise AssertionError(found.nothing or found.omissions)
 
 
 def troubles(found: StressRunResult) -> list:

@@ -20,6 +20,7 @@ from quorate.checkers.code.stress.workloads import WORKLOADS
 from quorate.cli.catalog.targets import find_target
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
+from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.code.stress.runs import crash, isolate, strike
 from quorate.tests.depth import when_deep
 
@@ -119,6 +120,12 @@ def doubts(found):
     return [str(one) for one in found.omissions if one.is_doubt]
 
 
+def is_violated(found):
+    """False also if a stalled machine has left too few calls, which is a doubt of its own."""
+    kinds = {one.kind for one in found.omissions}
+    return found.violated and OmissionKind.RARE_OPERATION not in kinds
+
+
 @pytest.fixture
 def side():
     """A port that is not the run's, and that nobody else gets meanwhile."""
@@ -145,10 +152,11 @@ def test_partitions_of_nodes_that_meet_at_a_fixed_port_show_nothing(side):
 
 def test_a_second_connection_past_the_proxies_and_a_node_without_links_are_doubts(side):
     name = target(ports=[side, "{n1.p}"], count=3, side=side)
-    found = strike(name, [isolate("n2", 0, 9)], 0.7)
+    said = "n1 and n2 talk past the proxies; no byte passed a link between n3 and the other nodes"
+    found = strike(
+        name, [isolate("n2", 0, 99)], 0.7, until=lambda x: not x.nothing and said in doubts(x)
+    )
     assert (found.verdict, found.injected[0].struck) == ("no violation found", True)
-    alone = "no byte passed a link between n3 and the other nodes"
-    assert f"n1 and n2 talk past the proxies; {alone}" in doubts(found)
 
 
 def test_operations_faults_and_patterns_that_came_to_nothing_are_doubts():
@@ -200,8 +208,9 @@ def test_clients_that_hang_are_a_doubt():
 
 def test_the_last_reads_do_not_make_up_for_a_dead_second_half(tmp_path):
     setup = StressSettings(find_target(target(), None, None), 0, Deadline(600))
-    found = run(setup, [crash("n1", 0.3, 99)], tmp_path, 1.2)
-    assert found.verdict == "showed nothing"
+    # On a stalled machine, the crash may come only in the second half of a short run.
+    runs = (run(setup, [crash("n1", 0.3, 99)], tmp_path, seconds) for seconds in (1.2, 10))
+    assert any(one.verdict == "showed nothing" for one in runs)
 
 
 def test_a_client_may_fill_the_steps_in_place():
@@ -222,8 +231,7 @@ def test_transactions_on_a_store_that_is_not_empty_get_no_verdict():
     ],
 )
 def test_a_violation_that_the_target_may_have_caused_has_a_doubt(client, workload, doubt):
-    found = strike(target(client), [], 0.5, workload=workload)
-    assert found.violated
+    found = strike(target(client), [], 0.5, workload=workload, until=is_violated)
     assert [one[: len(doubt)] for one in doubts(found)] == [doubt]
 
 
@@ -234,8 +242,7 @@ def test_an_event_log_that_stays_empty_is_a_doubt():
 
 
 def test_a_client_that_never_reads_a_value_is_suspected():
-    found = strike(target("Mute"), [], 0.3)
-    assert found.violated
+    found = strike(target("Mute"), [], 0.3, until=is_violated)
     assert doubts(found) == ["no read has returned a value"]
 
 

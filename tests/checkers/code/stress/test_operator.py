@@ -8,6 +8,7 @@ from tempfile import mkdtemp
 
 import pytest
 
+from quorate.checkers.code.stress import operator
 from quorate.checkers.code.stress.run import StressSettings, run
 from quorate.checkers.code.stress.schedule import OF_OPERATORS, ScheduledFault, draw
 from quorate.cli.catalog.targets import find_target, with_settings
@@ -54,8 +55,10 @@ def test_old_folders_lose_writes_just_without_the_check_of_identity(name, flaws,
     assert (found.violated, found.exits) == (bool(flaws), [])
 
 
-def test_a_fault_has_struck_just_if_its_process_met_the_cluster(tmp_path):
+def test_a_fault_has_struck_just_if_its_process_met_the_cluster(tmp_path, monkeypatch):
     """All end before their processes have started, and the last finds its port taken."""
+    for limit in ("_TO_START", "_TO_MEET"):  # Each wait ends as soon as its fault has struck.
+        monkeypatch.setattr(operator, limit, 120)
     faults = [
         ScheduledFault(1, "wrong_address", 0.1, 0.01, ("n1",)),
         ScheduledFault(2, "old_folder", 0.2, 0.03, ("n2",)),
