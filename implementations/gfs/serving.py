@@ -66,7 +66,7 @@ class FileService(NodeService):
         done = await self._client.ask(Append(secrets.token_hex(8), path, data))
         return {"chunk": done.index, "offset": done.offset}
 
-    @route("GET", "/files/{*}")
+    @route("GET", "/files/{*}", query=["chunk"])
     async def read(self, request: HttpRequest, path: str) -> object:
         """Get the `data` of the first chunk, or of `?chunk=N`. Failed appends may leave zeros."""
         query = re.fullmatch(r"(?:chunk=([0-9]{1,9}))?", request.path.partition("?")[2])

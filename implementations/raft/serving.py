@@ -8,6 +8,8 @@ from itertools import count
 from time import monotonic
 from typing import Any
 
+import msgspec
+
 from ...runtime.contract import Send, SetTimer
 from ...runtime.node.config import ConfigError, HostPort
 from ...runtime.node.driver import Done
@@ -57,8 +59,7 @@ class _ServedRaft(RaftCore):
         return (least // 10, most // 5) if is_new else (least, most)
 
 
-@dataclass(frozen=True)
-class _MemberBody:
+class _MemberBody(msgspec.Struct, forbid_unknown_fields=True):
     node: str
     address: str
 

@@ -13,7 +13,7 @@ from itertools import count
 from time import monotonic
 from types import CoroutineType
 from typing import Annotated, Any
-from urllib.parse import unquote
+from urllib.parse import parse_qsl, unquote
 
 import msgspec
 
@@ -219,10 +219,15 @@ class NodeRuntime:
         self._forwarded = {key: one for key, one in self._forwarded.items() if not one[1].done}
 
     def _find(self, request: HttpRequest) -> tuple[Handler, list[str]]:
-        path = request.path.partition("?")[0]
+        path, _, query = request.path.partition("?")
         asked = (request.method, "GET") if request.method == "HEAD" else (request.method,)
         for method, pattern, handler in self._routes:
             if method in asked and (found := pattern.fullmatch(path)):
+                known = getattr(handler, "query", None)
+                for name, _ in parse_qsl(query, keep_blank_values=True) if query else ():
+                    if known is not None and name not in known:
+                        advice = f"allowed: {', '.join(known) or 'none'}"
+                        raise HttpError(400, f"unknown query parameter {name[:80]!r} ({advice})")
                 try:
                     return handler, [unquote(one, errors="strict") for one in found.groups()]
                 except UnicodeError:

@@ -6,7 +6,7 @@ import importlib
 import importlib.util
 import sys
 from base64 import b64decode
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from pathlib import Path
 from typing import Any, ClassVar, TypeVar
 
@@ -22,15 +22,19 @@ H = TypeVar("H", bound=Handler)
 _PROTOCOLS = ROOT / "implementations"
 
 
-def route(method: str, path: str) -> Callable[[H], H]:
+def route(method: str, path: str, *, query: Collection[str] | None = None) -> Callable[[H], H]:
     """Mark a service's method as a route. It gets the `HttpRequest`, and the parts of the path.
 
     `{}` in the path matches one segment, and `{*}` several. The method may be a coroutine. It
     returns the answer, or raises HttpError; a plain method may return None and answer later.
+    A request with other query parameters than those in `query` gets 400. Without `query`, a
+    built-in route takes none, and a user's route takes any: it may parse `request.path` itself.
     """
 
     def mark(handler: H) -> H:
-        vars(handler)["route"] = method, path
+        is_built_in = handler.__module__.partition(".")[0] == __name__.partition(".")[0]
+        allowed = () if query is None and is_built_in else query
+        vars(handler).update(route=(method, path), query=allowed)
         return handler
 
     return mark

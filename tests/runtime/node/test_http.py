@@ -12,9 +12,12 @@ from email.utils import parsedate_to_datetime
 import pytest
 
 from quorate.runtime.node.cluster import LocalCluster
+from quorate.runtime.node.request import HttpRequest
+from quorate.runtime.node.service import route
 from quorate.tests.depth import when_deep
 from quorate.tests.runtime.node.nodes import PATIENCE, leader_of
 from quorate.tests.runtime.node.test_clients import connect, put, statuses
+from quorate.tests.runtime.node.test_driver import drive
 
 VALUE = b'{"value":1}'
 CHUNKS = b'4;a=b\r\n{"va\r\n7\r\nlue":1}\r\n0\r\nOrigin: x\r\nExpect: y\r\n\r\n'
@@ -57,7 +60,8 @@ ANSWERS = {
     "an upgrade with a body": (write(H2C) * 2 + get(), [200] * 3),
     "an upgrade with chunks": (write(H2C, CHUNKED, body=CHUNKS) + get(), [200, 200]),
     "an upgrade and close": (get(b"Connection: upgrade, close", b"Upgrade: x") + get(), [200]),
-    "an absolute target": (get(target=b"HTTP://a:1/kv/h?x") + get(target=b"http://a"), [200, 200]),
+    "an absolute target": (get(target=b"HTTP://a:1/kv/h?") + get(target=b"http://a"), [200, 200]),
+    "a query": (get(target=b"/kv/h?revision=1") + get(target=b"/health?probe"), [400, 200]),
     "another scheme": (get(target=b"ftp://a/kv/h"), [400]),
     "a fragment": (get(target=b"/kv/h#x"), [400]),
     "a star": (message(b"OPTIONS * HTTP/1.1") + get(target=b"*"), [200, 400]),
@@ -97,6 +101,28 @@ def test_the_status_of_each_request(node):
         for name, (data, _) in ANSWERS.items()
     }
     assert found == {name: wanted for name, (_, wanted) in ANSWERS.items()}
+
+
+def test_a_write_with_a_query_has_no_effect(node):
+    status, said = node.request("PUT", "/kv/lease?ttl=5", {"value": 1})
+    assert (status, said) == (400, {"error": "unknown query parameter 'ttl' (allowed: none)"})
+    assert node.request("GET", "/kv/lease") == (200, {"value": None})
+
+
+def test_a_new_member_has_no_unknown_fields(node):
+    member = {"node": "n1", "address": f"127.0.0.1:{node.peer_port}", "voter": False}
+    assert node.request("POST", "/members", member)[0] == 400
+
+
+def test_a_users_route_judges_its_own_query_unless_it_names_its_parameters(tmp_path):
+    def scenario(node, _, left):
+        for path, more in {"/any": {}, "/named": {"query": ["a"]}}.items():
+            handler = eval("lambda request: request.path", {"__name__": "users_file"})
+            node.route("GET", path, route("GET", path, **more)(handler))
+        for path in ("/any?b=1", "/named?a=1", "/named?a=1&b"):
+            node.dispatch(HttpRequest("GET", path, b"", lambda _, status, __: left.append(status)))
+
+    assert drive(tmp_path, scenario)[1] == [200, 200, 400]
 
 
 def test_an_upgrade_may_arrive_byte_by_byte(node):
