@@ -79,8 +79,9 @@ class GfsClient(contract.BaseCore[object]):
 
     def _answered(self, call: _PendingCall, answer: Located | Pushed | Fetched) -> list[object]:
         asked, request = call.asked, answer.request
+        path, reads = asked.path, isinstance(asked, Read)
         match answer:
-            case Located(version=0):
+            case Located(version=0) if reads:
                 return self._finish(WasRead(request, None))
             case Located(_, index, handle, version, servers) if servers and call.locating:
                 server = servers[call.tries % len(servers)]
@@ -90,12 +91,12 @@ class GfsClient(contract.BaseCore[object]):
                 return [
                     contract.Send(server, Fetch(request, handle, version, asked.offset, asked.size))
                 ]
-            case Pushed(_, handle, offset) if handle == handle_of(asked.path, call.index):
+            case Pushed(_, handle, offset) if not reads and handle == handle_of(path, call.index):
                 if offset is not None:
                     return self._finish(Appended(request, call.index, offset))
                 call.index += 1
                 return self._locate(call)
-            case Fetched(_, data):
+            case Fetched(_, data) if reads:
                 return self._finish(WasRead(request, data))
         return []
 

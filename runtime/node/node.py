@@ -202,6 +202,7 @@ class NodeRuntime:
         task = None
         if isinstance(outcome, CoroutineType):
             task = self.driver.spawn(self._finish(request, outcome))
+            task.add_done_callback(lambda _: outcome.close())  # It may end before it has begun.
         elif outcome is not None:
             request.answer(outcome)
         if not request.done:

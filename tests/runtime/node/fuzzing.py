@@ -140,7 +140,7 @@ class FuzzedCluster:
             with suppress(ValueError, TypeError):
                 kind = random.choice(alternatives(interface.messages))
                 data = interface.codec.encode(value_of(kind, random))
-        elif roll < 0.95 and data[:1] != b"[":
+        elif roll < 0.95 and data[:1] not in (b"[", b""):
             value = mutated(msgspec.msgpack.decode(data), random)
             data = msgspec.msgpack.encode(mutated(value, random) if roll < 0.4 else value)
         if random.random() < 0.15:

@@ -1,13 +1,21 @@
 """No request and no message of a peer ends a node, now or at its next start."""
 
 import asyncio
+import inspect
+import math
 
 import pytest
 
 from quorate.implementations import multi_paxos, raft
+from quorate.implementations.gfs.client import GfsClient
+from quorate.implementations.gfs.events import Append, Read
+from quorate.implementations.gfs.messages import Fetched, Located, Pushed
+from quorate.implementations.gfs.operation_log import handle_of
+from quorate.implementations.gfs.options import GfsOptions
 from quorate.implementations.multi_paxos import messages
 from quorate.implementations.paxos import Ballot
 from quorate.runtime.contract import ProtocolError, Received, Send
+from quorate.runtime.node.request import HttpRequest
 from quorate.runtime.storage import file
 from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.runtime.node.fuzzing import FuzzedCluster, fuzz
@@ -56,6 +64,35 @@ def test_what_the_state_machine_cannot_read_stays_out_of_the_log(protocol, messa
             cluster.close()
 
     assert asyncio.run(run()) == ([], 0)
+
+
+@pytest.mark.parametrize(
+    ("asked", "answer"),
+    [
+        (Append("r", "f", b"x"), Fetched("r", b"")),
+        (Append("r", "f", b"x"), Located("r", 0, "", 0, ())),
+        (Read("r", "f", 0, 0, 1), Pushed("r", handle_of("f", 0), 0)),
+    ],
+)
+def test_a_client_of_files_ignores_an_answer_to_another_kind_of_request(asked, answer):
+    client = GfsClient(GfsOptions())
+    client.handle(asked)
+    assert not client.handle(Received("n2", answer))
+
+
+def test_a_request_that_is_given_up_before_it_begins_leaves_no_coroutine(tmp_path):
+    async def run():
+        cluster, work = FuzzedCluster("counters", {}, tmp_path, 0), asyncio.sleep(0)
+        node = cluster.nodes[0]
+        node.route("GET", "/wait", lambda _: work)
+        node.dispatch(HttpRequest("GET", "/wait", b"", lambda *_: None))
+        (task,) = node.open_requests.values()
+        node.expire(math.inf)
+        await asyncio.wait([task])
+        cluster.close()
+        return inspect.getcoroutinestate(work)
+
+    assert asyncio.run(run()) == inspect.CORO_CLOSED
 
 
 def test_a_vote_in_a_distant_slot_waits_until_that_slot_is_next():
