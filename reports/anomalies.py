@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator
 from html import escape
 
-from ..checkers.code.histories.isolation.anomalies import AnomalyCycle, steps_of
+from ..checkers.code.histories.isolation.anomalies import AnomalyCycle
 from ..checkers.code.histories.isolation.result import IsolationResult
 from ..support.escaping import plain
 
@@ -33,7 +33,7 @@ def _sections(found: IsolationResult) -> Iterator[str]:
     for anomaly in found.anomalies:
         yield f"<section>{_tagged('h2', found.title(anomaly))}<table>"
         for at, one in enumerate(anomaly.transactions):
-            cells = found.origin(one), "; ".join(steps_of(one))
+            cells = found.origin(one), found.told(one)
             yield f"<tr><th>T{at + 1}</th>{''.join(_tagged('td', cell) for cell in cells)}</tr>"
         yield "</table>"
         if anomaly.sentence:

@@ -202,6 +202,11 @@ class OmissionKind(Enum):
     )
     MIXED_TYPES = _DOUBT, "values of different types are unequal: {}", "record them in one type"
     MIXED_TIMES = _DOUBT, "the times {} may differ in unit or zone", "write all times alike"
+    SHARED_PROCESS = (
+        _DOUBT,
+        "process {} is taken to be the same in all files",
+        "if it is not, rename it; with --field ignore=process, each file is one process",
+    )
     NO_WRITE_READ = _DOUBT, "no read saw a write of another transaction", "read what is written"
     UNSEEN_VERSIONS = (
         _LIMIT,

@@ -174,6 +174,7 @@ class _LinearizabilityCheck:
     def run(self, *, independent: bool) -> HistoryResult:
         try:
             self._admit(independent)
+            self._doubt_one_caller()
             parts = self._model.parts(self._operations)
             judge = Linearizer(self._model.whole() if parts is None else self._model, self._budget)
             every = [self._operations] if parts is None else list(parts.values())
@@ -362,6 +363,13 @@ class _LinearizabilityCheck:
             self._note(verdict=Verdict.VIOLATED, right=None)
             self._explain(judge, first[1], first[0])
             self._note(why=["the operations of each process keep their order", *self.found.why])
+
+    def _doubt_one_caller(self) -> None:
+        """A model that is told the caller may judge wrongly if each file has named its own 0."""
+        every, identity = self._operations, self._model.identity
+        is_one = self.found.history.files and len({one.process for one in every}) == 1
+        if is_one and any(identity(one) != identity(replace(one, process=None)) for one in every):
+            self._doubt(OmissionKind.SHARED_PROCESS.of(named(every[0].process)))
 
     def _doubt(self, doubt: Omission) -> None:
         history = self.found.history

@@ -438,7 +438,8 @@ class FieldTable:
         rows = sorted(range(len(calls)), key=ranks.__getitem__)
         named_rows = (x for x in rows if whole.process[x] is not None)
         kinds = [x if x == "fault" else "invoke" for x in whole.type]
-        if (tied := ambiguous_row(named_rows, ranks, whole.process, kinds)) is not None:
+        owners = [(x // NEXT_FILE, one) for x, one in zip(whole.line, whole.process, strict=True)]
+        if (tied := ambiguous_row(named_rows, ranks, owners, kinds)) is not None:
             raise BadLineError(whole.line[tied], AMBIGUOUS)
         events = []
         for row in self._budget.each(rows):

@@ -85,6 +85,8 @@ class History:
     """The files of the run, if there are several."""
     places: Sequence[int] = ()
     """The place of the event at each position, if there are several files."""
+    tied_across_files: Collection[Any] = ()
+    """The processes that have events of one time in several files."""
     unit: str = "line"
     """`event` if the file is one line, so that `lines` counts events instead."""
     listed: Sequence[int] = ()
@@ -211,6 +213,13 @@ class _Pairing:
                 [one[row] for row in rows] for one in (events.time, events.process, events.type)
             )
             self._move(overlapping(*columns))
+        if has_ties and history.files:
+            files, first = (line // NEXT_FILE for line in events.line), dict[Any, int]()
+            history.tied_across_files = {
+                process
+                for process, time, file in zip(events.process, events.time, files, strict=True)
+                if first.setdefault((process, time), file) != file
+            }
 
     def _by_time(self, order: str | None) -> Sequence[int]:
         events, history, rows = self._events, self._history, range(len(self._events.line))

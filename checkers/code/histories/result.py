@@ -23,6 +23,7 @@ _MISREAD = (
     OmissionKind.MIXED_TIMES,
     OmissionKind.MIXED_TYPES,
     OmissionKind.UNCOMPARED_ANSWER,
+    OmissionKind.SHARED_PROCESS,
 )
 
 
@@ -88,7 +89,7 @@ class HistoryResult:
 
     def _omissions(self) -> tuple[Omission, ...]:
         """Of the history's own doubts, only those of its reading could undo a violation."""
-        found = self.history.omissions
+        found = list(dict.fromkeys([*self.history.omissions, *self._shared_processes()]))
         if self.verdict is Verdict.VIOLATED:
             order = [one for one in found if one.kind in _MISREAD]
             return *order, *as_limits(one for one in found if one not in order)
@@ -96,6 +97,15 @@ class HistoryResult:
             return *found, OmissionKind.STOPPED.of(self.reason)
         is_answered = any(one.outcome == "ok" for one in self.history.operations)
         return *found, *[OmissionKind.NO_ANSWER.of()] * (not is_answered)
+
+    def _shared_processes(self) -> Iterator[Omission]:
+        """A doubt if only the name of their process orders two files' operations in a conflict."""
+        last, file_of = dict[Any, Operation](), self.history.file_of
+        for one in self.conflict:
+            other, last[one.process] = last.get(one.process, one), one
+            is_bound = self.sequential or one.process in self.history.tied_across_files
+            if is_bound and file_of(other.call) != file_of(one.call):
+                yield OmissionKind.SHARED_PROCESS.of(named(one.process))
 
     @property
     def caption(self) -> str:
@@ -135,6 +145,10 @@ class HistoryResult:
         yield ""
         yield from (f"  {line}" for line in self.why)
 
+    def told(self, one: Operation) -> str:
+        """An operation with all its steps, and its outcome unless that is `ok`."""
+        return self.labels(one) + {"ok": "", "fail": ", failed"}.get(one.outcome, ", open")
+
     def _bars(self, operations: Sequence[Operation], width: int) -> Iterator[str]:
         """A row for each operation and the latest faults. Events are evenly spaced."""
         ends = {one: one.end if one.outcome in ("ok", "fail") else NEVER for one in operations}
@@ -149,12 +163,11 @@ class HistoryResult:
         rows = [(at, "nemesis", " " * column[at] + "↯", place(at), x) for at, x in faults]
         for one, end in ends.items():
             start, where = column[one.call], place(one.call)
-            bar, text = "├" + "┄" * (size - start), self.labels(one)
+            bar = "├" + "┄" * (size - start)
             if end != NEVER:
                 bar = "├" + "─" * (column[end] - start - 1) + "┤"
                 where = place(one.call, end)
-            text += "" if one.outcome == "ok" else ", open" if end == NEVER else ", failed"
-            rows.append((one.call, client(one), " " * start + bar, where, text))
+            rows.append((one.call, client(one), " " * start + bar, where, self.told(one)))
         who, bars, wheres = (max(len(str(row[at])) for row in rows) for at in (1, 2, 3))
         for _, name, bar, where, text in sorted(rows):
             yield f"    {name:<{who}}  {bar:<{bars}}  {where:<{wheres}}  {text}"

@@ -7,7 +7,6 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..history import Operation
-from ..models import READS
 from ..values import named, shown
 from .dependencies import REAL_TIME, WR, WW, Cycle, Dependency, gravity, kind_of, level_of
 from .inference import WrongRead
@@ -153,16 +152,3 @@ def excerpt(value: Any, at: int = -1) -> str:
     start = len(value) - _ITEMS if at < 0 else max(0, min(at - 1, len(value) - _ITEMS))
     items = [shown(one) for one in value[start : start + _ITEMS]]
     return f"[{', '.join([*['…'] * (start > 0), *items, *['…'] * (start + _ITEMS < len(value))])}]"
-
-
-def steps_of(one: Operation) -> list[str]:
-    """Each step of a transaction in words, and its outcome unless that is `ok`."""
-    if one.f != "txn":
-        return [str(one)]
-    if one.outcome != "ok":
-        writes = (f"{f} {named(key)} {shown(x)}" for f, key, x in one.value if f not in READS)
-        return [*writes, "failed" if one.outcome == "fail" else "outcome unknown"]
-    return [
-        f"{f} {named(key)} {f'→ {excerpt(value)}' if f in READS else shown(value)}"
-        for f, key, value in one.result
-    ]

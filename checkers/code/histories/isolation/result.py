@@ -14,7 +14,7 @@ from ..differences import client
 from ..history import Operation
 from ..result import HistoryResult
 from ..values import thawed
-from .anomalies import Anomaly, AnomalyCycle, steps_of
+from .anomalies import Anomaly, AnomalyCycle
 from .levels import IsolationLevel
 
 _CYCLES = 4
@@ -90,7 +90,7 @@ class IsolationResult(HistoryResult):
             yield from ("", f"  {self.title(anomaly)}")
             for at, one in enumerate(anomaly.transactions):
                 if at <= _last_shown(anomaly):
-                    text = f"{self.origin(one)}: {'; '.join(steps_of(one))}"
+                    text = f"{self.origin(one)}: {self.told(one)}"
                     yield from _wrapped(f"    {f'T{at + 1}':<4}", " " * 8, text, width)
             if anomaly.sentence:
                 yield from ("", *_wrapped("    ", "    ", anomaly.sentence, width))

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from quorate.checkers.code.histories import check_history
-from quorate.language import Spec, request
+from quorate.language import Spec, request, require
 from quorate.reports.histories import drawing
 from quorate.support.errors import UsageError
 
@@ -165,6 +165,50 @@ def test_each_file_may_number_its_own_processes(tmp_path):
     assert len({one.process for one in found.history.operations}) == 2
     with pytest.raises(UsageError, match="b:2: unknown type"):
         check_history(saved(tmp_path, a=put, b=[get[0], get[1] | {"type": "x"}]), "key-value")
+
+
+SHARED = "process 0 is taken to be the same in all files"
+
+
+@pytest.mark.parametrize(
+    ("start", "options", "is_doubt"),
+    [
+        (1, {"model": "key-value"}, True),
+        (1, {"isolation": "strict-serializable"}, True),
+        (2, {"model": "key-value", "sequential": True}, True),
+        (2, {"model": "key-value"}, False),
+    ],
+)
+def test_a_violation_that_needs_one_process_in_two_files_has_a_doubt(
+    tmp_path, start, options, is_doubt
+):
+    put, get = (events(one) for one in (("write", "a", 1), ("read", "a", None)))
+    files = saved(tmp_path, a=put, b=[x | {"time": x["time"] + start} for x in get])
+    found = check_history(files, **options)
+    assert (bool(found), doubts(found)) == (False, [SHARED] * is_doubt)
+    assert bool(check_history(files, fields={"ignore": "process"}, **options)) == is_doubt
+
+
+class Owned(Spec):
+    owner: int = -1
+
+    @request
+    def take(self, process: int) -> None:
+        require(self.owner in (-1, process))
+        self.owner = process
+
+
+def test_a_spec_that_gets_one_caller_from_several_files_has_a_doubt(tmp_path):
+    first = events(("take", None, None))
+    files = saved(tmp_path, a=first, b=[x | {"time": x["time"] + 2} for x in first])
+    found = check_history(files, Owned)
+    assert (bool(found), doubts(found)) == (True, [SHARED])
+
+
+def test_whole_operations_of_two_files_may_have_one_process_and_one_time(tmp_path):
+    rows = [{"process": 0, "f": "write", "value": x, "start": x, "end": x + 2} for x in (0, 5, 9)]
+    found = check_history(saved(tmp_path, a=rows[::2], b=rows[:2]), "register")
+    assert (bool(found), len({one.process for one in found.history.operations})) == (True, 2)
 
 
 @pytest.mark.parametrize("name", ["response_time", "returned_at", "response", "result"])
