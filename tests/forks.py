@@ -14,6 +14,7 @@ import sysconfig
 import tempfile
 import threading
 import traceback
+import weakref
 
 import pytest
 
@@ -21,7 +22,8 @@ _PYTHON = os.path.dirname(threading.__file__), "<frozen "
 _PACKAGES = sysconfig.get_path("purelib")
 _CHECKED = "benchmarks", "implementations", "integrations", "models", "tests"
 
-_made: list[threading.Thread] = []  # by Quorate, during this test
+# By Quorate, during this test. A thread refers to its whole run, and a test may make thousands.
+_made: list[weakref.ref[threading.Thread]] = []
 _log = tempfile.TemporaryFile("a+b", buffering=0)  # noqa: SIM115 - forks write to it too
 atexit.register(_log.close)
 _init = threading.Thread.__init__
@@ -47,12 +49,12 @@ def _noting(thread, *args, **options):
         if _is_ours(frame):
             # Ray's own threads, which cannot be stopped, live as long as the one that watches it.
             if frame.f_globals["__name__"] != "quorate.support.ray.connection":
-                _made.append(thread)
+                _made.append(weakref.ref(thread))
             return
 
 
 def _before_fork():
-    for thread in _made:
+    for thread in filter(None, [one() for one in _made]):
         if thread.is_alive() and thread is not threading.current_thread():
             frame = sys._current_frames().get(thread.ident)
             # Nobody can end a thread that is left in a call of the code under test.
