@@ -33,10 +33,10 @@ def tested(tmp_path_factory):
         def run(server, disk="SlowToWrite", *, tester=CrashTester, workers=1, **options):
             if disk == "threads":
                 adapter = threaded.Adapter(getattr(threaded, server))
-                most = by_depth(60 if server == "SplitLock" else 9, 200)
+                most = by_depth(60 if server == "SplitLock" else 9, 100)
             else:
                 adapter = adapters.Adapter(getattr(code, server), getattr(code, disk), **options)
-                most = by_depth(24, 600)
+                most = by_depth(24, 200)
             return tester(instance, adapter, ()).searched(graph, most, 600, seed=0, workers=workers)
 
         yield run

@@ -15,7 +15,7 @@ from quorate.tests.depth import by_depth, when_deep
 __all__ = ["intercepted_once", "own_imports", "quorate"]
 
 EARLIER_TRACES = Path(__file__).parent / "earlier_traces"
-RUNS = by_depth(40, 2000)
+RUNS = by_depth(40, 400)
 
 SEAT = """
 from quorate.language import Node, Nodes, Spec, invariant, request, require

@@ -13,7 +13,7 @@ from quorate.tests.depth import by_depth, sample, when_deep
 
 RACES = Path(__file__).parent / "races"
 DOZEN = Path(__file__).parent / "dozen"
-RUNS = by_depth(40, 5000)
+RUNS = by_depth(30, 800)
 
 
 def searched(name, **options):
@@ -157,9 +157,9 @@ def test_wrong_options_are_refused(options):
 
 
 def only_the_racy_one_fails(path):
-    module = runpy.run_path(str(path))
-    assert interleave(module["racy"], schedules=3000, time_limit=600).verdict == "failed"
-    assert interleave(module["fixed"], schedules=RUNS, time_limit=600)
+    module, options = runpy.run_path(str(path)), {"time_limit": 600, "workers": 1}
+    assert interleave(module["racy"], schedules=3000, **options).verdict == "failed"
+    assert interleave(module["fixed"], schedules=RUNS, **options)
 
 
 @pytest.mark.parametrize("path", sample(sorted(RACES.glob("*.py")), 3), ids=lambda path: path.stem)

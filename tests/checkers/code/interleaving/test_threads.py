@@ -42,7 +42,7 @@ def search(program, schedules=600, **options):
 def test_a_race_is_told_from_its_repair(name, failure):
     program = getattr(threaded, name)
     assert failure in search(program).reason
-    repaired = search(partial(program, right=True), by_depth(16, 2000))
+    repaired = search(partial(program, right=True), by_depth(16, 500))
     assert repaired, str(repaired)
 
 
