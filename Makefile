@@ -36,9 +36,11 @@ demo: install
 # With --jobs=2, as in CI, the tests use the core that mypy leaves idle.
 test: lint types pytest
 
-# Tests start some hundred processes. With PYTHONDONTWRITEBYTECODE, each would compile what changed.
+# Tests start some hundred processes. With PYTHONDONTWRITEBYTECODE, each would compile what changed,
+# and each pytest would take a second to rewrite the assertions of its plugins.
 bytecode: install
 	@$(BIN)/python -m compileall -q moved.py benchmarks $(dir $(wildcard */py.typed))
+	@PYTHONDONTWRITEBYTECODE= $(BIN)/python -m pytest --collect-only tests/meta/test_parts.py >/dev/null
 
 pytest: bytecode
 	$(BIN)/python -m quorate.tests.parts $(OPTIONS)
