@@ -16,18 +16,19 @@ PER_MODEL = 70_000
 """Bytes on average: half for counterexamples, a quarter for the source, a quarter for tables."""
 ATTACHMENT = 7_000_000
 """Bytes that still fit into a mail of 10 MB, a common limit, once they are encoded."""
+SMALL = "transaction-commit", "ring-leader-election"
+LARGER = "chang-roberts", "shared-counter"
+"""Not all models: to judge, review and measure those takes half an hour of processor time."""
 
 
 def test_the_page_is_small_enough_to_be_mailed(tmp_path: Path) -> None:
     every = manifests()
-    names, traces = by_depth((("transaction-commit", "ring-leader-election"), 3), (every, 100))
+    names, traces = by_depth((SMALL, 3), ((*SMALL, *LARGER), 5))
     configuration = CiConfiguration((), trace_dir=str(tmp_path))
-    effort = ReportLimits(
-        max_states=by_depth(500, ReportLimits.max_states),
-        trials=15 if len(names) == len(every) else 0,
-    )
+    effort = by_depth(ReportLimits(500, trials=0), ReportLimits(5000, trials=2))
     page = render(
         contents(*contents_of([every[name] for name in names], configuration, effort=effort))
     )
     assert page.count('class="trace"') > traces
-    assert len(page.encode()) < min(PER_MODEL * len(names), ATTACHMENT)
+    assert len(page.encode()) < PER_MODEL * len(names)
+    assert PER_MODEL * len(every) < ATTACHMENT
