@@ -7,11 +7,13 @@ import unittest
 from pathlib import Path
 
 import pytest
+from hypothesis import settings
 
 from quorate.cli.catalog.loading import load_module
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.documents import EXAMPLE
 from quorate.tests.cli.specs import write
+from quorate.tests.depth import by_depth
 
 DOCS = Path(__file__).parents[2]
 FILE = r"<!-- (?:file|spec): (\S+\.py) -->\n```python\n(.*?)```"
@@ -23,8 +25,10 @@ def test_the_tests_pass_but_for_the_flaw(quorate: Quorate) -> None:
     for name, text in re.findall(FILE, "".join(map(Path.read_text, EXAMPLE)) + page, re.DOTALL):
         write(Path(), name, text)
     module = load_module("./test_lease.py")
-    module.TestLease("runTest").debug()
-    module.TestLockServer("runTest").debug()
+    for passing in (module.TestLease, module.TestLockServer):
+        runs = by_depth(10, passing.settings.max_examples)
+        passing.settings = settings(passing.settings, max_examples=runs)
+        passing("runTest").debug()
     result = unittest.TestResult()
     module.TestImpatience("runTest").run(result)
     ((_, told),) = result.failures

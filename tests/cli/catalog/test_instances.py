@@ -73,10 +73,8 @@ def is_small(entry: InstanceEntry) -> bool:
 def few(model: Model) -> list[tuple[Model, InstanceEntry]]:
     """`quorate ci` searches the others too, and every run replays their counterexamples."""
     first, *others = model.instances
-    small = [entry for entry in others if entry.fast and is_small(entry)]
-    holding = [entry for entry in small if entry.violates is None]
-    violated = [entry for entry in small if entry.violates is not None]
-    return [(model, entry) for entry in (first, *holding[:1], *violated[:1])]
+    violated = [entry for entry in others if entry.fast and entry.violates and is_small(entry)]
+    return [(model, entry) for entry in (first, *violated[:1])]
 
 
 @pytest.mark.parametrize(

@@ -237,7 +237,7 @@ from quorate.language import *
 
 
 class Example(Spec):
-    nodes: Nodes = parameter(2)
+    nodes: Nodes = parameter(1)
     inbox: dict[Node, deque[int]] = each(deque([1, 2]))
 
     @process

@@ -33,13 +33,13 @@ def _named(text: str) -> list[tuple[str, int]]:
 @pytest.mark.parametrize(
     ("name", "stage", "rank"),
     [
-        ("stock/last_item_refused", "transitions", 1),
         ("stock/sells_one", "transitions", 1),
-        ("stock/cancel_frees_one", "transitions", 3),
-        ("stock/cancel_not_noted", "transitions", 3),
         ("stock/read_before_lock", "overlaps", 1),
         ("stock/note_not_awaited", "crashes", 1),
         *when_deep(
+            ("stock/last_item_refused", "transitions", 1),
+            ("stock/cancel_frees_one", "transitions", 3),
+            ("stock/cancel_not_noted", "transitions", 3),
             ("chain/put_from_old_view", "transitions", 1),
             ("chain/ack_before_write", "crashes", 1),
             ("chain/view_and_log_apart", "crashes", 1),

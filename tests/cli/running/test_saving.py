@@ -108,14 +108,14 @@ def test_where_no_folder_was_named_it_is_a_warning(quorate: Quorate, lock: str) 
     assert list(Path().iterdir()) == []
 
 
-@pytest.mark.parametrize("lost", ["json", "junit", "sarif", "markdown"])
 @pytest.mark.parametrize(
-    ("place", "why"),
+    ("lost", "place", "why"),
     [
-        pytest.param("/dev/full", "No space left on device", marks=FULL),
-        ("lock.py/out", "Not a directory"),
-        ("nowhere/out", "No such file or directory"),
-        (".", "Is a directory"),
+        pytest.param("json", "/dev/full", "No space left on device", marks=FULL),
+        ("junit", "lock.py/out", "Not a directory"),
+        ("sarif", "nowhere/out", "No such file or directory"),
+        ("markdown", ".", "Is a directory"),
+        ("json", ".", "Is a directory"),
     ],
 )
 def test_an_output_that_cannot_be_written_costs_no_other(

@@ -10,6 +10,7 @@ import pytest
 
 from quorate.cli.testing import UnexpectedResult, conformed
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
+from quorate.tests.depth import when_deep
 
 __all__ = ["intercepted_once"]
 
@@ -49,13 +50,15 @@ def _copied(name: str) -> list[str]:
         ("beyond-bound", ["journal"], "larger", "keeps one record"),
         ("default-instance", ["dial"], None, ""),
         ("early_ack.py:Adapter", [], "crashes", "not awaited"),
-        ("early_ack.py:Advised", [], "crashes", "not awaited"),
         ("enabled_race.py:Adapter", ["--set", "servers=1"], "overlaps", "before the flush"),
         ("quiet.py:Adapter", ["--set", "desks=2"], None, ""),
-        ("serves_while_loading.py:Adapter", [], "overlaps", "too early"),
-        ("taken_message.py:Adapter", [], None, ""),
-        ("two_writes.py:Adapter", [], "crashes", "loses one"),
         ("untested-action", ["shelf"], "transitions", "clear is wrong"),
+        *when_deep(
+            ("early_ack.py:Advised", [], "crashes", "not awaited"),
+            ("serves_while_loading.py:Adapter", [], "overlaps", "too early"),
+            ("taken_message.py:Adapter", [], None, ""),
+            ("two_writes.py:Adapter", [], "crashes", "loses one"),
+        ),
     ],
 )
 def test_each_service_gets_its_answer(quorate, name, words, stage, line):
