@@ -144,6 +144,8 @@ def _install() -> None:
     }
     new = {id(real): _stand_in(real, virtual) for real, virtual in functions.items()}
     new[id(queue.SimpleQueue)] = vars(queue)["_PySimpleQueue"]  # it blocks on our locks
+    # Undoing the replacement would also turn this name into the class that it stands in for.
+    _set(queue, "_PySimpleQueue", new[id(queue.SimpleQueue)])
     _replace(new, [*functions, queue.SimpleQueue])
     _replace_locks()
     _replace_now()
