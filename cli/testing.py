@@ -27,6 +27,7 @@ from .catalog.locations import located
 from .catalog.named_code import replay_command
 from .catalog.registry import find, from_class
 from .catalog.settings import assignments
+from .judging.implementations import TypedJobResult
 from .judging.specs import SpecCheckJob, judge
 from .running import conform, replay
 from .running.check import run
@@ -160,7 +161,7 @@ def judged_as_expected(
     judged = judge(case, limits, trace_dir)
     doubted(judged.omissions)
     lines: list[str] = []
-    for finding in findings([judged]):
+    for finding in findings([TypedJobResult(**vars(judged))]):
         trace = finding.trace()
         lines += [finding.title, finding.text]
         lines += [] if trace is None else [diagram_text(trace)]

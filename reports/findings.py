@@ -11,7 +11,6 @@ from ..checkers.specs.growth import growth_note
 from ..support.omissions import SourceLine
 from ..support.plurals import counted
 from ..traces.itf.document import ItfDocument, read_document
-from ..traces.itf.untyped import as_trace
 from ..traces.trace import Trace, TraceError
 from .judged import CiVerdict, JobResult
 
@@ -59,13 +58,12 @@ class ReportedFinding:
         return self.judged.command
 
     def trace(self) -> Trace | None:
-        """The counterexample, as far as it can be read without its spec."""
+        """The counterexample, if there is one that can be read."""
         try:
             document = self.in_memory if self.path is None else read_document(self.path)
-            trace = None if document is None else as_trace(document)
+            return None if document is None else self.judged.decoded(document)
         except TraceError:
             return None
-        return trace and replace(trace, meta=replace(trace.meta, roles=self.judged.roles))
 
 
 def findings(judged: Iterable[JobResult]) -> Iterator[ReportedFinding]:

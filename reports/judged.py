@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from ..checkers.result import EVERY_STATE, CheckResult, Verdict, premises
@@ -11,6 +11,8 @@ from ..harness.judgement import ReplayVerdict
 from ..support.omissions import CodeLine, Omission, SourceLine
 from ..support.results import Status, VerdictEnum
 from ..traces.itf.document import ItfDocument
+from ..traces.itf.untyped import as_trace
+from ..traces.trace import Trace
 from .json_objects import Json, check_json, conformance_json, replay_pair_json
 from .summaries import CheckSummary, ConformanceSummary, FlawVerdict, ReplayPair, RunInputs
 
@@ -99,6 +101,11 @@ class JobResult:
     def counterexamples(self) -> Mapping[str, Path | ItfDocument]:
         """All counterexamples by property, saved or not."""
         return {**self.traces, **self.in_memory}
+
+    def decoded(self, document: ItfDocument) -> Trace:
+        """A counterexample, as far as it can be read without its spec. Raises TraceError."""
+        trace = as_trace(document)
+        return replace(trace, meta=replace(trace.meta, roles=self.roles))
 
     @property
     def check(self) -> CheckSummary:

@@ -11,7 +11,8 @@ from enum import Enum
 
 _LIMIT, _DOUBT = False, True
 _SHORT = 45  # characters
-_EXPLORE = "let --engine explore run to its end"
+_EXPLORE = "let `quorate check --engine explore` run to its end"
+_LONGER = "raise `code_time` in [tool.quorate], or run `quorate conform` with a higher --time-limit"
 _COPIED = "declare them as Set, Seq or Map"
 _PROJECT = "return them from `project`"
 
@@ -78,7 +79,7 @@ class OmissionKind(Enum):
     UNSEEN_ACTION = _LIMIT, "actions enabled in no visited state: {}", "use --no-partial-order"
     UNTAKEN_ACTION = _DOUBT, "actions never taken: {}", "look at the guards, or raise a bound"
     POOR_SAMPLE = _DOUBT, "{}", "take more runs, or longer ones"
-    NO_CLAIM = _DOUBT, "no property was judged", "add a property, or name one with --property"
+    NO_CLAIM = _DOUBT, "no property was judged", "add a property, or ask for one by its name"
     EMPTY_CLAIM = _DOUBT, "{}", "look at its premise, or raise a bound"
     UNKNOWN_FAIR_RUN = _DOUBT, "no run is known to satisfy the assumptions of {}", _EXPLORE
     UNJUDGED_PROPERTY = _DOUBT, "properties that this engine cannot judge: {}", _EXPLORE
@@ -101,7 +102,7 @@ class OmissionKind(Enum):
         "what Python does after an unsafe store: {}",
         "make that change, or run with QUORATE_CONFIRM=all",
     )
-    UNCONFIRMED = _DOUBT, "{}", "check with --engine python"
+    UNCONFIRMED = _DOUBT, "{}", "run `quorate check` with --engine python"
 
     # Of code that is compared with a spec
     FORBIDDEN_STEP = _LIMIT, "steps that the spec does not allow (--beyond)", "add --beyond"
@@ -133,7 +134,8 @@ class OmissionKind(Enum):
         "no race was judged in {} of steps that can exceed a declared bound",
         "raise the bound",
     )
-    CUT_SHORT = _DOUBT, "cut short by the time limit: {}", "raise --time-limit or `code_time`"
+    CUT_SHORT = _DOUBT, "cut short by the time limit: {}", _LONGER
+    UNTESTED_WORK = _DOUBT, "not tested at all within the time limit: {}", _LONGER
     UNSELECTED_STAGE = _LIMIT, "stages that were not selected: {}", "name them with --stages"
     UNDRIVEN_INSTANCE = _LIMIT, "other instances: {}", "name one with --instance"
     UNSTARTED_INSTANCE = _LIMIT, "instance {}, which cannot be started", "adapt the code to it"

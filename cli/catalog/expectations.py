@@ -33,7 +33,9 @@ def unmet_expectations(entry: InstanceEntry, result: CheckResult) -> list[str]:
             found.append(f"{what}: expected {expected:,} ({entry.provenance}), got {actual}")
     for name in entry.witnesses:
         verdict = result.properties.get(name)
-        if verdict is None or verdict.value != "reached":
+        if verdict is not None and verdict.value == "inconclusive" and result.violations:
+            found.append(f"witness {name}: not decided, because the search stopped at a violation")
+        elif verdict is None or verdict.value != "reached":
             told = "not checked" if verdict is None else verdict.value
             found.append(f"witness {name}: expected to be reached, {told}")
     return found

@@ -29,6 +29,7 @@ from ...traces.display.diagram import sketch
 from ...traces.display.render import trace_lines
 from ..catalog.configuration import CiConfiguration, manifests_of, overridden, read_configuration
 from ..catalog.manifest import Manifest
+from ..judging.implementations import TypedJobResult
 from ..judging.project import CiShard, judge_cases, judge_implementations
 from ..judging.specs import cases_of, unreadable
 from ..running.pools import pool_for_manifests, require_one_of
@@ -161,6 +162,7 @@ def ci(
             began=began,
             cluster=pool,
         )
+    judged = [TypedJobResult(**vars(one)) for one in judged]
     result = _result(judged, time.perf_counter() - began)
     if not writers.on_stdout:
         with tolerating_closed_output(), without_commands(sys.stdout):

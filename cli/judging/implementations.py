@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -41,12 +42,23 @@ from ..running.instances import CORRECT
 from ..running.lifts import lift_of
 from ..running.saving import in_memory
 from ..running.second_opinion import budget
+from ..terminal.outputs import stdout_is_ours
 from ..terminal.spec_errors import entries_of
 from .code_lines import lines_in, raced_lines
 
 REPLAY = "replay"
 _DEFAULTS = InstanceEntry("defaults", {})
 """The instance of a manifest that lists none."""
+
+
+class TypedJobResult(JobResult):
+    """A result that reads its counterexamples with their spec, to draw them as `check` does."""
+
+    def decoded(self, document: ItfDocument) -> Trace:
+        """Load the spec into this process. Without it, the values have no types."""
+        with suppress(Exception), stdout_is_ours():  # Another spec may have a module of its name.
+            return replay.load(document, anywhere=True).trace
+        return super().decoded(document)
 
 
 @dataclass(frozen=True)

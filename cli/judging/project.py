@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import re
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -25,7 +25,7 @@ from ..running.saving import say_unsaved
 from ..terminal.outputs import DEFAULT_TRACE_DIR, as_warnings, require_writable
 from ..terminal.progress import ProgressDisplay
 from ..terminal.status import say
-from .implementations import ConformanceJob, code_cases
+from .implementations import REPLAY, ConformanceJob, code_cases
 from .parallel import AnyCase, CiLimits, judge_all
 from .specs import SpecCheckJob
 
@@ -127,6 +127,7 @@ def _judged(
     found: dict[tuple[str, ...], JobResult] = {}
     with ProgressDisplay(quiet=quiet) as progress:
         try:
+            progress.say(_progress(cases, found))
             for one in judge_all(
                 cases,
                 budget=budget,
@@ -136,12 +137,21 @@ def _judged(
                 cluster=cluster,
             ):
                 found[_key(one.model, one.instance, one.engine, one.implementation)] = one
-                progress.say(f"{len(found)} of {len(cases)}: {one.model}/{one.instance}")
+                progress.say(_progress(cases, found))
         except KeyboardInterrupt:
             say("interrupted: inconclusive")
     for problem in dict.fromkeys(one.unsaved for one in found.values()):
         say_unsaved(problem, Path(configuration.trace_dir))
     return [found.get(_key_of(case)) or case.unanswered(INTERRUPTED) for case in cases]
+
+
+def _progress(cases: Sequence[AnyCase], found: Mapping[tuple[str, ...], JobResult]) -> str:
+    """Count the cases that are done, and name the oldest that is running. Replays run last."""
+    left = (one for one in cases if _key_of(one) not in found)
+    now, done = min(left, key=lambda x: x.engine == REPLAY, default=None), len(found)
+    if isinstance(now, ConformanceJob):
+        return f"{done} of {len(cases)} done, testing {now.code.name} against {now.manifest.name}"
+    return f"{done} of {len(cases)} done" + (f", checking {now.name}" if now else "")
 
 
 def _key(model: str, instance: str, engine: str, code: str) -> tuple[str, ...]:

@@ -134,7 +134,7 @@ class InstanceChooser:
         name, most = _name(settings), int(min(most, self.max_states or math.inf))
         if self._least_states(settings) > most or not most:
             return None
-        late = OmissionKind.CUT_SHORT.of(f"transitions of {name}")
+        late = OmissionKind.UNTESTED_WORK.of(f"transitions of {name}")
         if self._deadline.is_over:
             self.omissions[name] = late
             return None

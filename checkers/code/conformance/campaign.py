@@ -152,8 +152,10 @@ class _Campaign:
     crash_notes: list[Omission] = field(default_factory=list)
     striking: set[str] = field(default_factory=set)
     tears: int = 0
+    faults: int = 0  # of the stage `crashes` alone
     cancellations: int = 0
     overlaps: list[OverlapCoverage] = field(default_factory=list)
+    are_overlaps_late: bool = False
     reasons: list[str] = field(default_factory=list)
     omissions: list[Omission] = field(default_factory=list)
 
@@ -192,10 +194,12 @@ class _Campaign:
     def _run(self) -> None:
         """Run the stages. Time that is left goes to the transitions that are left."""
         later = list(self._later_parts())
+        weights = _SHARES[CampaignStage.TRANSITIONS] + sum(one.weight for one in later)
+        least = self.deadline.remaining / weights / 2  # for each weight, if earlier work overruns
 
         def share(weight: float, rest: Sequence[_Part]) -> Deadline:
             whole = weight + sum(one.weight for one in rest)
-            return Deadline(self.deadline.remaining * weight / whole)
+            return Deadline(weight * max(self.deadline.remaining / whole, least))
 
         self._drive(share(_SHARES[CampaignStage.TRANSITIONS], later))
         for at, (stage, weight, work) in enumerate(later, 1):
@@ -211,6 +215,8 @@ class _Campaign:
                 except Limit.TIME.reached():
                     self.reasons.append(f"stage {stage.value}: the code ran past the time limit")
         self._note_crashes()
+        if self.are_overlaps_late:
+            self._note_late("overlapping steps", sum(x.search.schedules for x in self.overlaps))
         for tester in sorted(self.testers, key=lambda one: one is not self._needed):
             is_open = self._can_go_on(CampaignStage.TRANSITIONS) and not self.deadline.is_over
             if is_open and tester.ended is StopReason.LATE:
@@ -300,13 +306,12 @@ class _Campaign:
 
         options, family = self.options, self.family
         assert family is not None
-        found = run_larger(
+        search = partial(
+            run_larger,
             family.make,
             [one.parameters for one in self.testers],
             self.adapter,
             options.flaws,
-            runs=self.counts.runs,
-            deadline=deadline,
             seed=options.seed,
             workers=options.workers,
             progress=options.progress,
@@ -314,6 +319,10 @@ class _Campaign:
             properties=family.properties,
             model=family.model,
         )
+        found = search(runs=self.counts.runs, deadline=deadline)
+        if not (found.is_complete or found.steps or INTERRUPTION in found.omissions):
+            # Preparing many runs took all the time. A single one needs little preparation.
+            found = replace(search(runs=1, deadline=Deadline(deadline.seconds)), is_complete=False)
         sizes = found.reached, found.node_sets
         self.larger = LargerCoverage(found.runs, found.steps, *sizes, found.actions)
         self.tears += found.tears
@@ -321,8 +330,8 @@ class _Campaign:
         self.omissions += [one for one in found.omissions if one.kind is not OmissionKind.STOPPED]
         if INTERRUPTION in found.omissions:
             self.reasons.append(str(INTERRUPTION))
-        elif not found.is_complete:
-            self.omissions.append(OmissionKind.CUT_SHORT.of("runs in larger instances"))
+        elif not (found.is_complete or found.finding):
+            self._note_late("runs in larger instances", found.steps)
         self.agreed = found.agreed
         if found.finding is not None:
             about = self._nearest(found.finding.instance)
@@ -340,6 +349,7 @@ class _Campaign:
             left -= min(max(found.crashes, found.cancellations), left // parts)
             self.tears += found.crashes
             self.cancellations += found.cancellations
+            self.faults += found.crashes + found.cancellations
             self.crash_notes += found.omissions
             self.striking |= found.striking
             if group is not None:
@@ -349,7 +359,7 @@ class _Campaign:
         """Say what the crashes of all instances have left out."""
         for one in {(one.kind, one.subject): one for one in self.crash_notes}.values():
             if one.kind is OmissionKind.STOPPED:
-                self.omissions.append(OmissionKind.CUT_SHORT.of("crashes inside steps"))
+                self._note_late("crashes inside steps", self.faults)
             elif one.kind is OmissionKind.UNREPEATED_FAILURE:
                 self.reasons.append(str(one))
             elif not (one.kind is OmissionKind.UNPLACED_CRASH and one.subject in self.striking):
@@ -373,7 +383,7 @@ class _Campaign:
             if group is not None:
                 self.finding = _Finding(CampaignStage.OVERLAPS, about, instance, group)
             else:
-                self._note_hindrances(found, own)
+                self._note_hindrances(found)
 
     def _divided(self, starts: Sequence[_StartStates]) -> Iterator[tuple[_StartStates, int]]:
         """Yield each instance with the number of those that are left, until the campaign ends."""
@@ -395,14 +405,19 @@ class _Campaign:
         given = {"seed": options.seed, "workers": options.workers, "progress": progress}
         return Deadline(max(seconds, 1)), given
 
-    def _note_hindrances(self, found: OverlapCoverage, deadline: Deadline) -> None:
+    def _note_late(self, what: str, done: int) -> None:
+        """Say that time ran out for some work, of which so much was `done`."""
+        kind = OmissionKind.CUT_SHORT if done else OmissionKind.UNTESTED_WORK
+        self.omissions.append(kind.of(what))
+
+    def _note_hindrances(self, found: OverlapCoverage) -> None:
         """A search that was hindered makes the result inconclusive, unless only time was short."""
         search = found.search
         if INTERRUPTION in search.omissions:
             self.reasons.append(str(INTERRUPTION))
             return
-        if deadline.is_over or any(one.kind is OmissionKind.STOPPED for one in search.omissions):
-            self.omissions.append(OmissionKind.CUT_SHORT.of("overlapping steps"))
+        if any(one.kind is OmissionKind.STOPPED for one in search.omissions):
+            self.are_overlaps_late = True
             is_late = search.obstacle is not None and search.obstacle.kind is AbortKind.OUT_OF_TIME
             others = tuple(one for one in search.omissions if one.kind not in _OF_TIME)
             search = replace(
@@ -433,7 +448,7 @@ class _Campaign:
                 reasons += tester.late()
             else:
                 what = f"transitions of {tester.explored.name or 'the instance'}"
-                self.omissions.append(OmissionKind.CUT_SHORT.of(what))
+                self._note_late(what, tester.done.steps)
         result = replace(
             result,
             reasons=tuple(dict.fromkeys(reasons)),

@@ -281,7 +281,8 @@ class Conformance:
     @property
     def is_cut_short(self) -> bool:
         """True if time ran out for work that the verdict can do without."""
-        return any(one.kind is OmissionKind.CUT_SHORT for one in self.left_out)
+        late = OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK
+        return any(one.kind in late for one in self.left_out)
 
     @property
     def never_shown(self) -> tuple[str, ...]:

@@ -138,6 +138,14 @@ def test_no_surprise() -> None:
     )
 
 
+def test_a_witness_is_not_blamed_when_a_violation_stops_the_search() -> None:
+    found = result(3)
+    found = dataclasses.replace(found, properties={**found.properties, "w": Verdict.INCONCLUSIVE})
+    assert unmet_expectations(EXPECTED, found) == [
+        "witness w: not decided, because the search stopped at a violation"
+    ]
+
+
 def test_random_runs_need_not_find_a_shortest_one() -> None:
     def drawn(length: int) -> CheckResult:
         return dataclasses.replace(result(length), distinct_states=None, events=100)

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
 
 from quorate.cli.judging import parallel
+from quorate.support.omissions import OmissionKind
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import LOCK, MANIFEST, write
 
@@ -201,3 +203,53 @@ def test_an_interrupt_leaves_what_was_judged(
     assert ran.status == 3
     standings = {one["instance"]: one["standing"] for one in ran.json["instances"]}
     assert standings == {"three": "expected", "stolen": "inconclusive"}
+
+
+ROUTED = """
+from dataclasses import dataclass
+from quorate.language import *
+from quorate.models.environment import UnorderedNetwork
+
+@dataclass(frozen=True)
+class Put:
+    file: Node
+
+    def route(self):
+        return None, None
+
+class Lock(UnorderedNetwork[Put]):
+    files: Nodes
+    stored: set[tuple[Node, int]] = set()
+
+    @request
+    def upload(self, file: Node) -> None:
+        "The catalog sends a file."
+        self.send(Put(file))
+
+    @deliver
+    def put(self, message: Put) -> None:
+        "The store keeps it."
+        self.stored.add((message.file, 1))
+
+    @invariant
+    def bare(self) -> bool:
+        return not self.stored
+"""
+
+
+def test_a_counterexample_is_drawn_as_check_draws_it(quorate: Quorate) -> None:
+    head = MANIFEST.partition("[[instances]]")[0]
+    instance = '[[instances]]\nname = "one"\nparameters = { files = 1 }\n'
+    write(Path(), "specs/lock/manifest.toml", head + instance)
+    write(Path(), "specs/lock/lock.py", ROUTED)
+    drawn = quorate("ci").out.partition("got violated\n")[2].partition("  check again")[0]
+    assert "put(Put(file=file1))" in drawn
+    assert "stored gains (file1, 1)" in drawn
+    assert drawn in quorate("check", "lock", "--instance", "one").out
+
+
+def test_a_doubt_names_the_command_of_an_option_that_ci_lacks(quorate: Quorate) -> None:
+    kinds, options = list(OmissionKind), re.findall(r"--[a-z-]+", quorate("ci", "--help").out)
+    of_specs_and_code = kinds[: kinds.index(OmissionKind.LARGER_SPEC_FAILS) + 1]
+    for remedy in (one.remedy for one in of_specs_and_code if one.is_doubt):
+        assert "`quorate " in remedy or {*re.findall(r"--[a-z-]+", remedy)} <= {*options}, remedy

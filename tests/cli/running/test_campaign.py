@@ -11,7 +11,11 @@ from uuid import uuid4
 import pytest
 
 from quorate.checkers.code.conformance import engine, larger
+from quorate.checkers.code.conformance.overlap.crashes import CrashTester
+from quorate.checkers.code.conformance.overlap.running import OverlapTester
+from quorate.checkers.code.conformance.overlap.sampling import OverlapSampler
 from quorate.checkers.code.conformance.timeouts import StopReason
+from quorate.cli.terminal.progress import ProgressDisplay
 from quorate.cli.testing import UnexpectedResult, conformed
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.specs import write
@@ -390,6 +394,52 @@ def test_ci_reports_a_finding_inside_steps_that_has_values_of_the_spec(
     found = json.loads(Path("out.json").read_text())["implementations"][0]["result"]
     assert found["stage"] == stage
     assert quorate(*shlex.split(found["groups"][0]["replay"])[1:]).status == 1
+
+
+@pytest.mark.parametrize(
+    ("owner", "slow"),
+    [(OverlapSampler, "_pairs"), (OverlapTester, "_meetings"), (CrashTester, "searched")],
+    ids=["pairing", "probing", "the stage before"],
+)
+def test_a_race_is_found_although_other_work_takes_all_the_time(
+    quorate, monkeypatch, manual_clock, owner, slow
+):
+    work = getattr(owner, slow)
+
+    def slowly(*given, **options):
+        manual_clock.advance(100)
+        return work(*given, **options)
+
+    put_till(monkeypatch, RACING, 1)
+    monkeypatch.setattr(owner, slow, slowly)
+    found = conform(quorate, "--workers", 1)
+    assert (found["verdict"], found["stage"]) == ("diverged", "overlaps")
+
+
+@pytest.mark.parametrize(("steps", "kind"), [(0, "untested_work"), (7, "cut_short")])
+def test_a_stage_that_has_tested_nothing_tries_one_run_or_says_so(
+    quorate, monkeypatch, steps, kind
+):
+    def run_larger(*_, runs, **__):
+        return larger.LargerRuns(steps=steps * (runs == 1), is_complete=False)
+
+    monkeypatch.setenv("QUORATE_COUNTS", "")
+    monkeypatch.setattr(larger, "run_larger", run_larger)
+    put("clearing")
+    found = conform(quorate)
+    assert (found["verdict"], said(found, kind)) == ("conforms", ["runs in larger instances"])
+
+
+def test_the_progress_of_ci_names_the_work_that_is_running(quorate, monkeypatch):
+    lines = []
+    monkeypatch.setattr(ProgressDisplay, "say", lambda _, text: lines.append(text))
+    put("clearing", "many")
+    assert quorate("ci", "--workers", 1).status == 0
+    assert [one for one in lines if "done," in one] == [
+        "0 of 2 done, checking shelf/clearing",
+        "1 of 2 done, checking shelf/many",
+        "0 of 1 done, testing code against shelf",
+    ]
 
 
 def test_the_number_of_workers_changes_nothing(quorate, monkeypatch):

@@ -150,7 +150,7 @@ class CaseRunner(ABC):
     def _each(
         self, work: Callable[[T], R], items: Sequence[T], workers: int, deadline: Deadline
     ) -> list[R]:
-        """Work on items in other processes, on the first ones for as long as there is time."""
+        """Work on items in other processes, while there is time, and at least on one in each."""
 
         def share(first: int) -> list[R]:
             self._deadline = deadline
@@ -160,11 +160,12 @@ class CaseRunner(ABC):
                     wrap_all_locks()
                 gc.disable()  # `_ran` collects at fixed points
                 gc.freeze()
-                return [
-                    *map(work, takewhile(lambda _: not deadline.is_over, items[first::workers]))
-                ]
+                rest = takewhile(lambda _: not deadline.is_over, items[first + workers :: workers])
+                return [work(items[first]), *map(work, rest)]
 
-        pool = ProcessPool(workers, ordered=True, deadline=Deadline(deadline.remaining + 12 * _RUN))
+        pool = ProcessPool(
+            workers, ordered=True, deadline=Deadline(max(deadline.remaining, 0) + 12 * _RUN)
+        )
         tasks = range(min(workers, len(items)))
         shares = [one.result() for one in pool.run(partial(run_silenced, share), tasks)]
         places = (divmod(at, workers) for at in range(len(items)))

@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable, Hashable, Iterator, Sequence
 from copy import deepcopy
 from dataclasses import dataclass, field, replace
 from functools import partial
-from itertools import count, islice
+from itertools import chain, count, islice
 from random import Random
 from typing import Any, TypeVar
 
@@ -82,7 +82,7 @@ class OverlapTester(CaseRunner):
         states = sampled(spec, options["seed"])
         sampler = OverlapSampler(states, options["seed"], concurrent=self._concurrent)
         search = _OverlapSearch(Deadline(seconds), options)
-        failed = self._at_awaits(search, sampler, schedules * 3 // 4)
+        failed = self._at_awaits(search, sampler, schedules * 3 // 4, seconds)
         failed = [one for one in failed if not self._is_too_early(search, one)]
         aimed = len(search.ran)
         if failed:
@@ -95,6 +95,7 @@ class OverlapTester(CaseRunner):
                 found = replace(found, omissions=(OmissionKind.UNREPEATED_FAILURE.of(text),))
         else:
             found = self._at_random(search, sampler, schedules - aimed)
+        search.is_late |= search.deadline.is_over
         late = [OmissionKind.STOPPED.of("the time limit was reached")] * search.is_late
         found = replace(found, schedules=found.schedules + aimed, different=found.different + aimed)
         found = replace(found, omissions=(*found.omissions, *late), seconds=search.deadline.elapsed)
@@ -128,24 +129,31 @@ class OverlapTester(CaseRunner):
         return search.early[restart] is not None
 
     def _all(
-        self, search: _OverlapSearch, work: Callable[[OverlapCase], T], cases: list[OverlapCase]
+        self,
+        search: _OverlapSearch,
+        work: Callable[[OverlapCase], T],
+        cases: list[OverlapCase],
+        deadline: Deadline | None = None,
     ) -> list[T]:
-        found = self._each(work, cases, search.options["workers"], search.deadline)
+        found = self._each(work, cases, search.options["workers"], deadline or search.deadline)
         search.is_late |= len(found) < len(cases)
         return found
 
     def _at_awaits(
-        self, search: _OverlapSearch, sampler: OverlapSampler, most: int
+        self, search: _OverlapSearch, sampler: OverlapSampler, most: int, seconds: float
     ) -> list[OverlapCase]:
         """Begin steps at the awaits of others, first those not yet seen together. Return failures.
 
         A first round of probes shows which kinds of step never wait, and the second skips those.
+        Probes judge nothing, so they get only half of the `seconds`, which begin after the pairing.
         """
         atomic, meetings = set[int](), list[tuple[Hashable, OverlapCase]]()
         pairs = sampler.pairs(atomic)
+        pairs = chain(list(islice(pairs, 1)), pairs)  # The first one takes the time of all.
+        search.deadline, probing = Deadline(seconds), Deadline(seconds / 2)
         for number in (1 + most // 4, most // 2):
             search.pairs += (cases := list(islice(pairs, number)))
-            found = self._all(search, self._meetings, cases)
+            found = self._all(search, self._meetings, cases, probing)
             for case, some in zip(cases, found, strict=False):
                 meetings += [(awaits, one.at(case)) for awaits, one in some]
             probes = Counter(one.kinds[0] for one in cases if not self._take_turns(one))

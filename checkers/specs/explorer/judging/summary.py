@@ -44,7 +44,10 @@ _REASONS = {
     SearchEnd.TIME_LIMIT: "the limit of {seconds} was reached",
     SearchEnd.MEMORY: "the memory limit was reached at {memory}",
     SearchEnd.STORE: "{failure}",
-    SearchEnd.ENDLESS: "values still grow at the default limit of states; --max-states raises it",
+    SearchEnd.ENDLESS: (
+        "values still grow at the default limit of states; "
+        "--max-states raises it, or `max_states` for `quorate ci`"
+    ),
     SearchEnd.INTERRUPTED: INTERRUPTED,
 }
 
