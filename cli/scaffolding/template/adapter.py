@@ -17,7 +17,7 @@ class Session:
         self.duplicating = duplicating
 
     def begin(self, initial):
-        """Start a server for each node of the spec."""
+        """Start a server for each node. `initial` is the spec's first state."""
         self.nodes = {node.name: node for node in initial["votes"]}
         self.disks = {}
         self.network = set()
@@ -37,12 +37,12 @@ class Session:
         return Server(name, peers, self.disks.get(name), save, send)
 
     def deliver(self, message):
-        """Take a message out of the network, unless that may deliver it again."""
+        """Take a message out of the network. A duplicating network keeps it, to deliver again."""
         if not self.duplicating:
             self.network.remove(message)
 
     async def apply(self, label, before, after):
-        """Take the step that `label` names."""
+        """Make the code take a step. `label` has the step's name and arguments."""
         match label.action, dict(label.parameters):
             case "stand", {"server": server}:
                 await self.servers[server.name].on_timeout()
@@ -52,7 +52,7 @@ class Session:
             case "count", {"message": message}:
                 self.deliver(message)
                 await self.servers[message.to.name].on_vote(message.sender.name)
-            case "lose", {"message": message}:
+            case "lose", {"message": message}:  # a step of the spec's UnorderedNetwork
                 self.network.remove(message)
             case "reboot", {"server": server}:
                 self.servers[server.name] = self.boot(server.name)
@@ -60,7 +60,7 @@ class Session:
                 raise NotImplementedError(f"adapter.py has no case for {label.action}")
 
     def project(self):
-        """Return the code's state in the spec's variables, which Quorate compares."""
+        """Return the code's state, under the names of the spec's variables."""
         nodes, servers = self.nodes, self.servers
         return {
             "voted_for": {nodes[n]: nodes.get(one.voted_for) for n, one in servers.items()},
@@ -69,17 +69,20 @@ class Session:
         }
 
     def close(self):
-        """Release what the run holds: here, nothing."""
+        """Close files and connections after a run. This example has none."""
 
 
 class Adapter:
-    """Runs the code on Quorate's event loop, which crashes it inside steps and overlaps them.
+    """Starts a session for each run.
 
-    Add `concurrent = True` if a server handles several events at once.
+    With `Control.SCHEDULED`, Quorate can crash a server inside a step, and let steps overlap.
+    Add `concurrent = True` if one server handles several events at once.
     """
 
     control = Control.SCHEDULED
-    trusted = ("answer", "count", "reboot")  # up to the environment: the code cannot refuse them
+    # Optional. Quorate takes these steps only when the spec allows them, so the code need not
+    # reject them. For example, `count` never gets a vote that nobody has sent.
+    trusted = ("answer", "count", "reboot")
 
     def start(self, parameters, flaws):
         """Begin a new run."""

@@ -39,17 +39,17 @@ class Vote:
 class Election(UnorderedNetwork[Ask | Vote]):
     """Servers elect a leader by majority, in one round. Each server has one vote.
 
-    Messages arrive in any order, or never, and servers crash. The crash of a candidate is left
-    out, since it would only lose the votes that it has counted.
+    Messages arrive in any order, or never, and servers crash. A candidate never crashes here,
+    because a crash would only make it forget the votes that it has counted.
     """
 
     servers: Nodes  # a parameter: the manifest says how many there are
     forgetful: bool = flaw("a server does not write its vote to disk")
 
     voted_for: Map[Node, Node | None] = each(None)  # the vote that a server gave, on its disk
-    votes: Map[Node, Set[Node]] = each(empty())  # the votes that it received, in its memory
+    votes: Map[Node, Set[Node]] = each(empty())  # the votes that a server got, in its memory
 
-    # Each action is one atomic step. Quorate tries them in every order, with all arguments.
+    # Each decorated method is one atomic step. Quorate tries the steps in every order.
 
     @timeout
     def stand(self, server: Node) -> None:

@@ -6,8 +6,8 @@ from collections.abc import Awaitable, Callable
 class Server:
     """A server that stands, votes and counts. It handles one event at a time.
 
-    `save(vote)` writes to its disk, `saved` is what it found there at its start, and
-    `send(kind, to)` sends a message.
+    `save(vote)` writes a vote to disk, and `send(kind, to)` sends a message.
+    `saved` is the vote that was on the disk when the server started.
     """
 
     def __init__(

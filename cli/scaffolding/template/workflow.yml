@@ -1,4 +1,4 @@
-# Checks the specs, and the code against them, with every push.
+# Runs `quorate ci` for each pull request, and for each push to main.
 name: quorate
 
 on:
@@ -22,7 +22,7 @@ jobs:
           python-version: "3.12"
       - run: python -m pip install -r specs/requirements.txt
 
-      # A failure is shown at its line, and in the summary of the job.
+      # GitHub shows a failure beside the source line, and in the summary of the job.
       - run: quorate ci
 
       - uses: actions/upload-artifact@v7
