@@ -192,7 +192,7 @@ class _WorkerKilled(Exception):
 
 @dataclass
 class _Demand:
-    """Whether the driver still waits for the tasks of a run."""
+    """The driver's demand for the tasks of a run, which lasts while it waits for them."""
 
     name: str
     known: Deadline = field(init=False)
