@@ -149,6 +149,12 @@ def syntax_tree(path: str, text: str) -> ast.Module:
     return ast.parse(text)
 
 
+@lru_cache(maxsize=16)
+def syntax_nodes(tree: ast.Module) -> tuple[ast.AST, ...]:
+    """Every node of a `syntax_tree`, in the order of `ast.walk`."""
+    return tuple(ast.walk(tree))
+
+
 def _source_line(span: SourceSpan) -> str | None:
     try:
         return lines_of(read_source(span.file))[span.line - 1]

@@ -33,7 +33,9 @@ class ChoiceScript(StepContext):
     def pick(self, options: Iterable[Any]) -> Any:
         """The next choice. Options without an order of their own get the canonical one."""
         found = list(options)
-        if not isinstance(options, list | tuple | Seq | FrozenSeq):
+        if isinstance(options, range):
+            found.sort()
+        elif not isinstance(options, list | tuple | Seq | FrozenSeq):
             # Equal values are one option; objects that can change are not.
             apart = {self._objects.identity(one): one for one in found}
             found = sorted(apart.values(), key=self._objects.rank)

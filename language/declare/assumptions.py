@@ -53,8 +53,10 @@ def require_assumptions(
     Raises AssumptionError for one that is not over parameters alone.
     """
     read: dict[str, None] = {}
-    known = _parameters_only(spec, parameters, variables, read)
+    known = None  # A subclass translates all processes again, and most specs assume nothing.
     for one in assumptions:
+        if known is None:
+            known = _parameters_only(spec, parameters, variables, read)
         if not one.text:
             raise AssumptionError(one, f"{one.name}() has no docstring: it is what users are told")
         read.clear()

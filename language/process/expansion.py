@@ -17,7 +17,7 @@ from functools import cached_property
 from typing import Any
 
 from ...support.annotations import annotations_of
-from ..base.diagnostics import read_source, syntax_tree
+from ..base.diagnostics import read_source, syntax_nodes, syntax_tree
 from ..base.kinds import Kind
 from ..declare.declarations import InitialValue, MethodRole, marker
 from ..declare.flaws import GENERATED
@@ -77,7 +77,7 @@ class _ProcessClassExpander:
         for name in dict.fromkeys(one.__module__ for one in self.classes):
             with contextlib.suppress(OSError, SyntaxError, ValueError):
                 path = getattr(sys.modules.get(name), "__file__", None) or ""
-                found += ast.walk(syntax_tree(path, read_source(path)))
+                found += syntax_nodes(syntax_tree(path, read_source(path)))
         modules = {one.__module__ for one in self.classes}
         members = (member for one in self.classes for member in vars(one).values())
         for function in reached(members, self.spec):

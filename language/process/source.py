@@ -13,7 +13,7 @@ from typing import Any, TypeVar
 from ...support.annotations import signature_of, type_parameters
 from ...support.files import lines_of
 from ...support.lazy_imports import resolve_lazy_imports
-from ..base.diagnostics import Code, Diagnostic, read_source, syntax_tree
+from ..base.diagnostics import Code, Diagnostic, read_source, syntax_nodes, syntax_tree
 from ..base.kinds import SourceSpan
 from ..base.source_maps import original_span
 from ..declare.members import MISSING
@@ -141,7 +141,7 @@ class ParsedFunction:
                 node.origin = original_span(span_of(node, own.co_filename, lines))
             return node
 
-        for node in ast.walk(tree):
+        for node in syntax_nodes(tree):
             if isinstance(node, ast.AsyncFunctionDef | ast.FunctionDef):
                 first = min(one.lineno for one in (node, *node.decorator_list))
                 if first == own.co_firstlineno:

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
-from ...base.diagnostics import read_source, syntax_tree
+from ...base.diagnostics import read_source, syntax_nodes, syntax_tree
 from ...declare.processes import WaitingLoop
 from ...ir import dicts
 from ...ir.nodes import Assign, Bind, Binder, Expr, Local, Mutate, SourceSpan, Stmt
@@ -58,7 +58,7 @@ def apart(test: Expr) -> Expr:
 
 def _operations(span: SourceSpan) -> Iterator[str]:
     """The attributes that some lines name, and the methods that their statements amount to."""
-    for node in ast.walk(syntax_tree(span.file, read_source(span.file))):
+    for node in syntax_nodes(syntax_tree(span.file, read_source(span.file))):
         if isinstance(node, ast.Delete | ast.AugAssign | ast.Attribute) and (
             node.lineno <= span.end_line and span.line <= (node.end_lineno or node.lineno)
         ):

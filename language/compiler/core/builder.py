@@ -116,8 +116,8 @@ class Builder(abc.ABC):
 
     def global_value(self, name: str) -> context.LoadTimeConstant | None:
         """Look a name up in the closure, the module and the builtins."""
-        enclosed = name in self.function.__code__.co_freevars
-        closure = inspect.getclosurevars(self.function).nonlocals if enclosed else {}
+        free, cells = self.function.__code__.co_freevars, self.function.__closure__ or ()
+        closure = {name: cells[free.index(name)].cell_contents} if name in free else {}
         module = getattr(self.function, "__globals__", {})
         for scope in (imports.names_of(self.function), closure, module):
             if name in scope:
