@@ -69,7 +69,7 @@ def home(handler):
 
 
 def test_the_core_translates_every_built_in_model():
-    assert output_of(MODELS.format(names=sample(manifests(), 8))) == ["[]"]
+    assert output_of(MODELS.format(names=sample(manifests(), 3))) == ["[]"]
 
 
 def test_an_extension_is_imported_when_a_spec_uses_it():

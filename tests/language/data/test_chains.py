@@ -10,6 +10,7 @@ import pytest
 from quorate.language import SpecErrors
 from quorate.language.ir.capacity import CapacityLimitReached, OutOfCapacity
 from quorate.language.ir.verifier import verify
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.chains import step
 from quorate.tests.generated.sources import instance_of
 
@@ -56,7 +57,7 @@ def test_steps_on_chains_are_those_of_cpython() -> None:
         assert comparable([*ours.successors(state)]) == comparable([*theirs.successors(state)])
 
 
-@pytest.mark.parametrize("seed", range(60))
+@pytest.mark.parametrize("seed", range(by_depth(20, 60)))
 def test_generated_steps_on_chains_are_those_of_cpython(seed: int) -> None:
     made = instance(step(random.Random(seed).randrange))
     while True:

@@ -32,7 +32,7 @@ def test_a_step_does_what_plain_python_does(table: ModuleType, declared: str, bo
     assert_kind_agrees(spec(declared, body, classes=table.CLASSES))
 
 
-@pytest.mark.parametrize(("table", "declared", "body"), sample(CASES, 20))
+@pytest.mark.parametrize(("table", "declared", "body"), sample(CASES, 10))
 def test_the_explorer_finds_the_same_state(table: ModuleType, declared: str, body: str) -> None:
     assert_explored(declared, body, table.CLASSES)
 

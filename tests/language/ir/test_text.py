@@ -9,6 +9,7 @@ from quorate.language.ir.nodes import SpecIR
 from quorate.language.ir.sexpr import WIDTH, read, write
 from quorate.language.ir.text.parser import IRSyntaxError, parse_ir
 from quorate.language.ir.text.printer import print_ir
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.specs import random_spec, specs
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 
@@ -37,7 +38,7 @@ CANONICAL = """\
 
 
 @given(specs())
-@settings(max_examples=60)
+@settings(max_examples=by_depth(20, 60))
 def test_generated_specs_are_read_back_as_they_were(spec: SpecIR) -> None:
     text = print_ir(spec)
     again = parse_ir(text)
@@ -115,7 +116,7 @@ def test_errors_say_where(text: str, line: int, column: int, part: str) -> None:
     assert part in str(caught.value)
 
 
-@pytest.mark.parametrize("seed", range(5))
+@pytest.mark.parametrize("seed", range(by_depth(2, 5)))
 def test_damaged_text_is_refused_or_read_but_never_crashes(seed: int) -> None:
     text = print_ir(random_spec(seed))
     refused: list[IRSyntaxError] = []

@@ -8,6 +8,7 @@ from quorate.language.cpython_fallback import under_cpython
 from quorate.language.evaluation.traps import UNSAFE
 from quorate.language.ir.capacity import OutOfCapacity
 from quorate.language.values.labels import Trap
+from quorate.tests.depth import sample
 from quorate.tests.language.process.test_forms import example
 
 RING, TABLE = (
@@ -68,7 +69,7 @@ def failures(instance):
     return {one.subject for one in todo if isinstance(one, Trap)}
 
 
-@pytest.mark.parametrize("name", UNFOLLOWED_CHANGES)
+@pytest.mark.parametrize("name", sample(UNFOLLOWED_CHANGES, 10))
 def test_a_change_that_cannot_be_followed_is_a_limit(name, tmp_path):
     spec = example(tmp_path, *UNFOLLOWED_CHANGES[name])
     assert UNFOLLOWED in failures(under_cpython(spec, {}))

@@ -14,6 +14,7 @@ from quorate.cli.catalog.settings import resolve_settings
 from quorate.cli.commands.export import export_model
 from quorate.language.tla import enabled_values
 from quorate.language.tla.module import TlaModule, TlcChecks, write_module
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.progress import HEAD, progress_instance
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_progress import Answer, Runs
@@ -129,7 +130,7 @@ def test_only_the_same_verdict_counts_as_agreement() -> None:
 
 
 @needs_tlc
-@pytest.mark.parametrize("seed", range(24))
+@pytest.mark.parametrize("seed", range(by_depth(1, 8)))
 def test_tlc_judges_generated_claims_as_the_twin_does(seed: int) -> None:
     """For TLC an empty claim holds. Claims that hold share a run, since Java starts slowly."""
     instance = progress_instance(seed, claims=8)

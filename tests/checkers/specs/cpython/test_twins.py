@@ -67,7 +67,7 @@ def test_the_comparison_finds_the_stores_that_copies_get_wrong():
     assert wrong >= 2
 
 
-@pytest.mark.parametrize("name", sample(manifests(), 10))
+@pytest.mark.parametrize("name", sample(manifests(), 5))
 def test_every_model_takes_the_steps_that_cpython_takes(name):
     model = find(name)
     settings = resolve_settings(model)

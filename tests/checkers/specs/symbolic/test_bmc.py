@@ -36,6 +36,7 @@ from quorate.language import (
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, LimitReached
 from quorate.support.results import Status
+from quorate.tests.depth import sample
 from quorate.tests.generated.ir.specs import random_spec
 
 SPECS = 40
@@ -96,7 +97,7 @@ def two_phase_commit(instance: str = "rms-3") -> Instance:
     return instance_of(model, model.instance(instance))[0]
 
 
-@pytest.mark.parametrize(("model", "entry"), list(flawed()), ids=lambda one: one.name)
+@pytest.mark.parametrize(("model", "entry"), sample(flawed(), 6), ids=lambda one: one.name)
 def test_flaws_are_found_at_the_same_length(model: Model, entry: InstanceEntry) -> None:
     found = agreed(model, entry, DEPTH).bounded
     if entry.length is not None and entry.length <= DEPTH and entry.violates in found.properties:

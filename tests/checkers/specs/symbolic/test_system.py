@@ -33,7 +33,7 @@ from quorate.tests.depth import by_depth
 from quorate.tests.generated.elements import COLLECTIONS, ELEMENTS, elements_instance
 from quorate.tests.generated.ir.specs import random_spec
 
-SPECS = 60
+SPECS = by_depth(20, 60)
 """Generated specs; more with other seeds were held against the evaluator while this was written."""
 
 
@@ -107,6 +107,8 @@ class Formulas:
 
     def traps(self, state: State, step: SmtTransition) -> set[Trap]:
         """The traps that the formula of an action allows."""
+        if not self.possible(state, bits.some(condition for condition, _ in step.endings)):
+            return set()
         kinds = {trap for _, trap in step.endings}
         return {
             trap
@@ -231,7 +233,7 @@ def test_every_model_has_the_successors_that_cpython_computes(name: str) -> None
     semantics, formulas = python.evaluator(), Formulas(instance)
     assert_same_start(instance, semantics)
     states = walked(formulas, semantics, by_depth(12, 40))
-    for state in states[:: -by_depth(6, 5)]:
+    for state in states[:: -by_depth(6, 13)]:
         assert_same_steps(formulas, semantics, state)
         assert_same_predicates(formulas, semantics, state)
 

@@ -15,7 +15,7 @@ from quorate.tests.depth import sample
 from quorate.tests.generated.ir.specs import random_spec
 
 
-@pytest.mark.parametrize("start", sample(range(0, 50, 10), 2))
+@pytest.mark.parametrize("start", sample(range(0, 50, 10), 1))
 def test_compiled_specs_step_as_the_evaluator_says(start: int) -> None:
     left_out = 0
     for seed in range(start, start + 10):

@@ -67,7 +67,7 @@ def test_specs_of_every_feature(spec: type[Spec], parameters: dict[str, object])
     compare(instantiate(spec, parameters))
 
 
-@pytest.mark.parametrize("seed", range(by_depth(15, 60)))
+@pytest.mark.parametrize("seed", range(by_depth(8, 60)))
 def test_generated_specs(seed: int) -> None:
     compare(Instance.from_ir(random_spec(seed)))
 

@@ -2,7 +2,6 @@
 
 import dataclasses
 import functools
-import math
 
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.bfs import search
@@ -23,7 +22,7 @@ from quorate.language.instance import Instance
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.tests.checkers.specs.explorer.bfs import test_search
-from quorate.tests.depth import by_depth, sample
+from quorate.tests.depth import when_deep
 
 _PADDING = "\n  (variable padding (map (int 0 40) (int 0 3)) (each :(map (int 0 40) (int 0 3)) 1))"
 
@@ -66,16 +65,18 @@ def widened(ir):
     return Instance.from_ir(parse_ir(head + _PADDING + mark + rest))
 
 
-def fast_instances(count):
-    """Names of fast instances: a sample of the small ones of all models, or all in a deep run."""
-    states, steps = by_depth((3000, 9), (math.inf, math.inf))
-    every = [
-        f"{name}/{entry.name}"
-        for name, manifest in sorted(registry.manifests().items())
-        for entry in manifest.instances
-        if entry.fast and ((entry.distinct or states) < states or (entry.length or steps) < steps)
-    ]
-    return sample(every, count)
+def fast_instances(quarter):
+    """Names of instances for a deep run: two of each model, dealt out among four tests.
+
+    One is the model's largest of up to 20,000 states, and one has its longest short violation.
+    """
+    chosen = []
+    for name, manifest in sorted(registry.manifests().items()):
+        fast = [entry for entry in manifest.instances if entry.fast]
+        counted = [(one.distinct, one.name) for one in fast if 0 < (one.distinct or 0) <= 20_000]
+        violated = [(one.length, one.name) for one in fast if 0 < (one.length or 0) <= 10]
+        chosen += [f"{name}/{max(some)[1]}" for some in (counted, violated) if some]
+    return when_deep(*chosen[quarter::4])
 
 
 @functools.cache

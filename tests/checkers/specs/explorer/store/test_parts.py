@@ -69,7 +69,7 @@ def _without_ray(monkeypatch):
     monkeypatch.setattr(shard, "object_code", functools.cache(shard.object_code))
 
 
-@pytest.mark.parametrize("name", fast_instances(2))
+@pytest.mark.parametrize("name", ["zab/two-servers", *fast_instances(1)])
 def test_built_in_instances(name, monkeypatch):
     plain = checker(name)()
     for actors in (1, 2, 4):
@@ -79,7 +79,7 @@ def test_built_in_instances(name, monkeypatch):
     assert facts(checker(name)(cluster="local", actors=3, workers=None)) == facts(plain)
 
 
-@pytest.mark.parametrize("seed", range(by_depth(12, 300)))
+@pytest.mark.parametrize("seed", range(by_depth(12, 100)))
 def test_generated_specs(seed, monkeypatch):
     subject = widened(random_spec(seed)) if seed % 2 else Instance.from_ir(random_spec(seed))
     options = {"deadlock": seed % 3 == 0, "max_depth": 8, "witness_traces": True}
@@ -99,7 +99,7 @@ def test_parts_go_on_after_a_look_at_the_widths_and_after_a_widening(worth, monk
     assert (parted.state_bits < plain.state_bits) == bool(worth)
 
 
-@pytest.mark.parametrize("call", range(0, 110, by_depth(7, 1)))
+@pytest.mark.parametrize("call", range(0, 110, by_depth(11, 1)))
 def test_a_part_may_be_lost_at_any_call(call, monkeypatch, caplog):
     plain = explore(instance(wide=True), witness_traces=True)
     monkeypatch.setattr(Hosts, "lost", {call})

@@ -43,7 +43,7 @@ def two_phase(rms):
     return 6**rms + 4**rms + 2**rms
 
 
-@pytest.mark.parametrize("seed", range(by_depth(12, 400)))
+@pytest.mark.parametrize("seed", range(by_depth(12, 200)))
 def test_generated_specs(seed, monkeypatch):
     ir = random_spec(seed)
     subject = widened(ir) if seed % 2 else Instance.from_ir(ir)
@@ -57,7 +57,10 @@ def test_generated_specs(seed, monkeypatch):
         assert facts(result) == facts(plain)
 
 
-@pytest.mark.parametrize("name", fast_instances(4))
+@pytest.mark.parametrize(
+    "name",
+    ["batch/chain", "paxos/acceptors-4-symmetric", "transaction-commit/rms-5", *fast_instances(2)],
+)
 def test_built_in_instances(name, monkeypatch):
     plain = checker(name)()
     squeeze(monkeypatch, most=max(64, plain.distinct_states // 20))

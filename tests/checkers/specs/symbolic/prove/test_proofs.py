@@ -33,7 +33,7 @@ from quorate.language import (
 )
 from quorate.language.ir.nodes import If, Require, Stmt
 from quorate.support.errors import UsageError
-from quorate.tests.depth import sample, when_deep
+from quorate.tests.depth import by_depth, sample, when_deep
 
 PROVED = (
     "transaction-commit",
@@ -92,7 +92,9 @@ def test_what_is_called_inductive_is_proved_for_any_size(name: str) -> None:
     assert all(length > 0 for length in result.witnesses.values())
 
 
-@pytest.mark.parametrize(("name", "flaw", "step"), sample(FLAWS, 3))
+@pytest.mark.parametrize(
+    ("name", "flaw", "step"), by_depth([FLAWS[0], FLAWS[3], FLAWS[7], FLAWS[13]], FLAWS)
+)
 def test_a_flaw_breaks_the_proof_at_its_action(name: str, flaw: str, step: str) -> None:
     result = proved(named(name), (flaw,))
     assert result.verdict is not Verdict.HOLDS
