@@ -30,7 +30,7 @@ from quorate.language import (
 )
 from quorate.language.ir.types import IntType
 from quorate.tests.checkers.specs.explorer.store.small import checker, fast_instances
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.generated.dicts import dict_source
 from quorate.tests.generated.ir.progress import progress_instance
 from quorate.tests.generated.ir.specs import random_spec
@@ -106,7 +106,7 @@ def test_claims_of_progress(monkeypatch):
     assert sum(widenings(partial(explore, one, once=True), monkeypatch) for one in made)
 
 
-@pytest.mark.parametrize("name", ["two-phase-commit/rms-3", *fast_instances(3)])
+@pytest.mark.parametrize("name", ["two-phase-commit/rms-3", *when_deep(*fast_instances(3))])
 def test_built_in_instances(name, monkeypatch):
     widenings(checker(name), monkeypatch)
 

@@ -22,7 +22,6 @@ from quorate.language.instance import Instance
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.tests.checkers.specs.explorer.bfs import test_search
-from quorate.tests.depth import when_deep
 
 _PADDING = "\n  (variable padding (map (int 0 40) (int 0 3)) (each :(map (int 0 40) (int 0 3)) 1))"
 
@@ -66,7 +65,7 @@ def widened(ir):
 
 
 def fast_instances(quarter):
-    """Names of instances for a deep run: two of each model, dealt out among four tests.
+    """Names of instances: up to two of each model, dealt out among four tests.
 
     One is the model's largest of up to 20,000 states, and one has its longest short violation.
     """
@@ -76,7 +75,7 @@ def fast_instances(quarter):
         counted = [(one.distinct, one.name) for one in fast if 0 < (one.distinct or 0) <= 20_000]
         violated = [(one.length, one.name) for one in fast if 0 < (one.length or 0) <= 10]
         chosen += [f"{name}/{max(some)[1]}" for some in (counted, violated) if some]
-    return when_deep(*chosen[quarter::4])
+    return chosen[quarter::4]
 
 
 @functools.cache

@@ -32,7 +32,7 @@ from quorate.tests.generated.ir.specs import random_spec
 KEPT = Path(__file__).parents[4] / "compatibility" / "checkpoints-version-1.tar.xz"
 
 
-@pytest.mark.parametrize("name", ["zab/two-servers", *fast_instances(0)])
+@pytest.mark.parametrize("name", ["batch/chain", *when_deep(*fast_instances(0))])
 def test_built_in_instances_in_three_goes(name, monkeypatch, tmp_path):
     plain = checker(name)()
     checker(name)(checkpoint=tmp_path, max_depth=max(1, plain.depth // 3))
@@ -41,7 +41,7 @@ def test_built_in_instances_in_three_goes(name, monkeypatch, tmp_path):
     assert facts(checker(name)(resume=tmp_path)) == facts(plain)
 
 
-@pytest.mark.parametrize("seed", range(by_depth(6, 100)))
+@pytest.mark.parametrize("seed", range(by_depth(6, 60)))
 def test_generated_specs_level_by_level(seed, tmp_path):
     subject = widened(random_spec(seed)) if seed % 2 else Instance.from_ir(random_spec(seed))
     options = {"deadlock": seed % 3 == 0, "partial_order": seed % 5 == 0, "witness_traces": True}

@@ -26,7 +26,7 @@ from quorate.tests.checkers.specs.explorer.store.small import (
     squeeze,
     widened,
 )
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.generated.ir.specs import random_spec
 
 
@@ -69,7 +69,7 @@ def _without_ray(monkeypatch):
     monkeypatch.setattr(shard, "object_code", functools.cache(shard.object_code))
 
 
-@pytest.mark.parametrize("name", ["zab/two-servers", *fast_instances(1)])
+@pytest.mark.parametrize("name", ["raft-membership/two-servers", *when_deep(*fast_instances(1))])
 def test_built_in_instances(name, monkeypatch):
     plain = checker(name)()
     for actors in (1, 2, 4):

@@ -34,7 +34,7 @@ from quorate.tests.checkers.specs.explorer.store.small import (
     squeeze,
     widened,
 )
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.reference_search import reference_search
 
@@ -57,10 +57,10 @@ def test_generated_specs(seed, monkeypatch):
         assert facts(result) == facts(plain)
 
 
-@pytest.mark.parametrize(
-    "name",
-    ["batch/chain", "paxos/acceptors-4-symmetric", "transaction-commit/rms-5", *fast_instances(2)],
-)
+FEW = "batch/chain", "paxos/acceptors-4-symmetric", "transaction-commit/rms-5"
+
+
+@pytest.mark.parametrize("name", [*FEW, *when_deep(*fast_instances(2))])
 def test_built_in_instances(name, monkeypatch):
     plain = checker(name)()
     squeeze(monkeypatch, most=max(64, plain.distinct_states // 20))
