@@ -22,7 +22,7 @@ import tempfile
 import threading
 import time
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from concurrent.futures._base import LOGGER
 from contextlib import ExitStack, contextmanager, suppress
@@ -144,8 +144,6 @@ def _install() -> None:
     }
     new = {id(real): _stand_in(real, virtual) for real, virtual in functions.items()}
     new[id(queue.SimpleQueue)] = vars(queue)["_PySimpleQueue"]  # it blocks on our locks
-    # Undoing the replacement would also turn this name into the class that it stands in for.
-    _set(queue, "_PySimpleQueue", new[id(queue.SimpleQueue)])
     _replace(new, [*functions, queue.SimpleQueue])
     _replace_locks()
     _replace_now()
@@ -204,7 +202,7 @@ def _replace(new: dict[int, Any], old: Collection[Any], *spared: object) -> None
     holders = [one for one in _referrers(old) if id(one) not in ours and one is not old]
     tuples = [one for one in holders if type(one) is tuple]
     for holder in (*holders, *_referrers(tuples)):
-        replaced = {}
+        replaced = []
         for value, put in [*_contents(holder)]:
             if type(value) is tuple and any(id(one) in new for one in value):
                 put(now := tuple(new.get(id(one), one) for one in value))
@@ -212,7 +210,7 @@ def _replace(new: dict[int, Any], old: Collection[Any], *spared: object) -> None
                 put(now := new[id(value)])
             else:
                 continue
-            replaced[id(now)] = now, value
+            replaced.append((now, partial(put, value)))
         if replaced:
             _undo.callback(_restore, holder, replaced)
 
@@ -227,10 +225,12 @@ def _referrers(objects: Collection[Any]) -> list[Any]:
     ]
 
 
-def _restore(holder: Any, replaced: dict[int, tuple[Any, Any]]) -> None:
-    for value, put in [*_contents(holder)]:  # the program may have changed or moved them
-        if id(value) in replaced:
-            put(replaced[id(value)][1])
+def _restore(holder: Any, replaced: Sequence[tuple[Any, Callable[[], object]]]) -> None:
+    held = {id(value) for value, _ in _contents(holder)}  # the program may have changed them
+    for now, put_back in replaced:
+        if id(now) in held:
+            with suppress(IndexError):
+                put_back()
 
 
 def _contents(holder: Any) -> Iterator[tuple[Any, Callable[[Any], object]]]:

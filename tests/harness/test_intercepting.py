@@ -1,0 +1,24 @@
+"""An interception leaves the standard library and the program as it has found it."""
+
+import queue
+import threading
+
+from quorate.harness.event_loop.intercepting import intercepting, wrap_all_locks
+
+
+def test_both_simple_queues_are_as_before():
+    before = queue.SimpleQueue, vars(queue)["_PySimpleQueue"]
+    with intercepting():
+        assert queue.SimpleQueue is before[1]
+    assert (queue.SimpleQueue, vars(queue)["_PySimpleQueue"]) == before
+    assert before[0] is not before[1]
+
+
+def test_a_table_of_locks_is_as_before_but_for_what_the_program_changed():
+    table = {key: threading.Lock() for key in range(1000)}
+    wanted = {key: id(lock) for key, lock in table.items() if key}
+    with intercepting():
+        wrap_all_locks()
+        assert set(map(id, table.values())).isdisjoint(wanted.values())
+        del table[0]
+    assert {key: id(lock) for key, lock in table.items()} == wanted
