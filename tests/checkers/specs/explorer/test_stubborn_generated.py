@@ -84,7 +84,7 @@ def compare_natively(instance, twin, states, seed):
         (processes, range(40, 46), True, 2),
         (any_ir, range(30), False, 1),
         *when_deep(
-            (processes, range(1000, 1180), False, 120),
+            (processes, range(1000, 1420), False, 280),
             (processes, range(100, 160), True, 40),
             (any_ir, range(1000, 1600), False, 50),
             (any_ir, range(100, 200), True, 5),
