@@ -98,6 +98,7 @@ def _frames(error: BaseException) -> list[FrameType]:
     return frames
 
 
+@cache
 def _is_projects(file: str) -> bool:
     """True for a file of the user's project, or of a built-in protocol's code or adapter."""
     return is_own(file) or Path(file).is_relative_to(_OURS / "implementations")

@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 
 from ...support.plurals import counted
 from .disk import Change, Disk, Entry, Inode, Naming, Place, Write
-from .frames import await_stack, caller, innermost_line, program_lines, thread_stack
+from .frames import await_stack, caller, innermost_line, program_frames
 from .schedule import mortal_functions
 from .scheduler import DelayChooser, HostDied, Scheduler, TaskGroup, here, unscheduled
 from .threads import actor, current_group
@@ -71,7 +71,7 @@ class FileWatcher:
 
     def _line(self) -> str:
         """The program's line. For a library's job in a thread, that of the task which awaits it."""
-        if not program_lines(thread_stack(sys._getframe())):
+        if not any(program_frames(sys._getframe())):
             for task in self._loop.tasks:
                 if task.label == actor():
                     return innermost_line(await_stack(task.get_coro()))

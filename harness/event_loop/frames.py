@@ -44,6 +44,14 @@ def thread_stack(frame: FrameType | None) -> list[Line]:
     return [] if frame is None else list(traceback.walk_stack(frame))[::-1]
 
 
+def program_frames(frame: FrameType | None) -> Iterator[FrameType]:
+    """The program's own frames in a thread, innermost first. Their lines are slow to compute."""
+    while frame is not None:
+        if is_own(frame.f_code.co_filename):
+            yield frame
+        frame = frame.f_back
+
+
 def program_lines(lines: Iterable[Line]) -> list[Line]:
     """The lines of the program itself."""
     return [one for one in lines if is_own(one[0].f_code.co_filename)]

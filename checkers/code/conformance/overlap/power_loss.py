@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import Self
 
 from .....harness.event_loop.disk import Change, Place, Write
-from .....harness.event_loop.frames import program_lines, thread_stack
+from .....harness.event_loop.frames import program_frames
 from .....harness.event_loop.schedule import FORGET, Schedule, ScheduleDecision
 from .....harness.event_loop.scheduler import DelayChooser, HostDied, TaskGroup
 from .....harness.event_loop.sessions import SessionDriver
@@ -35,10 +35,10 @@ class NodeFiles:
         self._strike: Callable[[], None] = lambda: None
 
     def _host(self) -> TaskGroup | None:
-        lines = program_lines(thread_stack(sys._getframe()))
-        if any(frame.f_code.co_name == "project" for frame, _ in lines):  # it reads all nodes
+        frames = [*program_frames(sys._getframe())]
+        if any(frame.f_code.co_name == "project" for frame in frames):  # it reads all nodes
             return None
-        return None if lines and is_adapters_frame(lines[-1][0]) else self._code
+        return None if frames and is_adapters_frame(frames[0]) else self._code
 
     def _reach(self, moment: str) -> None:
         self.operations += 1
