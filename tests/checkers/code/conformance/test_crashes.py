@@ -270,7 +270,7 @@ class AnswersInVain(DataFirst):
 def test_half_a_step_and_a_node_that_is_starting(quorate, name, stage, status, words):
     Path("slot.py").write_text(SLOT)
     options = "--against", f"slot.py:{name}", "--stages", stage, "--schedules", 40
-    ran = quorate("conform", "slot.py", *options)
+    ran = quorate("conform", "slot.py", *options, "--workers", 1)
     assert (ran.status, words in ran.out) == (status, True), ran.out
     if status:
         assert quorate("replay", "quorate-traces", "--against", f"slot.py:{name}").status == 1
@@ -303,7 +303,7 @@ class Reboots(DataFirst):
 def test_a_spec_that_is_not_compiled_lets_a_rebooting_node_refuse(quorate):
     Path("slot.py").write_text(SLOT + REBOOTS)
     options = "--against", "slot.py:Reboots", "--stages", "overlaps", "--schedules", 40
-    ran = quorate("conform", "slot.py:Rebooting", *options)
+    ran = quorate("conform", "slot.py:Rebooting", *options, "--workers", 1)
     assert (ran.status, "not compiled" in ran.out) == (0, True), ran.out
 
 

@@ -237,7 +237,7 @@ def conform(quorate):
         Path(f"{name}.py").write_text(text)
 
     def run(name, spec="seat.py", code="seats.py", size="clients=2", runs=RUNS):
-        options = "--set", size, "--schedules", runs, "--json", "-"
+        options = "--set", size, "--schedules", runs, "--workers", 1, "--json", "-"
         return quorate("conform", spec, "--against", f"{code}:{name}", *options)
 
     return run

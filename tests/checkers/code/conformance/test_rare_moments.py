@@ -8,7 +8,7 @@ import pytest
 
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import by_depth, when_deep
 
 __all__ = ["intercepted_once", "own_imports", "quorate"]
 
@@ -154,7 +154,9 @@ def replayed(quorate, found):
 
 
 @pytest.mark.parametrize("server", ["MemoryFirstUnderLock", *when_deep("Right")])
-def test_right_code_passes_in_all_sizes(conform, server):
+def test_right_code_passes_in_all_sizes(conform, server, monkeypatch):
+    counts = by_depth((8, 40, 50), (16, 120, 160))
+    monkeypatch.setenv("QUORATE_COUNTS", "runs={},crashes={},schedules={}".format(*counts))
     found = conform(server, "larger,crashes,overlaps")
     assert found["verdict"] == "conforms", found
 

@@ -16,6 +16,12 @@ def intercepted_once():
 
 
 @pytest.fixture
+def first_failure_is_enough(monkeypatch):
+    """A failure is shrunk, but no further seeds are tried for a smaller one."""
+    monkeypatch.setattr("quorate.checkers.code.interleaving.search._OTHERS", 0)
+
+
+@pytest.fixture
 def folders_in_memory(monkeypatch):
     """A real disk takes milliseconds for each rename."""
     if os.access("/dev/shm", os.W_OK):

@@ -11,8 +11,8 @@ from quorate.support.errors import UsageError
 from quorate.tests.checkers.code.interleaving import programs
 from quorate.tests.depth import by_depth, sample, when_deep
 
-RACES = Path(__file__).parent / "races"
-DOZEN = Path(__file__).parent / "dozen"
+RACES = sorted(Path(__file__).parent.glob("races/*.py"))
+DOZEN = sorted(Path(__file__).parent.glob("dozen/*.py"))
 RUNS = by_depth(30, 800)
 
 
@@ -104,6 +104,7 @@ def test_chance_and_addresses_repeat_and_do_not_depend_on_the_workers():
     assert searched("by_chance", seed=1).reason != one.reason
 
 
+@pytest.mark.usefixtures("first_failure_is_enough")
 def test_a_time_out_after_long_delays_fails_only_on_request():
     found = searched("has_a_time_out", schedules=60)
     assert found
@@ -162,11 +163,13 @@ def only_the_racy_one_fails(path):
     assert interleave(module["fixed"], schedules=RUNS, **options)
 
 
-@pytest.mark.parametrize("path", sample(sorted(RACES.glob("*.py")), 3), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", sample(RACES[::-1], 3), ids=lambda path: path.stem)
+@pytest.mark.usefixtures("first_failure_is_enough")
 def test_races_of_time_outs_leases_and_pools(path):
     only_the_racy_one_fails(path)
 
 
-@pytest.mark.parametrize("path", sample(sorted(DOZEN.glob("*.py")), 3), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", sample(DOZEN[::-1], 3), ids=lambda path: path.stem)
+@pytest.mark.usefixtures("first_failure_is_enough")
 def test_races_written_without_a_look_at_the_scheduler(path):
     only_the_racy_one_fails(path)

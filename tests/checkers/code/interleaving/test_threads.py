@@ -39,6 +39,7 @@ def search(program, schedules=600, **options):
         *when_deep(("timer_and_barrier", "AssertionError")),
     ],
 )
+@pytest.mark.usefixtures("first_failure_is_enough")
 def test_a_race_is_told_from_its_repair(name, failure):
     program = getattr(threaded, name)
     assert failure in search(program).reason
@@ -46,6 +47,7 @@ def test_a_race_is_told_from_its_repair(name, failure):
     assert repaired, str(repaired)
 
 
+@pytest.mark.usefixtures("first_failure_is_enough")
 def test_two_reads_are_parted_only_on_request_and_the_schedule_keeps_that():
     found = search(threaded.torn_read, 6)
     assert found
