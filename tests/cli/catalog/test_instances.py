@@ -18,7 +18,7 @@ from quorate.cli.commands import check, listing
 from quorate.cli.running.engines import CheckLimits
 from quorate.cli.terminal.detail import Verbosity, detailed
 from quorate.support.results import Status
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, sample
 from quorate.traces import Trace, TraceMeta
 
 MANIFESTS = list(registry.manifests().values())
@@ -70,18 +70,17 @@ def is_small(entry: InstanceEntry) -> bool:
     return entry.distinct < 3000 if entry.distinct else (entry.length or 0) < 12
 
 
-def few(model: Model) -> list[tuple[Model, InstanceEntry]]:
+def few() -> list[tuple[Model, InstanceEntry]]:
     """`quorate ci` searches the others too, and every run replays their counterexamples."""
-    first, *others = model.instances
-    violated = [entry for entry in others if entry.fast and entry.violates and is_small(entry)]
-    return [(model, entry) for entry in (first, *violated[:1])]
+    violated = [(model, entry) for model, entry in FAST if entry.violates and is_small(entry)]
+    return [*((model, model.instances[0]) for model in MODELS), *sample(violated, 20)]
 
 
 @pytest.mark.parametrize(
     ("model", "entry"),
     [
         pytest.param(model, entry, id=f"{model.name}/{entry.name}")
-        for model, entry in by_depth([one for model in MODELS for one in few(model)], FAST)
+        for model, entry in by_depth(few(), FAST)
     ],
 )
 @pytest.mark.usefixtures("shared_instances")
