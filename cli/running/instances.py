@@ -65,7 +65,7 @@ def _given(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Any]:
         what = "values for its parameters" if len(missing) > 1 else "a value for its parameter"
         options = " ".join(f"--set {name}=..." for name in missing)
         needed = f"{model.spec.__name__} needs {what} {', '.join(missing)}"
-        raise UsageError(f"{needed}: {options}")
+        raise UsageError(f"{needed}: {options}, or `parameters` in a manifest")
     return given
 
 

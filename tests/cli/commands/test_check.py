@@ -438,7 +438,7 @@ def test_parameters_that_are_missing_are_named_with_their_options(
     bare = write(tmp_path, "bare.py", text)
     ran = quorate("check", f"{bare}:Lock", "--set", "clients=2")
     assert (ran.status, ran.out) == (2, "")
-    assert "Lock needs a value for its parameter limit: --set limit=..." in ran.err
+    assert "Lock needs a value for its parameter limit: --set limit=..., or `parameters`" in ran.err
     assert (
         "clients, limit: --set clients=... --set limit=..." in quorate("check", f"{bare}:Lock").err
     )
