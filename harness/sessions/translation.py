@@ -31,6 +31,9 @@ receiver (None for a site that is not a node) and message. None omits the messag
 
 _Converter: TypeAlias = Callable[[Any], Value]
 
+_ATOMS: dict[type, type] = {types.BoolType: bool, types.IntType: int, types.NodeType: Node}
+"""By kind of type, the class of the values that need no conversion."""
+
 
 def itself(value: Any) -> Any:
     """The identity function."""
@@ -175,7 +178,7 @@ class ValueTranslator:
     def variable(self, name: str, value: Any) -> Value:
         """A value as that of a variable; one that the spec does not have is left as it is."""
         shape = self.shape.variables.get(name)
-        return value if shape is None else self.value(shape.type, value)
+        return value if shape is None else self._converter(shape.type)(value)
 
     def value(self, kind: types.Type, value: Any) -> Value:
         """A value of a core as a type of the spec; a value of that type is its own.
@@ -196,10 +199,10 @@ class ValueTranslator:
         """The conversion to a type. It runs after every step, so the type is inspected once."""
         if known := self._converters.get(id(kind)):
             return known[1]
-        plain = self._plain_converter(kind)
+        plain, own = self._plain_converter(kind), _ATOMS.get(type(kind))
 
         def convert(value: Any) -> Value:
-            if value is IGNORE:
+            if type(value) is own or value is IGNORE:
                 return value
             if isinstance(value, MappedSequence):
                 return value.image()
@@ -258,7 +261,7 @@ class ValueTranslator:
 
     def _record(self, kind: types.RecordType, field: Callable[[str], Any]) -> Value:
         make = self.shape.universe.records[kind.name]
-        return make(**{name: self.value(inner, field(name)) for name, inner in kind.fields})
+        return make(**{name: self._converter(inner)(field(name)) for name, inner in kind.fields})
 
     def _map_converter(self, key: types.Type, inner: types.Type) -> _Converter:
         absent: dict[Value, Value] = {}

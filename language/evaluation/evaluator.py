@@ -54,7 +54,7 @@ class ExecutionPathOutcome:
     end: dict[str, Value] | Trap
 
 
-@dataclass
+@dataclass(slots=True)
 class _ChoiceBranch:
     """A run of a body that has made these choices so far."""
 
@@ -227,7 +227,7 @@ class IREvaluator:
         parameter = action.parameters[depth]
         source = self.source(action, depth)
         if source is None:
-            return values_of(parameter.type, self.universe)
+            return self._expressions.domain(parameter.type)
         try:
             if isinstance(source, Apply) and source.op is Op.RANGE:
                 first, last = (self._value(end, frame) for end in source.args)
@@ -326,9 +326,12 @@ class IREvaluator:
                     if self._cut_after is not None:
                         self._cut_after.append(branch.choices)
                 return False
-            case If(condition, arm, orelse):
-                chosen = arm if self._value(condition, frame) else orelse
-                return all(self._done(inner, branch) for inner in chosen)
+            case Bind():
+                frame.locals[stmt.name] = self._value(stmt.value, frame)
+            case If():
+                for inner in stmt.then if self._value(stmt.condition, frame) else stmt.orelse:
+                    if not self._done(inner, branch):
+                        return False
             case For(binder, body):
                 for element in tuple(self._expressions.elements(binder.source, frame)):
                     frame.locals[binder.name] = element
@@ -336,8 +339,6 @@ class IREvaluator:
                     if admitted and not all(self._done(inner, branch) for inner in body):
                         return False
                 frame.locals.pop(binder.name, None)
-            case Bind(name, _, value):
-                frame.locals[name] = self._value(value, frame)
             case Assign() | Mutate():
                 self._store(stmt, frame)
             case Choose():

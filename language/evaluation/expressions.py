@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import assert_never
 
-from ..ir.capacity import OutOfCapacity, admits, exceeds
+from ..ir.capacity import OutOfCapacity, admits, exceeds, is_open
 from ..ir.nodes import (
     Apply,
     Bind,
@@ -39,12 +39,13 @@ from ..ir.types import (
     SetType,
     Type,
     UnionType,
+    cardinality,
     is_tuple,
     paired,
 )
 from ..ir.unions import holds_member
 from ..values.core import FrozenBag, FrozenMap, Value, order_key
-from ..values.domains import values_of
+from ..values.domains import LISTED, values_of
 from ..values.labels import Trapped
 from ..values.tuples import Row
 from ..values.universe import Universe
@@ -77,37 +78,25 @@ class ExpressionEvaluator:
     def __init__(self, universe: Universe) -> None:
         self.universe = universe
         self._closures: dict[int, _Closure] = {}
-        self._kept: list[Expr] = []  # so that no other expression gets their id
+        self._domains: dict[int, tuple[Value, ...] | None] = {}
+        self._kept: list[Expr | Type] = []  # so that no other expression or type gets their id
 
     def value(self, expr: Expr, frame: EvaluationFrame) -> Value:
         """The value of an expression."""
-        if isinstance(expr, Apply):  # the two usual cases come first: class patterns are slow
-            closure = self._closures.get(id(expr))
-            if closure is None:
-                self._kept.append(expr)
-                closure = self._closures[id(expr)] = self._closure(expr)
-            return closure(frame)
-        if isinstance(expr, Local):
-            return frame.locals[expr.name]
-        match expr:
-            case Var():
-                if expr.after:
-                    assert frame.after is not None, "only step properties read the later state"
-                    return frame.after[expr.name]
-                return frame.variables[expr.name]
-            case Const():
-                if isinstance(expr.type, EnumType):
-                    return self.universe.member(expr.type.name, str(expr.value))
-                if isinstance(expr.type, NodeType):
-                    return self.universe.nodes[expr.type.sort.name][int(expr.value or 0)]
-                return expr.value
-            case Comprehension():
-                return self._comprehension(expr, frame)
-            case Do():
-                inner = frame.inner()
-                self._run(expr.body, inner)
-                return self.value(expr.result, inner)
-        assert_never(expr)
+        closure = self._closures.get(id(expr))
+        if closure is None:
+            self._kept.append(expr)
+            closure = self._closures[id(expr)] = self._closure(expr)
+        return closure(frame)
+
+    def domain(self, kind: Type) -> Iterator[Value]:
+        """The values of a type. Those of a small one are made only once."""
+        if id(kind) not in self._domains:
+            self._kept.append(kind)
+            is_small = not is_open(kind) and cardinality(kind) <= LISTED
+            self._domains[id(kind)] = tuple(values_of(kind, self.universe)) if is_small else None
+        listed = self._domains[id(kind)]
+        return values_of(kind, self.universe) if listed is None else iter(listed)
 
     def elements(self, source: Expr, frame: EvaluationFrame) -> Iterator[Value]:
         """The elements of a collection in the order of iteration.
@@ -117,7 +106,7 @@ class ExpressionEvaluator:
         """
         if isinstance(source, Apply) and source.op is Op.DOMAIN:
             assert isinstance(source.type, SetType)
-            return values_of(source.type.element, self.universe)
+            return self.domain(source.type.element)
         collection = self.value(source, frame)
         if isinstance(collection, tuple):
             return iter(collection)
@@ -140,10 +129,11 @@ class ExpressionEvaluator:
         """The pure statements of a `Do`."""
         for stmt in body:
             match stmt:
-                case Bind(name, _, value):
-                    frame.locals[name] = self.value(value, frame)
-                case If(condition, then, orelse):
-                    self._run(then if self.value(condition, frame) else orelse, frame)
+                case Bind():
+                    frame.locals[stmt.name] = self.value(stmt.value, frame)
+                case If():
+                    arm = stmt.then if self.value(stmt.condition, frame) else stmt.orelse
+                    self._run(arm, frame)
                 case For(binder, inner):
                     for element in self.bound(binder, frame):
                         frame.locals[binder.name] = element
@@ -161,10 +151,28 @@ class ExpressionEvaluator:
                 return lambda frame: frame.locals[name]
             case Var(name=name, after=False):
                 return lambda frame: frame.variables[name]
+            case Var():
+                return partial(_later, expr.name)
             case Const():
-                constant = self.value(expr, EvaluationFrame({}, None, {}))
+                constant = self._constant(expr)
                 return lambda _: constant
-        return partial(self.value, expr)
+            case Comprehension():
+                return partial(self._comprehension, expr)
+            case Do():
+                return partial(self._block, expr)
+        assert_never(expr)
+
+    def _constant(self, expr: Const) -> Value:
+        if isinstance(expr.type, EnumType):
+            return self.universe.member(expr.type.name, str(expr.value))
+        if isinstance(expr.type, NodeType):
+            return self.universe.nodes[expr.type.sort.name][int(expr.value or 0)]
+        return expr.value
+
+    def _block(self, expr: Do, frame: EvaluationFrame) -> Value:
+        inner = frame.inner()
+        self._run(expr.body, inner)
+        return self.value(expr.result, inner)
 
     def _applied(self, expr: Apply, args: list[_Closure]) -> _Closure:
         if simple := _SIMPLE.get(expr.op):
@@ -196,6 +204,8 @@ class ExpressionEvaluator:
                 return lambda frame: then(frame) if condition(frame) else orelse(frame)
             case Op.DOMAIN:
                 return lambda frame: frozenset(self.elements(expr, frame))
+            case Op.COERCE:
+                return lambda frame: self._fitted(expr, args[0](frame))
         return lambda frame: self._typed(expr, [arg(frame) for arg in args])
 
     def result(self, expr: Apply, args: list[Value]) -> Value:
@@ -224,20 +234,23 @@ class ExpressionEvaluator:
                     raise Trapped(trap_at(TrapKind.NARROW, expr))
                 return args[0]
             case Op.COERCE:
-                try:
-                    return self.coerced(args[0], expr.args[0].type, expr.type)
-                except OutOfCapacity as short:
-                    subject = trap_at(TrapKind.BOUND, expr).subject
-                    raise OutOfCapacity(short.capacity, short.needed, subject) from None
-                except OutOfBoundError:
-                    raise Trapped(trap_at(TrapKind.BOUND, expr)) from None
+                return self._fitted(expr, args[0])
             case Op.RECORD:
                 assert isinstance(expr.type, RecordType)
                 return self.universe.maker(expr.type.name)(*args)
             case Op.EACH:
                 assert isinstance(expr.type, MapType)
-                return FrozenMap((k, args[0]) for k in values_of(expr.type.key, self.universe))
+                return FrozenMap((k, args[0]) for k in self.domain(expr.type.key))
         raise AssertionError(f"not an operator with a value: {expr.op}")
+
+    def _fitted(self, expr: Apply, value: Value) -> Value:
+        try:
+            return self.coerced(value, expr.args[0].type, expr.type)
+        except OutOfCapacity as short:
+            subject = trap_at(TrapKind.BOUND, expr).subject
+            raise OutOfCapacity(short.capacity, short.needed, subject) from None
+        except OutOfBoundError:
+            raise Trapped(trap_at(TrapKind.BOUND, expr)) from None
 
     def _narrows(self, value: Value, expr: Apply) -> bool:
         source = expr.args[0].type
@@ -312,6 +325,11 @@ class ExpressionEvaluator:
                     yield self.value(expr.body, inner)
                 else:
                     yield from self._bodies(expr, depth + 1, inner)
+
+
+def _later(name: str, frame: EvaluationFrame) -> Value:
+    assert frame.after is not None, "only step properties read the later state"
+    return frame.after[name]
 
 
 def _fitting(value: Value, fits: bool) -> Value:

@@ -10,13 +10,15 @@ from collections.abc import Iterable, Iterator
 from typing import Any, ClassVar, NoReturn, Self, SupportsIndex, TypeVar, cast
 
 from ..base.kinds import TrapKind
-from ..values.core import FrozenMap, PlusInfinity, Text, Value, order_key
+from ..values.core import FrozenMap, Node, PlusInfinity, Text, Value, order_key
 from ..values.frozen_dicts import OrderedItems
 from ..values.labels import Trap, Trapped
 from ..values.mutable_records import TWINS
 from ..values.tuples import assembled, is_row, rebuilt
 
 T = TypeVar("T")
+
+_ATOMS = frozenset({int, bool, type(None), Node, Text})
 
 
 class FrozenSet(frozenset[T]):
@@ -207,6 +209,8 @@ def out_of_bound(subject: str, value: object, allowed: str) -> NoReturn:
 
 def freeze(value: Any) -> Value:
     """The frozen form of a live value; a frozen value is its own."""
+    if type(value) in _ATOMS:
+        return value
     match value:
         case MutableCollection():
             return value.frozen()

@@ -209,6 +209,13 @@ def variant_name(value: Value) -> str:
     return type(value).__name__ + "_" * isinstance(value, Enum)
 
 
+@functools.lru_cache(maxsize=1024)
+def _is_only_record(cls: type) -> bool:
+    """True for a dataclass that is no other kind of value as well."""
+    others = Node, Enum, int, str, float, frozenset, tuple, FrozenMap
+    return dataclasses.is_dataclass(cls) and not issubclass(cls, others)
+
+
 def order_key(value: Value) -> tuple[Any, ...]:
     """The canonical order of values of one type, as a sort key.
 
@@ -224,6 +231,9 @@ def order_key(value: Value) -> tuple[Any, ...]:
     """
     if type(value) is int:
         return (1, "int", value)
+    cls: Any = type(value)
+    if _is_only_record(cls):  # Records are common, and the patterns below are slow.
+        return (1, cls.__name__, *[order_key(getattr(value, one)) for one in field_names(cls)])
     match value:
         case Node():
             return (1, type(value).__name__, value.index)
