@@ -34,7 +34,7 @@ class FieldDiff:
 
 def differences(left: Value, right: Value, field: str) -> Iterator[FieldDiff]:
     """Yield the differences between `left` and `right`. Only `right` may contain sentinels."""
-    if right is IGNORE or left == right or left == as_viewed(right):
+    if _agrees(left, right) or left == as_viewed(right):
         return
     match left, right:
         case _, AnyOf(values):
@@ -71,6 +71,15 @@ def differences(left: Value, right: Value, field: str) -> Iterator[FieldDiff]:
         case _:
             if left != right:
                 yield FieldDiff(field, *_apart([left], [right]))
+
+
+def _agrees(left: Value, right: Value) -> bool:
+    """True if two values are equal, but for hidden values of maps: a quick `differences`."""
+    if right is IGNORE or left == right:
+        return True
+    if type(left) in _PLAIN_MAPS and type(right) in _PLAIN_MAPS and len(left) == len(right):
+        return all(key in right and _agrees(value, right[key]) for key, value in left.items())
+    return False
 
 
 def state_differences(left: Named, right: Named) -> tuple[FieldDiff, ...]:

@@ -73,13 +73,14 @@ class ComparedVariableCounts:
                 continue
             found += differences(value, theirs, name)
             if shows_anything(theirs):
-                self._note(name, frozenset(hidden_parts(theirs, name)))
+                self._note(name, theirs)
         return tuple(found)
 
-    def _note(self, name: str, hidden: frozenset[str]) -> None:
+    def _note(self, name: str, shown: Value) -> None:
         self.times[name] = self.times.get(name, 0) + 1
         known = self.hidden.get(name)
         if known is None or known:
+            hidden = frozenset(hidden_parts(shown, name))
             self.hidden[name] = hidden if known is None else known & hidden
 
     def add(self, other: ComparedVariableCounts) -> None:
@@ -127,7 +128,8 @@ def hidden_parts(value: Value, place: str) -> Iterator[str]:
             yield from hidden_parts(one, f"{place}[{position}]")
     elif isinstance(value, Mapping):
         for key, one in value.items():
-            yield from hidden_parts(one, f"{place}[{show(key)}]")
+            if not isinstance(one, int):  # It hides nothing, and to show its key takes time.
+                yield from hidden_parts(one, f"{place}[{show(key)}]")
     else:
         for name, one in record_fields(value):
             yield from hidden_parts(one, f"{place}.{name}")

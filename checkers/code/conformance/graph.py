@@ -7,7 +7,7 @@ from contextlib import suppress
 from functools import cached_property, lru_cache, partial
 
 from ....harness.lockstep.session_run import BY_ENVIRONMENT, UNAIMED, with_strings
-from ....harness.lockstep.torn_steps import states_after_crash
+from ....harness.lockstep.torn_steps import ends_after_crash, steps_from
 from ....language.instance import Instance
 from ....language.ir.nodes import Kind, PropertyKind
 from ....language.retries import AutoCapacityEvaluator
@@ -20,6 +20,7 @@ from ...specs.explorer.queries.graph import StateGraph
 from .moves import CoverageGraph
 
 _KEPT = 1 << 16  # states, and labels of states, that are kept in memory
+_EVALUATED = 1024  # states whose steps are kept, for crashes in the walks that pass near them
 
 
 class SpecGraph:
@@ -45,6 +46,7 @@ class SpecGraph:
         self.texts = with_strings(graph.instance.ir)
         self.state = lru_cache(_KEPT)(self._state)
         self.labels = lru_cache(_KEPT)(graph.labels)
+        self._evaluated = lru_cache(_EVALUATED)(lambda state: self._own(partial(steps_from, state)))
         every: dict[Label, None] = {}
         for state in range(graph.expanded if beyond else 0):
             every |= dict.fromkeys(self.labels(state))
@@ -71,8 +73,11 @@ class SpecGraph:
 
         The graph may end here, at a limit or a constraint, so the evaluator is asked.
         """
-        for one in self._own(lambda own: list(states_after_crash(self.graph.state(state), own))):
+        for one in ends_after_crash(self.graph.state(state), self._ends):
             yield dict(zip(self.names, one, strict=True))
+
+    def _ends(self, state: State, kind: Kind | None) -> list[State]:
+        return [to for one, to in self._evaluated(state) if kind in (None, one.kind)]
 
     def beyond_bounds(self, state: int, label: Label) -> Iterator[Named]:
         """Yield the targets of a step that only the instance's bounds forbid.
