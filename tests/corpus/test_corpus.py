@@ -11,12 +11,14 @@ import pytest
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.running.replay import CORRECT, LoadedTrace, load, run
 from quorate.harness.replay import ReplayResult
-from quorate.tests.depth import sample
+from quorate.tests.depth import by_depth, sample
 from quorate.tools.corpus import expected_traces
 from quorate.traces.trace import Outcome
 
 EXPECTED = {str(name): entry for _, entry, name in expected_traces()}
 ON_CODE = {name: entry for name, entry in EXPECTED.items() if entry.implementation is not None}
+ONE_OF_EACH = {name.partition("/")[0]: name for name in [*EXPECTED, *reversed(ON_CODE)]}
+"""A trace for each model: its first that is replayed on code, if it has any."""
 
 
 def test_the_corpus_is_what_the_manifests_expect() -> None:
@@ -42,7 +44,7 @@ def recorded(model: str) -> list[str]:
 
 
 # One test for all replays of a trace: to translate its spec takes longer than to replay it.
-@pytest.mark.parametrize("name", sample(EXPECTED, 90))
+@pytest.mark.parametrize("name", by_depth(sample(ONE_OF_EACH.values(), 28), [*EXPECTED]))
 def test_a_trace_is_a_counterexample_of_its_spec_and_what_the_manifest_says_on_the_code(
     name: str, request: pytest.FixtureRequest
 ) -> None:

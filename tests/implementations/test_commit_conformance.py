@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from functools import cache
+from itertools import product
 from typing import Any
 
 import pytest
@@ -34,10 +35,12 @@ LATE = "three-phase-commit-late"
 FAULTS = "participants=2 max_crashes=2 lossy=true duplicating=true partitions=true"
 
 
-@pytest.mark.parametrize("presumption", ["NOTHING", "ABORT", "COMMIT"])
-@pytest.mark.parametrize("model", [TWO_PHASE, BACKUP])
+@pytest.mark.parametrize(
+    ("model", "presumption"),
+    sample(product([TWO_PHASE, BACKUP], ["NOTHING", "ABORT", "COMMIT"]), 4),
+)
 def test_two_phase_commit_follows_random_walks(model: str, presumption: str) -> None:
-    check_walks(*pair(model, f"{FAULTS} presumption={presumption}"), 12, 25)
+    check_walks(*pair(model, f"{FAULTS} presumption={presumption}"), by_depth(6, 12), 25)
 
 
 @pytest.mark.parametrize(
@@ -45,7 +48,7 @@ def test_two_phase_commit_follows_random_walks(model: str, presumption: str) -> 
     [
         (model, flaw)
         for model in (TWO_PHASE, BACKUP, FORWARDING)
-        for flaw in sample(find(model).flaws, 2)
+        for flaw in sample(find(model).flaws, 1)
     ],
 )
 def test_flawed_two_phase_commit_follows_the_flawed_spec(model: str, flaw: str) -> None:
@@ -57,10 +60,10 @@ TWO, THREE = "participants=2 max_crashes=4", "participants=3 max_crashes=4"
 SITES = "sites=3 max_regroupings=4 max_crashes=2 capacity=4"
 WALKS = [
     case(FORWARDING, "participants=3 max_crashes=3", 12, 25),
-    *with_each(THREE_PHASE, TWO, 3, 60, "", *sample(FLAWS, 1)),
+    *when_deep(*with_each(THREE_PHASE, TWO, 3, 60, "", *FLAWS)),
+    *when_deep(case(f"{THREE_PHASE}/three", THREE, 3, 60)),
     case(f"{THREE_PHASE}/partitions", f"{TWO} partitions=true", 3, 60),
     case(f"{THREE_PHASE}/loss", f"{TWO} lossy=true duplicating=true", 3, 60),
-    case(f"{THREE_PHASE}/three", THREE, 3, 60),
     *with_each(THREE_PHASE, f"{THREE} partitions=true duplicating=true", 3, 60, " ".join(FLAWS)),
     *with_each(QUORUM, SITES, 3, 60, *["", *when_deep("quorum3pc_lost_quorum_blocks")]),
 ]

@@ -59,7 +59,7 @@ COUNTED = [
     *instances(["ring-leader-election"], lambda entry: entry.distinct)[:2],
 ]
 SHORT = [
-    *instances(COMMIT[:1], lambda entry: entry.flaws and entry.length and entry.length <= 8),
+    *sample(instances(COMMIT[:1], lambda one: one.flaws and one.length and one.length <= 8), 2),
     *sample(instances(["distributed-lock"], lambda entry: entry.flaws), 1),
     *instances(["lock-service"], named("K02-token-given-twice")),
     *instances(["ring-leader-election"], named("E01-duplicate-ids", "E02-no-comparison")),

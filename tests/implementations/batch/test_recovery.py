@@ -200,7 +200,7 @@ def simulated(seeds, flaws=(), **parameters):
         RestartingBatch, {"workers": 8, "partitions": 3, **parameters}, flaws=flaws
     )
     judge = InvariantMonitor(instance.ir, instance.universe)
-    for seed in range(seeds):
+    for seed in seeds:
         yield simulate(instance, adapter, seed=seed, events=200, watch=judge, settle=True)
 
 
@@ -208,7 +208,7 @@ def test_simulated_jobs_end(monkeypatch):
     seeds = by_depth(4, 60)
     ended = []
     monkeypatch.setattr(SelfSchedulingSession, "close", lambda self: ended.append(self))
-    for run in simulated(seeds, stages=3, narrow_stage=2):
+    for run in simulated(range(seeds), stages=3, narrow_stage=2):
         assert run.violated is None, run.log()
     done = [one for one in ended if one.master().done]  # in the others, all workers died
     assert len(done) >= seeds / 2
@@ -224,9 +224,10 @@ def test_simulated_jobs_end(monkeypatch):
     ],
 )
 def test_simulation_finds(flaw, violated):
-    assert violated in (run.violated for run in simulated(200, [flaw], deterministic=False))
+    seeds = [24, *range(200)]  # the first is known to show the rarest of the flaws
+    assert violated in (run.violated for run in simulated(seeds, [flaw], deterministic=False))
 
 
 def test_simulation_misses_the_timer(monkeypatch):
     monkeypatch.setattr(BatchScheduler, "start", lambda self: [])
-    assert SETTLES in (run.violated for run in simulated(20, stages=3, narrow_stage=2))
+    assert SETTLES in (run.violated for run in simulated(range(20), stages=3, narrow_stage=2))

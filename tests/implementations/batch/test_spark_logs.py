@@ -10,6 +10,7 @@ from quorate.checkers.code.validation import read_log, survey, validate
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
 from quorate.integrations.pyspark.log_map import log_map
+from quorate.tests.depth import sample
 from quorate.traces.trace import TraceError
 
 
@@ -259,7 +260,7 @@ def numbered(lines):
 def test_a_healthy_log_is_not_rejected_when_a_burst_of_task_events_is_dropped(healthy):
     lines = numbered(healthy)
     tasks = [at for at, one in enumerate(lines) if "Task Info" in one]
-    for first, size in product(range(len(tasks)), (1, 2, 3)):
+    for first, size in sample(product(range(len(tasks)), (1, 2, 3)), 8):
         dropped = tasks[first : first + size]
         found = judged([one for at, one in enumerate(lines) if at not in dropped])
         assert found is None or found.startswith("not modelled: events of task"), dropped

@@ -21,7 +21,6 @@ from quorate.tests.implementations.conforming import (
         *when_deep(
             ("gfs-upkeep", "extension", 2173, 13467),
             ("gfs", "repair", 1108, 8791),
-            ("gfs", "skew", 7141, 124027),
         ),
     ],
 )
@@ -32,12 +31,19 @@ def test_every_edge(model, name, states, edges):
 def test_random_walks_with_all_options():
     more = "lease=9 drift=1 max_appends=3 max_crashes=2 max_incarnation=2 keeps_copies=false"
     check_walks(
-        *pair("gfs-upkeep", f"{listed('gfs-upkeep', 'three-servers')} {more}"), by_depth(2, 10), 300
+        *pair("gfs-upkeep", f"{listed('gfs-upkeep', 'three-servers')} {more}"), by_depth(1, 10), 300
     )
 
 
-@pytest.mark.parametrize("network", ["lossy", "duplicating"])
-@pytest.mark.parametrize("crashes", [0, 2])
+def test_random_walks_with_skewed_clocks():
+    """The graph has 124,027 edges, which take minutes."""
+    check_walks(*pair("gfs", listed("gfs", "skew")), by_depth(1, 60), 60)
+
+
+@pytest.mark.parametrize(
+    ("network", "crashes"),
+    [("lossy", 2), ("duplicating", 0), *when_deep(("lossy", 0), ("duplicating", 2))],
+)
 def test_random_walks(network, crashes):
     bounds = "servers=3 max_version=6 max_requests=2 max_appends=3 max_messages=8 lease=9"
     check_walks(*pair("gfs", f"{bounds} {network}=true max_crashes={crashes}"), 3, 150)

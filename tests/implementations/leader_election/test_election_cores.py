@@ -4,6 +4,7 @@ import pytest
 
 from quorate.checkers.code.conformance import ConformanceVerdict, conform
 from quorate.implementations.leader_election import bully, heartbeats, ring
+from quorate.tests.depth import by_depth
 from quorate.tests.harness.simulation.deployment import Deployment, vocabulary
 from quorate.tests.implementations.conforming import check_walks, pair, violation
 
@@ -25,7 +26,7 @@ def test_every_edge(model, settings):
 
 
 def test_three_bullies_follow_the_spec_with_wrong_suspicions():
-    check_walks(*pair("bully", "nodes=3 max_incarnation=5 max_mistakes=2"), 10, 50)
+    check_walks(*pair("bully", "nodes=3 max_incarnation=5 max_mistakes=2"), by_depth(3, 10), 50)
 
 
 def test_five_bullies_agree_if_the_detector_does_not_err():

@@ -5,7 +5,7 @@ import pytest
 from quorate.checkers.code.conformance import ConformanceVerdict, conform
 from quorate.checkers.code.simulation import InvariantMonitor
 from quorate.harness.simulation import Faults, simulate
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.implementations.conforming import case, check_walks, pair
 
 
@@ -34,7 +34,7 @@ def test_every_edge(model, settings, flaws):
 
 @pytest.mark.parametrize("more", ["duplicating=true", "sequencers=false lock_delay=1"])
 def test_walks_with_contention_and_drift(more):
-    check_walks(*pair("chubby", f"clients=3 lease=8 max_token=5 {more}"), walks=8, steps=100)
+    check_walks(*pair("chubby", f"clients=3 lease=8 max_token=5 {more}"), by_depth(3, 8), 100)
 
 
 @pytest.mark.parametrize("flaw", ["", "unlock_by_name"])
@@ -47,7 +47,7 @@ def test_a_simulated_cell_on_raft(flaw):
     )
     runs = (
         simulate(instance, adapter, seed=seed, events=4000, faults=faults, watch=judge, settle=True)
-        for seed in range(8 if flaw else 2)
+        for seed in range(8 if flaw else by_depth(1, 2))
     )
     found = next(((run.violated, run.raised) for run in runs if run.violated), None)
     assert found == (("WriterIsHolder", "") if flaw else None)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import sys
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -14,26 +16,47 @@ from quorate.checkers.specs.stateful.findings import ImplementationUnderTest
 from quorate.checkers.specs.stateful.search import RandomSearchLimits, search
 from quorate.harness.simulation import simulate
 from quorate.language import Instance, UsageError, instantiate
+from quorate.tests.depth import by_depth
 from quorate.tests.implementations.mistakes.conftest import loaded
-from quorate.tests.implementations.mistakes.planted import CORE, HARMLESS, MISTAKES, Mistake
+from quorate.tests.implementations.mistakes.planted import (
+    ADAPTER,
+    CORE,
+    HARMLESS,
+    MISTAKES,
+    Mistake,
+)
+
+_SPEC: dict[str, Any] = {}
+
+
+@pytest.fixture(autouse=True)
+def one_spec(importable):
+    """No mistake is in the spec, so all tests share its module and its translations."""
+    sys.modules.update(_SPEC)
+    yield
+    _SPEC.update({name: sys.modules[name] for name in sys.modules.keys() & {"mirror"}})
+
+
+@cache
+def sized(spec: Any, servers: int) -> Instance:
+    return instantiate(spec.Mirror, {"servers": servers})
 
 
 def found_by(spec: Any, adapter: Any) -> str:
     """The first way that finds something wrong."""
-
-    def sized(servers: int) -> Instance:
-        return instantiate(spec.Mirror, {"servers": servers})
-
-    driven = conform(sized(2), adapter)
+    small, large = sized(spec, 2), sized(spec, 3)
+    driven = conform(small, adapter)
     if driven.agreement is not ConformanceVerdict.CONFORMS:
         return "conform"
     if driven.hidden or not all(driven.compared.values()):
         return "told"
-    if conform(sized(2), adapter, beyond=True).agreement is not ConformanceVerdict.CONFORMS:
+    if conform(small, adapter, beyond=True).agreement is not ConformanceVerdict.CONFORMS:
         return "beyond"
     try:
         result = search(
-            sized(3), budget=RandomSearchLimits(runs=100), against=ImplementationUnderTest(adapter)
+            large,
+            budget=RandomSearchLimits(runs=by_depth(30, 100)),
+            against=ImplementationUnderTest(adapter),
         )
     except UsageError:
         return "runs"
@@ -61,10 +84,11 @@ def test_a_mistake_is_found_as_it_was(way: str, mistake: Mistake, tmp_path: Path
 def test_the_list_is_long_and_few_are_missed() -> None:
     assert sum(map(len, MISTAKES.values())) == 42
     assert len(MISTAKES["nothing"]) <= 2
+    assert {one.file for some in MISTAKES.values() for one in some} == {CORE, ADAPTER}
 
 
 def fails_in_simulation(spec, adapter, seeds):
-    instance = instantiate(spec.Mirror, {"servers": 3})
+    instance = sized(spec, 3)
     judge = InvariantMonitor(instance.ir, instance.universe)
     runs = (
         simulate(instance, adapter, seed=s, events=200, watch=judge, settle=True)

@@ -13,7 +13,7 @@ from quorate.runtime.storage import MemoryLog
 from quorate.tests.depth import by_depth
 from quorate.tests.harness.simulation.deployment import ROUGH, Deployment, first_failure, vocabulary
 
-SEEDS = range(by_depth(10, 60))
+SEEDS = range(by_depth(5, 60))
 
 
 class MultiPaxos(Deployment):

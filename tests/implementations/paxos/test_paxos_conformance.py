@@ -108,8 +108,8 @@ LARGE = f"{COPIES} {CRASH} {LOSS} proposers=2 acceptors=3 learners=2 values=2 ba
 LARGE_LOG = f"{LOG} replicas=2 commands=2"
 WALKS = [
     case("paxos-system/correct", f"{LARGE} max_crashes=2", 4, 25),
-    *with_each("paxos-system", LARGE, 4, 25, *sample(registry.find("paxos-system").flaws, 4)),
-    *with_each("multi-paxos", LARGE_LOG, 4, 25, "", *registry.find("multi-paxos").flaws),
+    *with_each("paxos-system", LARGE, 4, 25, *sample(registry.find("paxos-system").flaws, 1)),
+    *with_each("multi-paxos", LARGE_LOG, 4, 25, "", *sample(registry.find("multi-paxos").flaws, 1)),
     *with_each("multi-paxos-disk-loss", f"{LOG} commands=2 max_losses=2", 8, 30, "", REJOINS),
 ]
 
@@ -120,12 +120,12 @@ def test_the_cores_follow_random_walks(model, settings, flaws, walks, steps) -> 
 
 
 STUCK = [
-    ("paxos-system/P08-accept-gt", "receive_accept"),
     ("paxos-system/P20-lossy-phase1-no-retry", "time_out"),
+    ("paxos-system/P08-accept-gt", "receive_accept"),
 ]
 
 
-@pytest.mark.parametrize(("name", "action"), STUCK)
+@pytest.mark.parametrize(("name", "action"), sample(STUCK, 1))
 def test_where_a_flaw_stops_all_progress_correct_code_goes_on(name: str, action: str) -> None:
     loaded = replay.load(CORPUS / f"{name}.itf.json")
     trace, implementation = loaded.trace, "paxos"

@@ -12,7 +12,7 @@ from quorate.implementations.paxos import PaxosFlaw, PaxosOptions, PaxosPhase
 from quorate.tests.depth import by_depth
 from quorate.tests.harness.simulation.deployment import ROUGH, Deployment, first_failure, vocabulary
 
-SEEDS = range(by_depth(20, 60))
+SEEDS = range(by_depth(8, 60))
 INSTANCES = ("i0", "i1")
 
 

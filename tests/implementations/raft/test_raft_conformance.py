@@ -17,7 +17,7 @@ from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import Const, Fairness, Kind, Property, PropertyKind
 from quorate.language.ir.types import BOOL
 from quorate.language.values.labels import Label
-from quorate.tests.depth import sample, when_deep
+from quorate.tests.depth import by_depth, sample, when_deep
 from quorate.tests.implementations.conforming import (
     case,
     check_edges,
@@ -191,27 +191,33 @@ READ_FLAWS = sorted({*registry.find("raft-reads").flaws} - {*BASE_FLAWS, *LEASE_
 PRE_VOTE_FLAWS = ("prevote_reply_low_term_dropped low_prevote_ignored", "leader_grants_prevote")
 SNAPSHOT_FLAWS = ("snapshot_drops_suffix snapshot_ignores_commit_check", "snapshot_sets_term")
 
+# The corpus replays a counterexample of each flaw on the code; these walks leave its path.
+FLAWED = [
+    *with_each("raft", MEDIUM, 2, 40, *BASE_FLAWS),
+    *with_each("raft-prevote", PRE_VOTES, 2, 40, *PRE_VOTE_FLAWS),
+    *with_each("raft-reads", READS, 1, 40, *READ_FLAWS),
+    *with_each("raft-reads", LEASES, 1, 40, *LEASE_FLAWS),
+    *with_each("raft-sessions", SESSIONS, 3, 60, "no_client_dedup"),
+    *with_each("raft-snapshots", SNAPSHOTS, 3, 60, *SNAPSHOT_FLAWS),
+]
+
 WALKS = [
-    case("raft/three", MEDIUM, 6, 40),
     case("raft/four", f"{LARGE} {ALL_FAULTS} servers=4 values=2 max_messages=9", 6, 40),
-    *with_each("raft", MEDIUM, 2, 40, *sample(BASE_FLAWS, 4)),
-    *with_each("raft-prevote", PRE_VOTES, 2, 40, "", *sample(PRE_VOTE_FLAWS, 1)),
-    case("raft-reads/read-index", READS, 2, 40),
     case("raft-reads/lease", LEASES, 2, 40),
-    *with_each("raft-reads", READS, 1, 40, *sample(READ_FLAWS, 1)),
-    *with_each("raft-reads", LEASES, 1, 40, *sample(LEASE_FLAWS, 1)),
-    *with_each("raft-sessions", SESSIONS, 3, 60, "", "no_client_dedup"),
-    *with_each("raft-snapshots", SNAPSHOTS, 3, 60, "", *sample(SNAPSHOT_FLAWS, 2)),
-    case("raft-membership/single", CHANGES, 2, 40),
-    case("raft-membership/joint", f"{CHANGES} membership=joint", 2, 40),
-    case("raft-membership/at-apply", f"{CHANGES} max_applied=4 max_crashes=0", 2, 40),
-    case("raft-full/joint", f"{EVERYTHING} {MANY_READS} {JOINT}", 1, 30),
+    case("raft-sessions/correct", SESSIONS, 3, 60),
+    case("raft-snapshots/correct", SNAPSHOTS, 3, 60),
+    case("raft-full/joint", f"{EVERYTHING} {MANY_READS} {JOINT}", *by_depth((1, 30), (20, 100))),
+    *sample(FLAWED, 2),
     *when_deep(
+        case("raft/three", MEDIUM, 6, 40),
+        case("raft-prevote/correct", PRE_VOTES, 2, 40),
+        case("raft-reads/read-index", READS, 2, 40),
+        case("raft-membership/single", CHANGES, 2, 40),
+        case("raft-membership/joint", f"{CHANGES} membership=joint", 2, 40),
+        case("raft-membership/at-apply", f"{CHANGES} max_applied=4 max_crashes=0", 2, 40),
         case("raft-membership/by-log", f"{CHANGES} {BY_LOG}", 2, 40),
-        case("raft-full/lease", f"{EVERYTHING} {LONG_LEASE}", 1, 30),
         case("raft-full/long-read-index", f"{EVERYTHING} {MANY_READS}", 20, 100),
         case("raft-full/long-lease", f"{EVERYTHING} {LONG_LEASE}", 20, 100),
-        case("raft-full/long-joint", f"{EVERYTHING} {MANY_READS} {JOINT}", 20, 100),
         case("raft-full/long-stop", f"{EVERYTHING} {MANY_READS} crash_stop=true", 20, 100),
         case(
             "raft-full/flawed",

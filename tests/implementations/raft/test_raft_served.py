@@ -16,6 +16,7 @@ from quorate.cli.commands.validate import LogCheckOptions, validate_log
 from quorate.runtime.node.cluster import LocalCluster
 from quorate.runtime.storage.file import tear
 from quorate.support.results import Status
+from quorate.tests.depth import when_deep
 from quorate.tests.runtime.node.nodes import PATIENCE, answer, eventually, health, leader_of
 
 OPTIONS = ["--set=snapshot_every=5", "--set=snapshot_chunk=50"]
@@ -113,7 +114,7 @@ def test_an_address_for_clients_is_named_as_the_wrong_one_for_a_member(tmp_path)
         eventually(lambda: text in str(node.request("POST", "/members", member)[1]))
 
 
-@pytest.mark.parametrize("leads", [False, True])
+@pytest.mark.parametrize("leads", [True, *when_deep(False)])
 def test_a_removed_node_says_that_it_was_removed(tmp_path, leads):
     with LocalCluster("raft", dict.fromkeys(["n1", "n2"]), tmp_path) as cluster:
         leader = leader_of(cluster.nodes)

@@ -11,8 +11,11 @@ from quorate.harness.simulation import NO_FAULTS
 from quorate.harness.simulation.steps import RestartStep
 from quorate.implementations import raft
 from quorate.implementations.raft import MembershipMode, RaftFlaw, RaftOptions, ReadMode
+from quorate.tests.depth import by_depth
 from quorate.tests.harness.simulation.deployment import first_failure
 from quorate.tests.implementations.raft.service import FAULTS, Service
+
+SEEDS = range(by_depth(1, 3))
 
 # Without these, removed servers begin elections for ever (dissertation 4.2.3).
 CALM: Any = {"check_quorum": True, "stickiness": True, "conflict_hints": True}
@@ -80,14 +83,14 @@ def run(
 @pytest.mark.parametrize("servers", [3, 5])
 @pytest.mark.parametrize("variant", VARIANTS)
 def test_safety_under_faults_and_progress_without(variant: str, servers: int) -> None:
-    for seed in range(3):
+    for seed in SEEDS:
         run(seed, VARIANTS[variant], servers, events=110 * servers)
 
 
 @pytest.mark.parametrize("servers", [3, 4])
 @pytest.mark.parametrize("variant", UNTIMED)
 def test_safety_whatever_the_timing_and_progress_after(variant: str, servers: int) -> None:
-    for seed in range(3):
+    for seed in SEEDS:
         run(seed, VARIANTS[variant], servers, **CHAOS)
 
 

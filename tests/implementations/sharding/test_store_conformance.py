@@ -27,9 +27,9 @@ def test_every_edge(settings, states, edges):
 
 def test_walks_with_two_arcs_and_three_changes():
     settings = f"{listed(MODEL, 'two-arcs')} max_version=3 max_requests=3 max_crashes=2"
-    check_walks(*pair(MODEL, f"{settings} duplicating=false"), *by_depth((1, 40), (4, 100)))
+    check_walks(*pair(MODEL, f"{settings} duplicating=false"), *by_depth((1, 25), (4, 100)))
 
 
 def test_the_invariants_hold_in_a_simulation_of_five_nodes():
     sizes = {"nodes": 5, "arcs": 4, "copies": 3, "layout": 987654, "max_version": 3}
-    assert violation(MODEL, seeds=5, **sizes) is None
+    assert violation(MODEL, seeds=by_depth(1, 5), **sizes) is None

@@ -19,7 +19,7 @@ from quorate.implementations.sharding import (
     Write,
 )
 from quorate.runtime.contract import Start
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth
 from quorate.tests.harness.simulation.deployment import Deployment, first_failure, vocabulary
 
 FAULTS = Faults(loss=0.05, duplicate=0.15, slow=0.1, stale=0.03, crash=1.5, partition=0.5)
@@ -152,12 +152,16 @@ def test_histories_are_linearizable_and_keys_end_on_their_holders(copies):
     assert copies == 1 or (seen[Unknown] and any(run.dead for run in runs))
 
 
-@pytest.mark.parametrize("flaw", ["lookup_during_handover", *when_deep("offer_before_view")])
-def test_the_simulation_finds_flaws(flaw):
+@pytest.mark.parametrize(
+    ("flaw", "known"), [("lookup_during_handover", 14), ("offer_before_view", 18)]
+)
+def test_the_simulation_finds_flaws(flaw, known):
+    """Few seeds show a flaw, so one that is known to comes first."""
+
     def run(seed):
         Cluster.run(seed, 7, FAULTS, copies=2, flawed=[flaw]).verify()
 
-    assert "not linearizable" in first_failure(run, range(40))
+    assert "not linearizable" in first_failure(run, [known, *range(40)])
 
 
 def test_the_judge_of_histories():

@@ -12,7 +12,7 @@ import pytest
 from quorate.harness import sessions
 from quorate.harness.adapter import StepRefused
 from quorate.implementations import three_phase_commit as core
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import sample, when_deep
 from quorate.tests.harness.simulation.deployment import ROUGH, Deployment, first_failure, vocabulary
 
 
@@ -104,7 +104,7 @@ def run(seed, participants, crash, **settings):
 @pytest.mark.parametrize("participants", [1, 3, *when_deep(2, 4)])
 def test_survivors_decide_alone_and_the_others_agree_once_all_are_back(participants):
     crashed = set()
-    for seed in range(480):
+    for seed in sample(range(480), 96):
         done = run(seed, participants, (0, 1, 3, 10)[seed // 120], transactions=1 + seed % 3)
         crashed.add(sum(site.crashes > 0 for site in done.sites.values()))
     assert crashed == set(range(participants + 2))

@@ -22,7 +22,7 @@ from quorate.implementations.two_phase_commit.participant import ParticipantPhas
 from quorate.tests.depth import by_depth
 from quorate.tests.harness.simulation.deployment import ROUGH, Deployment, first_failure, vocabulary
 
-SEEDS = range(by_depth(25, 100))
+SEEDS = range(by_depth(10, 100))
 CRASH_STOP = {"stay_down": True, "no_votes": 0, "faults": replace(ROUGH, crash=1, within=1)}
 
 
@@ -163,7 +163,7 @@ def test_agreement_and_termination(presumption, participants, termination, setti
 @pytest.mark.parametrize("presumption", PresumedOutcome)
 @pytest.mark.parametrize("termination", TerminationMode)
 def test_all_yes_and_no_failure_is_commit(presumption, termination):
-    for seed in range(30):
+    for seed in range(by_depth(8, 30)):
         done = run(seed, 3, TwoPhaseOptions(presumption, termination), NO_FAULTS, no_votes=0)
         assert [*done.outcomes.values()] == 3 * [dict.fromkeys(done.names, Decision.COMMIT)]
 

@@ -17,7 +17,7 @@ from quorate.integrations.zookeeper.__main__ import main
 from quorate.integrations.zookeeper.ensemble import SERVERS, missing
 from quorate.integrations.zookeeper.events import extract
 from quorate.integrations.zookeeper.log_map import log_map
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import sample, when_deep
 
 LOGS = {one: Path(__file__).with_name(f"server{one}.txt").read_text() for one in SERVERS}
 
@@ -83,7 +83,9 @@ DOCTORED = {
 }
 
 
-@pytest.mark.parametrize(("which", "change", "stuck"), DOCTORED.values(), ids=DOCTORED)
+@pytest.mark.parametrize(
+    ("which", "change", "stuck"), sample(DOCTORED.values(), 5), ids=sample(DOCTORED, 5)
+)
 def test_a_doctored_run_is_rejected(which, change, stuck):
     events = []
     for one in extract(LOGS):
