@@ -97,11 +97,14 @@ class ConformanceJob:
 
 
 def code_cases(
-    manifests: Iterable[Manifest], judged: Sequence[JobResult], *, slow: bool = False
+    manifests: Sequence[Manifest], judged: Sequence[JobResult], *, slow: bool = False
 ) -> list[ConformanceJob]:
     """List each implementation's conformance case, and a replay case per counterexample."""
     found = []
+    lifted = {lift.model.rpartition(":")[2] for one in manifests for lift in one.lifts}
     for manifest in manifests:
+        if not manifest.instances and lifted & {manifest.name, manifest.spec.rpartition(":")[2]}:
+            continue  # its code serves the replays of another model, which give it parameters
         own = [one for one in judged if one.model == manifest.name and one.engine == EXPLORE]
         for code in manifest.implementations:
             if code.fast or slow:
