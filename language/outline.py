@@ -24,7 +24,7 @@ OBJECT = RecordType("object", (("text", strings([])),))
 """The type of every value in an outline. It may hold anything, strings included."""
 
 _UNSEEN = Const(BOOL, True)
-SLOWER = "CPython runs the spec, about 1,000 times slower"
+SLOWER = "CPython runs the spec, hundreds of times slower"
 
 
 @dataclass(frozen=True)
