@@ -71,13 +71,13 @@ def check_walks(instance: Instance, adapter: Any, walks: int, steps: int, seed: 
     assert found is None, found[1].lines()
 
 
-def divergences(name: str, against: str) -> int:
+def divergences(name: str, against: str, **how: Any) -> int:
     """Count the kinds of divergence on the instance that an implementation names."""
     model = registry.find(name)
     assert model.manifest is not None
     (code,) = (one for one in model.manifest.implementations if one.name == against)
     parameters = {**model.instance(code.instance).parameters, **code.parameters}
-    return len(conform(build(model, parameters, ()), model.adapter(against)).groups)
+    return len(conform(build(model, parameters, ()), model.adapter(against), **how).groups)
 
 
 def violation(name: str, *flaws: str, seeds: int, **given: Any) -> str | None:

@@ -45,5 +45,5 @@ def test_nothing_is_found_without_them(check: Any) -> None:
 )
 def test_both_find_the_bug(bug: Any, violated: str, monkeypatch: pytest.MonkeyPatch) -> None:
     bug(monkeypatch)
-    assert divergences("raft-membership", "raft-at-apply") > 0
+    assert divergences("raft-membership", "raft-at-apply", max_states=by_depth(400, None)) > 0
     assert violation("raft-membership", seeds=200, **AT_APPLY) == violated

@@ -7,6 +7,7 @@ import pytest
 from quorate.checkers.specs.explorer import explore
 from quorate.cli.catalog import registry
 from quorate.cli.running.instances import build
+from quorate.tests.depth import sample
 from quorate.tests.reference_search import always_possible, reference_search
 
 # Flaws in bounds that the reference search takes no time for.
@@ -47,7 +48,7 @@ SMALL: list[tuple[str, str, str, dict[str, int | bool]]] = [
 ]
 
 
-@pytest.mark.parametrize(("name", "flaw", "broken", "parameters"), SMALL)
+@pytest.mark.parametrize(("name", "flaw", "broken", "parameters"), sample(SMALL, 2))
 def test_the_reference_search_finds_the_flaw_as_soon(
     name: str, flaw: str, broken: str, parameters: dict[str, int | bool]
 ) -> None:
