@@ -288,7 +288,11 @@ class _CallWatcher:
     async def outside(self, mine: set[int]) -> tuple[frozenset[str], frozenset[str]]:
         """The variables that changed only before these objects were called, and only after."""
         before, inside, after, has_entered = set[str](), set[str](), set[str](), False
+        calls = (at for at, (within, _) in enumerate(self._stretches) if mine & (within or set()))
+        first_call = next(calls, 0)
         for at, (within, changed) in enumerate(self._stretches):
+            if at < first_call and not changed:  # such as the turn of a thread that polls
+                continue
             is_inside = bool(at) if within is None else bool(within & mine)
             has_entered |= is_inside
             (inside if is_inside else after if has_entered else before).update(changed)
