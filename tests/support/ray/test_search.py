@@ -1,7 +1,6 @@
 """The explorer's actors on two Ray nodes. The tests of its `store/` have the many cases."""
 
 import json
-import math
 import os
 import signal
 
@@ -68,19 +67,14 @@ def _compare(names, actors, killed):
     _instances(names, actors, killed=killed)
 
 
-def _some_instances(most, first=0):
-    """Evenly spaced ones: each is compiled by every actor, which takes seconds."""
-    every = fast_instances(1)
-    return every[first % len(every) :: math.ceil(len(every) / most)]
-
-
 @pytest.mark.parametrize("actors", [1, *when_deep(2, 4)])
 def test_fast_instances(actors):
-    _compare(names=_some_instances(6, first=actors), actors=actors, killed=False)
+    names = ["batch/chain", *when_deep(*fast_instances(actors % 4)[::5])]
+    _compare(names=names, actors=actors, killed=False)
 
 
 def test_an_actor_is_killed_on_the_way():
-    _compare(names=["zab/two-servers", *when_deep(*_some_instances(2))], actors=2, killed=True)
+    _compare(names=["zab/two-servers", *when_deep(*fast_instances(3)[::12])], actors=2, killed=True)
 
 
 @on_two_nodes

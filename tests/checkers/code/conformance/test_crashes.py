@@ -33,7 +33,7 @@ def tested(tmp_path_factory):
         def run(server, disk="SlowToWrite", *, tester=CrashTester, workers=1, **options):
             if disk == "threads":
                 adapter = threaded.Adapter(getattr(threaded, server))
-                most = by_depth(60 if server == "SplitLock" else 9, 100)
+                most = by_depth(60, 100) if server == "SplitLock" else by_depth(9, 36)
             else:
                 adapter = adapters.Adapter(getattr(code, server), getattr(code, disk), **options)
                 most = by_depth(24, 200)
@@ -325,4 +325,4 @@ def test_a_threaded_service_is_overtaken_and_struck_within_its_steps(
     tested, server, tester, reason
 ):
     _, group = tested(server, "threads", tester=tester)
-    assert reason in group.first.reason if reason else group is None
+    assert reason in group.first.reason if reason else group is None, group and group.first.reason

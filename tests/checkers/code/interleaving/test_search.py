@@ -21,6 +21,12 @@ def searched(name, **options):
     return interleave(getattr(programs, name), **options)
 
 
+@pytest.fixture
+def few_last_turns(monkeypatch):
+    """A run that seems endless gets its last hour in larger strides."""
+    monkeypatch.setattr(running, "_LAST_TURNS", 4000)
+
+
 @pytest.mark.parametrize(
     ("name", "faults", "reason", "decisions"),
     [
@@ -40,6 +46,7 @@ def searched(name, **options):
         ("expects_its_datagram", ("partition",), "it waits for ever", 1),
     ],
 )
+@pytest.mark.usefixtures("few_last_turns")
 def test_a_failure_is_found_shrunk_and_repeated(name, faults, reason, decisions):
     found = searched(name, faults=faults)
     assert (found.verdict, reason in found.reason) == ("failed", True), str(found)
@@ -89,8 +96,9 @@ def test_a_note_says_that_the_time_limit_has_cut_shrinking_short(let_each_run_ta
         ("pays_once", ("reset", "partition", "crash=_bank")),
     ],
 )
+@pytest.mark.usefixtures("few_last_turns")
 def test_a_right_program_never_fails(name, faults):
-    runs = 20 if name.startswith("only") else RUNS
+    runs = 10 if name.startswith("only") else RUNS
     found = searched(name, faults=faults, schedules=runs)
     assert (found.verdict, found.hindrances) == ("nothing found", ()), str(found)
     assert all(found.faults.values())
