@@ -71,7 +71,7 @@ def is_small(entry: InstanceEntry) -> bool:
 
 
 def few() -> list[tuple[Model, InstanceEntry]]:
-    """`quorate ci` searches the others too, and every run replays their counterexamples."""
+    """The first instance of each model, and some that are violated."""
     violated = [(model, entry) for model, entry in FAST if entry.violates and is_small(entry)]
     return [*((model, model.instances[0]) for model in MODELS), *sample(violated, 20)]
 
