@@ -198,7 +198,7 @@ class _Demand:
     known: Deadline = field(init=False)
 
     def ask(self) -> None:
-        """Raise LimitReached if it does not."""
+        """Raise LimitReached if the run is over."""
         from ray.experimental import internal_kv
 
         if not internal_kv._internal_kv_exists(self.name):
