@@ -15,7 +15,7 @@ from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from copy import copy, deepcopy
 from dataclasses import dataclass, field
-from functools import cache
+from functools import cache, partial
 from types import CodeType, FrameType
 from typing import Any, NamedTuple, cast
 
@@ -275,7 +275,8 @@ class _CallWatcher:
             yield
         finally:
             service.profile = None
-            sys.setprofile(outer)
+            # Under cProfile, Python 3.11 gives the profiler itself, which cannot be called.
+            getattr(outer, "enable", partial(sys.setprofile, outer))()
         self._enter(frozenset() if self._stretches else None)
 
     def _enter(self, within: frozenset[int] | None) -> None:

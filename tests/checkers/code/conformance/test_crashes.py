@@ -1,5 +1,6 @@
 """Crashes and cancellations at the awaits of a step: each mistake has right code beside it."""
 
+import cProfile
 import importlib
 import shutil
 from pathlib import Path
@@ -71,6 +72,11 @@ def test_an_adapter_whose_project_waits_may_keep_count(tested, server, is_right)
 @pytest.mark.parametrize(("server", "is_right"), [("Right", True), ("TwoWrites", False)])
 def test_a_handler_that_is_made_for_each_request_is_the_nodes(tested, server, is_right):
     assert (tested(server, session="HandlerForEachRequest")[1] is None) == is_right
+
+
+def test_crashes_can_be_profiled(tested):
+    with cProfile.Profile():
+        assert "comes after note(" in tested("NeverWrites")[1].first.reason
 
 
 def test_an_action_that_no_crash_struck_is_named(tested):
