@@ -10,12 +10,18 @@ import zlib
 from pathlib import Path
 
 import pytest
+from llvmlite import binding as llvm
 
 from quorate.checkers.specs.explorer.jit import bitcode as carried
 from quorate.checkers.specs.explorer.jit import kernel_code
 from quorate.tests.depth import sample
 
 WIDTHS = carried.FAMILIES
+needs_recent_llvm = pytest.mark.skipif(
+    carried.path_of("narrow").exists()
+    and tuple(carried.made_with("narrow")["llvm"]) > llvm.llvm_version_info,
+    reason="this LLVM is older than the bitcode, so the kernels are compiled from their sources",
+)
 
 
 def test_it_is_there_for_the_sources_as_they_are() -> None:
@@ -39,6 +45,7 @@ def test_it_is_made_with_the_pinned_versions() -> None:
         assert f"numba=={known['numba']}\n" in pins, "a version was renewed: make kernels"
 
 
+@needs_recent_llvm
 def test_a_check_does_without_numba(tmp_path: Path) -> None:
     code = """
 import sys
@@ -69,6 +76,7 @@ def damaged(path: Path, how: str) -> None:
             path.write_bytes(b"quorate kernels " + json.dumps(facts).encode() + b"\n" + packed)
 
 
+@needs_recent_llvm
 @pytest.mark.parametrize("how", ["missing", "short", "not LLVM's", "of a later LLVM"])
 def test_where_it_does_not_fit_the_sources_are_compiled_once(
     how: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
