@@ -76,12 +76,12 @@ class Adapter:
     """Starts a session for each run.
 
     With `Control.SCHEDULED`, Quorate can crash a server inside a step, and let steps overlap.
-    Add `concurrent = True` if one server handles several events at once.
+    Add `concurrent = True` if a server can start a request before it has finished the last one.
     """
 
     control = Control.SCHEDULED
-    # Optional. Quorate takes these steps only when the spec allows them, so the code need not
-    # reject them. For example, `count` never gets a vote that nobody has sent.
+    # You can leave `trusted` out. It is for `quorate conform --beyond`, an extra test that tries
+    # steps which the spec forbids and expects the code to reject them. That test skips these steps.
     trusted = ("answer", "count", "reboot")
 
     def start(self, parameters, flaws):
