@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from ..support.escaping import plain
@@ -27,21 +26,33 @@ def markdown(judged: Sequence[JobResult]) -> str:
 
 def headline(judged: Sequence[JobResult]) -> str:
     """Summarise all results in one line."""
-    specs, code = instances(judged), implementations(judged)
-    good = sum(one.ci_verdict is CiVerdict.EXPECTED for one in specs)
-    right = sum(one.ci_verdict is CiVerdict.EXPECTED for one in code)
-    also = f" and {right:,} of {counted(len(code), 'implementation')}" if code else ""
-    verb = "is" if len(specs) == 1 and not code else "are"
-    told = [f"{good:,} of {counted(len(specs), 'instance')}{also} {verb} as expected"]
-    counts = Counter([one.ci_verdict for one in specs] + [one.ci_verdict for one in code])
-    told += [f"{counts[one]:,} {word}" for one, word in _OPEN.items() if counts[one]]
-    if silent := sum(one.claims_nothing for one in specs):
-        told.append(f"{silent:,} without a property that was judged")
-    cached = sum(one.cached for one in specs)
-    return ", ".join(told) + (f" ({cached:,} from earlier runs)" if cached else "")
+    told = tally(judged, with_cached=True)
+    if silent := sum(one.claims_nothing for one in instances(judged)):
+        told += f", {silent:,} without a property that was judged"
+    return told
 
 
-_OPEN = {CiVerdict.FAILED: "could not be checked", CiVerdict.INCONCLUSIVE: "inconclusive"}
+def tally(judged: Sequence[JobResult], *, with_cached: bool = False) -> str:
+    """Count instances and implementations by verdict: "2 instances passed, 1 instance failed"."""
+    specs = [(one.ci_verdict, one.cached) for one in instances(judged)]
+    code = [(x.ci_verdict, all(one.cached for one in x.judged)) for x in implementations(judged)]
+    told = []
+    for verdict, word in _WORDS.items():
+        parts = []
+        for noun, results in (("instance", specs), ("implementation", code)):
+            if own := [cached and with_cached for one, cached in results if one is verdict]:
+                note = " (cached)" if all(own) else f" ({sum(own):,} cached)" * any(own)
+                parts.append(counted(len(own), noun) + note)
+        told += [f"{' and '.join(parts)} {word}"] * bool(parts)
+    return ", ".join(told) or "no instances"
+
+
+_WORDS = {
+    CiVerdict.EXPECTED: "passed",
+    CiVerdict.SURPRISING: "failed",
+    CiVerdict.FAILED: "could not be checked",
+    CiVerdict.INCONCLUSIVE: "inconclusive",
+}
 
 
 def _head(judged: Sequence[JobResult]) -> Iterator[str]:

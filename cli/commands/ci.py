@@ -20,15 +20,16 @@ from ...reports.findings import ReportedFinding, findings
 from ...reports.implementations import implementations, instances
 from ...reports.judged import CiVerdict, JobResult
 from ...reports.junit import junit
-from ...reports.markdown import headline, markdown
+from ...reports.markdown import headline, markdown, tally
 from ...reports.sarif import sarif
 from ...support.errors import UsageError
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status, gravest
-from ...traces.display.diagram import sketch
+from ...traces.display.diagram import sketch, steps_heading
 from ...traces.display.render import trace_lines
 from ..catalog.configuration import CiConfiguration, manifests_of, overridden, read_configuration
 from ..catalog.manifest import Manifest
+from ..catalog.named_code import replay_command
 from ..judging.implementations import TypedJobResult
 from ..judging.project import CiShard, judge_cases, judge_implementations
 from ..judging.specs import cases_of, unreadable
@@ -179,7 +180,7 @@ def _sorted_findings(judged: Sequence[JobResult]) -> list[ReportedFinding]:
 def _result(judged: Sequence[JobResult], seconds: float) -> CommandResult[Sequence[JobResult]]:
     """The result of the whole project. Its reason is the first finding, if there is one."""
     covered = f"{headline(judged)}, {seconds:.1f} s"
-    word, reason = "passed", covered
+    word, reason = "passed", covered.replace(" passed", "", 1)
     if found := _sorted_findings(judged):
         others = f"; and {counted(len(found) - 1, 'more finding')}" * (len(found) > 1)
         first = found[0].judged.reason if found[0].open else found[0].text
@@ -199,13 +200,17 @@ def _details(covered: str, judged: Sequence[JobResult]) -> Iterator[ScreenSectio
     for finding in found:
         yield Text(f"\n{finding.title}", style="bold yellow" if finding.open else "bold red")
         yield from (f"  {line}" for line in finding.text.splitlines())
-        trace = None if drawn else finding.trace()
-        if trace is not None and is_verbose():
-            yield ""
-            yield from trace_lines(trace, window().width)
-        elif trace is not None:
-            yield partial(sketch, trace, fails=True)
-        drawn |= trace is not None
+        code = finding.judged.implementation
+        trace = None if drawn and not code else finding.trace()
+        if trace is not None and not drawn:
+            yield from [Text(f"  {steps_heading(trace)}", style="dim")] * bool(trace.meta.overlap)
+            if is_verbose():
+                yield from ("", *trace_lines(trace, window().width))
+            else:
+                yield partial(sketch, trace, fails=True)
+            drawn = True
+        if trace is not None and trace.meta.overlap and finding.path:  # quicker than a new search
+            yield to_copy("  replay:", replay_command(finding.path, trace.meta.model, code))
         if finding.command:
             yield to_copy("  check again:", finding.command)
         if finding.path is not None and is_verbose():
@@ -221,10 +226,9 @@ def _models(judged: Sequence[JobResult]) -> Iterator[Text]:
     code = implementations(judged)
     for model in shown:
         own = [one for one in instances(judged) if one.model == model]
-        good = sum(one.ci_verdict is CiVerdict.EXPECTED for one in own)
+        good = all(one.ci_verdict is CiVerdict.EXPECTED for one in own)
         line = Text(f"{model:<{width}}  ")
-        told = f"{good} as expected" if good == len(own) else f"{good} of {len(own)} as expected"
-        line.append(told, style="green" if good == len(own) else "red")
+        line.append(tally(own), style="green" if good else "red")
         tested = [one for one in code if one.model == model]
         for at, one in enumerate(tested):
             line.append(f"{';' if at else ','} {one.summary}", style=_COLOURS[one.ci_verdict])

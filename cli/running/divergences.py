@@ -15,7 +15,7 @@ from ...support.omissions import OmissionKind, limits_among
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status
 from ...traces.display.changes import contrast
-from ...traces.display.diagram import sketch
+from ...traces.display.diagram import sketch, steps_heading
 from ...traces.display.fitting import Line
 from ...traces.display.render import trace_lines
 from ...traces.formatting import step_text
@@ -189,9 +189,9 @@ def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterat
     if group.race is not None:  # its table has the steps that overlap
         before = trace.labels[: trace.meta.overlap.start if trace.meta.overlap else 0]
         yield from [f"after {', '.join(map(step_text, before))}"] * bool(before)
-        yield from group.race.timeline(window().width, said=group.first.reason)
+        yield from group.race.timeline(said=group.first.reason)
     elif trace.labels or trace.meta.forbidden:
-        yield Text("\nthe steps, with their changes in the spec", style="dim")
+        yield Text(f"\n{steps_heading(trace)}", style="dim")
         yield partial(sketch, trace, fails=True)
     yield ""
     if again := report.replayed(result.groups.index(group)):
@@ -282,7 +282,7 @@ def _group(report: ConformanceReport, number: int) -> Iterator[Line]:
     yield Text.assemble((told, "bold red"), f"; {_times(group.count)} in this way")
     yield from (f"  {line}" for line in _values(group, told))
     if group.race is not None:
-        yield from group.race.timeline(window().width, said=group.first.reason)
+        yield from group.race.timeline(said=group.first.reason)
     if number == 0:
         yield ""
         yield from trace_lines(replace(trace, meta=replace(trace.meta, note="")), window().width)

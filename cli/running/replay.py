@@ -186,8 +186,8 @@ def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -
         return replace(ended, outcome=Outcome.INCONCLUSIVE, reason=found.obstacle.text)
     if group is None:
         fault = loaded.trace.meta.overlap and loaded.trace.meta.overlap.fault
-        what = "the fault strikes the step" if fault else "the steps overlap"
-        return replace(ended, reason=f"{what}, and the spec explains what the code does")
+        what = "the interrupted step now gives" if fault else "the overlapping steps now give"
+        return replace(ended, reason=f"{what} a result that the spec allows")
     first, notes = group.first, tuple(filter(None, found.timeline(said=group.first.reason)))
     ended = replace(ended, outcome=first.outcome, differences=first.differences)
     return replace(ended, reason=first.reason, notes=notes)

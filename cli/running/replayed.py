@@ -18,7 +18,7 @@ from ...support.plurals import counted
 from ...support.results import CommandResult, Status, gravest
 from ...traces.claims.explanation import explain_violation
 from ...traces.display.changes import contrast
-from ...traces.display.diagram import sketch
+from ...traces.display.diagram import sketch, steps_heading
 from ...traces.display.fitting import Line, clipped
 from ...traces.display.printing import printed
 from ...traces.formatting import step_text
@@ -164,6 +164,8 @@ def _steps(replayed: FinishedReplay) -> Iterator[ScreenSection]:
     why = explain_violation(loaded.trace, loaded.instance)
     if loaded.trace.labels or loaded.trace.meta.trap or why:
         output = {at: x for at, x in printed(loaded.trace, loaded.instance).items() if at <= last}
-        told = "the violation and the steps" if why else "the steps, with their changes"
-        yield Text(f"\n{told} in the trace", style="dim")
+        told = "the violation and the steps in the trace" if why else "the steps in the trace"
+        if replayed.result.on == IMPLEMENTATION and not why:  # so the spec agrees with the trace
+            told = steps_heading(loaded.trace)
+        yield Text(f"\n{told}", style="dim")
         yield partial(sketch, loaded.trace, printed=output, why=why)

@@ -89,7 +89,7 @@ def commands(block: str) -> Iterator[tuple[str, int, str]]:
 def same(expected: str, printed: str) -> bool:
     """Compare output with the expected text, in which `...` matches any lines."""
     pattern = re.escape(MEASURED.sub("*", expected)).replace(r"\.\.\." + "\\\n", "(?:.*\n)*?")
-    printed = re.sub(r" \(\d+ from earlier runs\)", "", printed)  # the cache outlives a test
+    printed = re.sub(r" \((\d+ )?cached\)", "", printed)  # the cache outlives a test
     return re.fullmatch(pattern, MEASURED.sub("*", printed)) is not None
 
 

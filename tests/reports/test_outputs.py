@@ -283,7 +283,7 @@ def test_a_finding_is_known_again_wherever_its_lines_are(judged: dict[str, JobRe
 
 def test_markdown_draws_the_first_counterexample(judged: dict[str, JobResult]) -> None:
     text = markdown([*judged.values(), judged["unexpected"]])
-    assert text.startswith("## Quorate: 2 of 7 instances are as expected, 1 could not be checked")
+    assert text.startswith("## Quorate: 2 instances passed, 3 instances failed, 1 instance could")
     assert text.count("```mermaid\nsequenceDiagram") == 1
     assert text.count("Counterexample: `") == 1
     assert "| lock | 7 | 2 |" in text

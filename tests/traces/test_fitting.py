@@ -83,7 +83,7 @@ def test_a_log_gets_every_step():
 def test_the_copies_in_a_bag_are_told_by_their_difference():
     found = state_differences({"b": FrozenBag({1: 1, 2: 3})}, {"b": FrozenBag({1: 2, 2: 1})})
     assert [one.plain for one in change_texts(found[0])] == ["loses 2 x 2", "gains 1"]
-    assert [*contrast(found, "L", "R")] == ["b  has 1 only in R", "b  has 2 x 2 only in L"]
+    assert [*contrast(found, "L", "R")] == ["b  has an extra 1 in R", "b  lacks 2 x 2 in R"]
 
 
 def test_a_short_window_hides_the_network_but_not_a_record_of_messages():

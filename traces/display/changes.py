@@ -72,8 +72,9 @@ def contrast(found: Sequence[FieldDiff], left: str, right: str) -> Iterator[str]
     for one in found:
         field = one.field.ljust(width)
         if one.elements:
-            for side, some in zip((right, left), _net(one)[::-1], strict=True):
-                yield from (f"{field}  has {element} only in {side}" for element in some)
+            missing, extra = _net(one)
+            yield from (f"{field}  has an extra {element} in {right}" for element in extra)
+            yield from (f"{field}  lacks {element} in {right}" for element in missing)
         else:
             theirs, ours = (next(iter(side), "absent") for side in (one.right, one.left))
             yield f"{field}  is {theirs} in {right}, but {ours} in {left}"

@@ -193,6 +193,15 @@ def _cell(step: Text, notes: Sequence[Text], column: int, space: int) -> list[Te
     return [*wrapped(step, space), *all_wrapped(rows, space)]
 
 
+def steps_heading(trace: Trace) -> str:
+    """The line above a run that code has taken. It says whose values follow, and what overlaps."""
+    overlap = trace.meta.overlap
+    if overlap is None or overlap.fault or not overlap.lanes[1:]:
+        return "the steps, and what each changes in the spec"
+    first = overlap.start + 1
+    return f"the steps as the spec takes them; in the code, they overlap from step {first} on"
+
+
 def sketch(
     trace: Trace,
     window: TextSizeLimit,

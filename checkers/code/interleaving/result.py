@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import sys
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -162,7 +163,7 @@ class Interleaving:
             yield "it takes no delay and no fault"
         yield from self.timeline(width)
 
-    def timeline(self, width: int = 100, *, said: str = "") -> Iterator[str]:
+    def timeline(self, width: int = sys.maxsize, *, said: str = "") -> Iterator[str]:
         """The delays and faults of the failure that have not been `said`, and its table."""
         if (failure := self.failure) is not None:
             told = [one for one in failure.told if one not in said]

@@ -31,7 +31,7 @@ def project(quorate: Quorate, monkeypatch: pytest.MonkeyPatch) -> None:
 def test_all_as_expected(quorate: Quorate) -> None:
     ran = quorate("ci", "--no-cache", "--junit", "out.xml", "--json", "out.json")
     assert ran.status == 0
-    assert ran.out.startswith("passed: 2 of 2 instances are as expected, ")
+    assert ran.out.startswith("passed: 2 instances, ")
     assert len(list(ElementTree.parse("out.xml").iter("testcase"))) == 3
     document = json.loads(Path("out.json").read_text())
     assert document["status"] == 0
@@ -43,7 +43,7 @@ def test_a_flaw_that_is_not_found_is_a_failure(quorate: Quorate) -> None:
     write(Path(), "specs/lock/manifest.toml", MANIFEST.replace('flaws = ["steal"]', ""))
     ran = quorate("ci", "--no-cache")
     assert ran.status == 1
-    assert "lock  1 of 2 as expected" in ran.out
+    assert "lock  1 instance passed, 1 instance failed" in ran.out
     assert "lock/stolen: exclusive\n  expected violated, got holds" in ran.out
     assert "check again: quorate check specs/lock/lock.py:Lock --instance stolen" in ran.out
 
@@ -61,7 +61,7 @@ def test_a_counterexample_is_shown_and_told_to_github(
     assert "holds  {client1: False, client2: False}" in ran.out
     assert "::error file=specs/lock/lock.py,line=41,title=lock/stolen%3A exclusive::" in ran.out
     summary = Path("summary.md").read_text()
-    assert summary.startswith("what others said\n## Quorate: 1 of 2")
+    assert summary.startswith("what others said\n## Quorate: 1 instance passed, 1 instance failed")
     assert "```mermaid" in summary
     assert quorate(*summary.partition("```sh\nquorate ")[2].partition("\n")[0].split()).status == 1
 
@@ -72,7 +72,7 @@ def test_a_counterexample_is_shown_and_told_to_github(
         (("specs/lock/lock.py", "def x(:\n"), 2, "lock/three\n  cannot be judged: error[Q101]"),
         (("specs/lock/manifest.toml", "[model]\nname = 1\n"), 2, "name: must be a string"),
         (("pyproject.toml", PROJECT + "max_states = 1\n"), 3, "the limit of 1 state was reached"),
-        (("pyproject.toml", PROJECT + "total_time = 0\n"), 0, "2 of 2 instances"),
+        (("pyproject.toml", PROJECT + "total_time = 0\n"), 0, "passed: 2 instances"),
     ],
 )
 def test_statuses(quorate: Quorate, change: tuple[str, str], status: int, said: str) -> None:
@@ -110,7 +110,7 @@ def test_the_configuration_may_be_elsewhere(
     write(Path(), "ci/nightly.toml", 'manifests = ["../specs/lock/manifest.toml"]\nslow = true\n')
     assert quorate("ci", "--config", "ci/nightly.toml").status == 0
     monkeypatch.chdir("specs")
-    assert "\nlock  2 as expected" in quorate("ci").out
+    assert "\nlock  2 instances passed" in quorate("ci").out
     ran = quorate("ci", "--config", "nowhere.toml")
     assert (ran.status, "nowhere.toml: No such file" in ran.err) == (2, True)
 
@@ -120,7 +120,7 @@ def test_a_name_belongs_to_one_manifest(quorate: Quorate) -> None:
     ran = quorate("ci")
     assert ran.status == 2
     assert "specs/lock/manifest.toml has the same name, 'lock'" in ran.out
-    assert "2 of 3 instances are as expected, 1 could not be checked" in ran.out
+    assert " passed, 1 instance could not be checked" in ran.out
 
 
 def test_nothing_to_judge_is_no_success(quorate: Quorate) -> None:
@@ -187,7 +187,7 @@ def test_only_one_result_goes_to_stdout(quorate: Quorate) -> None:
     ran = quorate("ci", "--json", "out", "--junit", "./out")
     assert (ran.status, "two of the results cannot go to" in ran.err) == (2, True)
     ran = quorate("ci", "--markdown", "-")
-    assert ran.out.startswith("## Quorate: 2 of 2 instances are as expected")
+    assert ran.out.startswith("## Quorate: 2 instances (cached) passed")
 
 
 def test_an_interrupt_leaves_what_was_judged(

@@ -89,7 +89,7 @@ def test_code_without_a_switch_for_the_flaw_does_not_reproduce_it(quorate):
 
 def test_a_manifest_s_loop_is_compared_although_the_verdict_is_remembered(quorate):
     assert quorate(*CI).status == 0
-    assert "earlier runs" in quorate(*CI, "--junit", "j.xml").out
+    assert "cached)" in quorate(*CI, "--junit", "j.xml").out
     assert "<system-out>assumes: sends" in Path("j.xml").read_text()
     edit("manifest.toml", "loop = 2", "loop = 1")
     assert "expected a loop back to state 1, got one to state 2" in quorate(*CI).out

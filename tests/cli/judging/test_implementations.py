@@ -74,7 +74,7 @@ def test_code_is_judged(
     put(code, about)
     ran = quorate("ci", "--json", "out.json")
     assert ran.status == status, ran.out
-    assert f"\nlock  2 as expected, real {word}" in ran.out
+    assert f"\nlock  2 instances passed, real {word}" in ran.out
     assert told in ran.out
     document = json.loads(Path("out.json").read_text())
     assert [one["instance"] for one in document["instances"]] == ["three", "stolen"]
@@ -116,7 +116,7 @@ def test_code_that_is_wrong_before_the_flaw_shows_is_wrong(
     put(CLOSED.replace("self.clients = ()", begun))
     ran = quorate("ci", "--json", "out.json")
     assert ran.status == 1, ran.out
-    assert "\nlock  2 as expected, real differs from the spec" in ran.out
+    assert "\nlock  2 instances passed, real differs from the spec" in ran.out
     found = json.loads(Path("out.json").read_text())["implementations"]
     assert [(one["instance"], one["result"]["verdict"]) for one in found] == judged
 
@@ -289,7 +289,7 @@ def test_a_known_mistake_that_cannot_be_told_is_not_said_to_be_gone(quorate: Quo
 
 def test_slow_implementations_are_judged_when_asked_for(quorate: Quorate) -> None:
     put(STEALS, "fast = false")
-    assert quorate("ci").out.endswith("\nlock  2 as expected\n")
+    assert quorate("ci").out.endswith("\nlock  2 instances passed\n")
     assert quorate("ci", "--slow").status == 1
 
 

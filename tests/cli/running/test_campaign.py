@@ -212,7 +212,7 @@ def test_every_form_says_what_was_tried(quorate):
     put("many", "clearing")
     ran = quorate("ci", "--junit", "out.xml", "--markdown", "out.md", "--json", "out.json")
     assert quorate("report", "--out", "out.html", "--trials", 0).status == ran.status == 0
-    assert "shelf  2 as expected, code conforms: 10 transitions\n" in ran.out
+    assert "shelf  2 instances passed, code conforms: 10 transitions\n" in ran.out
     files = (Path(f"out.{one}").read_text() for one in ("xml", "md", "json", "html"))
     for text in (ran.out, quorate("conform", "shelf").out, *files):
         assert "10 transitions" in text

@@ -504,17 +504,13 @@ class OverlapTester(CaseRunner):
         steps = " and ".join(step_text(label) + result for label, result in answers)
         fields = fields_of(nearest.differences)
         is_told = any(text for _, text in (*answers, *later))
-        what = "what the code answered" if is_told else "the state"
-        what = f"the state ({fields})" if fields else what
+        what = "answers" if is_told else "state"
+        what = f"value of `{fields}`" if fields else what
         what += f" after {', '.join(step_text(a) + b for a, b in later)}" if later else ""
-        how = (
-            "overlap, and no order of them explains"
-            if case.lanes[1:]
-            else "ran; the spec differs in"
-        )
-        ending = AbortReason(
-            AbortKind.RAISED, f"{steps} {how} {what}", f"unexplained {fields}", data=nearest
-        )
+        reason = f"{steps} ran, and the spec does not give the code's {what}"
+        if case.lanes[1:]:
+            reason = f"{steps} overlap, and no order of these steps gives the code's {what}"
+        ending = AbortReason(AbortKind.RAISED, reason, f"unexplained {fields}", data=nearest)
         return driver.loop.scheduler.end(ending)
 
     async def _free_processes(

@@ -117,7 +117,7 @@ class FaultTrial(ABC):
         """The words for a state that the spec does not allow."""
         if self._is_after or self._is_answered:
             return "and the step is lost in part or whole"
-        return "and leaves neither the whole step nor none of it"
+        return "and leaves the step half done"
 
     def _half(self, shown: Named) -> State | None:
         """The code's state if it has a part of the step, and a retry in the spec completes that."""
@@ -154,7 +154,7 @@ class FaultTrial(ABC):
         place = f" ({' > '.join(places[1:] or places)})" if places else ""
         if self.driver.files is not None and self.driver.files.struck_at:
             place = f", {self.driver.files.struck_at}"
-        when = "after the answer to" if self._is_answered else "within"
+        when = "after the answer to" if self._is_answered else "in the middle of"
         return f"{'after' if self._is_after else when} {step_text(self._step.label)}{place}"
 
     def _note_fault(self) -> None:

@@ -95,13 +95,13 @@ def test_right_code_has_no_race(tested, server):
 @pytest.mark.parametrize(
     ("server", "disk", "reason"),
     [
-        ("TwoWrites", "SlowToAnswer", "neither the whole step nor none of it"),
-        ("TwoWritesInAWorker", "SlowToWrite", "neither the whole step nor none of it"),
-        ("WritesInALoop", "SlowToWrite", "neither the whole step nor none of it"),
-        ("WritesSideBySide", "SlowToAnswer", "neither the whole step nor none of it"),
-        ("WritesSideBySide", "InAThread", "neither the whole step nor none of it"),
-        ("UndoesInFinally", "SlowToWrite", "neither the whole step nor none of it"),
-        ("SendsFirst", "InAThread", "comes within pay(server1)"),
+        ("TwoWrites", "SlowToAnswer", "the step half done"),
+        ("TwoWritesInAWorker", "SlowToWrite", "the step half done"),
+        ("WritesInALoop", "SlowToWrite", "the step half done"),
+        ("WritesSideBySide", "SlowToAnswer", "the step half done"),
+        ("WritesSideBySide", "InAThread", "the step half done"),
+        ("UndoesInFinally", "SlowToWrite", "the step half done"),
+        ("SendsFirst", "InAThread", "comes in the middle of pay(server1)"),
         ("ReceiptFirst", "SlowToWrite", "receipts"),
         ("NeverWrites", "SlowToWrite", "comes after note("),
         ("WritesBehind", "SlowToWrite", "comes after the answer to pay(server1)"),
@@ -125,7 +125,7 @@ def test_the_result_does_not_depend_on_the_workers(tested):
     ("server", "reason"),
     [
         ("Right", None),
-        ("Journal", "a cancellation comes within"),
+        ("Journal", "a cancellation comes in the middle of"),
         ("KeepsTheLock", "is blocked"),
         ("ShieldsAll", None),
         ("MemoryFirst", "and then crash_node(server1) changes"),
@@ -266,7 +266,7 @@ class AnswersInVain(DataFirst):
     ("name", "stage", "status", "words"),
     [
         ("DataFirst", "crashes", 0, "doubt: a crash can leave half a step"),
-        ("FlagFirst", "crashes", 1, "neither the whole step nor none of it"),
+        ("FlagFirst", "crashes", 1, "the step half done"),
         ("DataFirst", "overlaps", 0, "conforms"),
         ("AnswersInVain", "overlaps", 1, "recover() and store() overlap"),
         ("ListensLater", "overlaps", 0, "before its recovery has ended: read during recover"),
@@ -317,8 +317,8 @@ def test_a_spec_that_is_not_compiled_lets_a_rebooting_node_refuse(quorate):
     ("server", "tester", "reason"),
     [
         ("Right", OverlapTester, None),
-        ("SplitLock", OverlapTester, "no order of them explains"),
-        ("TwoWrites", CrashTester, "leaves neither the whole step nor none of it"),
+        ("SplitLock", OverlapTester, "no order of these steps gives"),
+        ("TwoWrites", CrashTester, "leaves the step half done"),
         *when_deep(
             ("Right", CrashTester, None),
             ("Worker", CrashTester, None),

@@ -255,7 +255,7 @@ def test_right_code_conforms_though_it_sleeps_and_relies_on_a_guard(conform, nam
     ("name", "reason"),
     [
         ("BothAreToldYes", "book(client1) → True and book(client2) → True overlap, and no order"),
-        ("NobodyIsRefused", "grab(client2) overlap, and no order of them explains what the code"),
+        ("NobodyIsRefused", "overlap, and no order of these steps gives the code's answers"),
         ("WrongAnswer", "it returns True"),
         ("KeepsTheLock", "book(client2) is refused or blocked"),
         ("Raises", "client2 raised AssertionError: busy (seats.py:"),
