@@ -22,7 +22,7 @@ from hypothesis import strategies as st
 from quorate.language import instantiate
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Const, SpecIR, Variable
-from quorate.language.ir.types import BOOL, BagType, NodeType
+from quorate.language.ir.types import BOOL, BagType, MapType, NodeSort, NodeType, OptionType
 from quorate.language.ir.walk import types_of
 from quorate.language.values.core import FrozenBag
 from quorate.models.atomic_commit.two_phase import TwoPhaseCommit
@@ -266,6 +266,16 @@ def test_every_value_of_every_type_is_read_whichever_way_it_is_written(data: st.
     for item in (TlcValueWriter(spec).value(value, kind), ValueCodec(universe).encode(value, kind)):
         back = ForeignValueReader(spec, universe).value(json.loads(json.dumps(item)), kind, "x")
         assert back == value
+
+
+def test_a_reading_that_fails_names_no_node() -> None:
+    sort = NodeSort("rms", 3)
+    kind = OptionType(MapType(NodeType(sort), BOOL))
+    spec = SpecIR("Any", (sort,), (Variable("x", kind, Const(BOOL, False)),), ())
+    votes = {"rm1": True, "rm2": False, "rm3": False}
+    item = {"tag": "Some", "value": [{"#map": [[*one] for one in votes.items()]}]}
+    back = ForeignValueReader(spec, universe_of(kind)).value(item, kind, "x")
+    assert {node.name: one for node, one in back.items()} == votes
 
 
 def test_values_are_read_as_tlc_prints_them() -> None:

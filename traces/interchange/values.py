@@ -19,7 +19,7 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from ...language.ir import types
@@ -167,6 +167,18 @@ class ForeignValueReader:
             )
         return known[item]
 
+    @contextlib.contextmanager
+    def _attempt(self) -> Iterator[None]:
+        """Forget the names that a reading has given to nodes if it turns out to be wrong."""
+        before = [(known, len(known)) for known in self.renamed.values()]
+        try:
+            yield
+        except TraceError:
+            for known, size in before:
+                while len(known) > size:
+                    known.popitem()
+            raise
+
     def _option(self, item: Json, inner: types.Type, where: str) -> Value:
         if item is None:
             return None
@@ -183,13 +195,15 @@ class ForeignValueReader:
             return None
         if tag != "Some" and isinstance(inner, types.EnumType | types.RecordType | types.UnionType):
             try:
-                return self.value({"tag": tag, "value": inside}, inner, where)
+                with self._attempt():
+                    return self.value({"tag": tag, "value": inside}, inner, where)
             except TraceError:
                 pass  # an option of another name, then
         if tag != "Some" and without_payload(inside):
             return None
         try:
-            return self.value(inside, inner, where)
+            with self._attempt():
+                return self.value(inside, inner, where)
         except TraceError:
             if not isinstance(inside, list) or len(inside) != 1:
                 raise
@@ -265,7 +279,8 @@ class ForeignValueReader:
         parts = _tuple(item)
         if len(names) == 1:
             try:
-                return self._fields({names[0]: item}, kind, where)
+                with self._attempt():
+                    return self._fields({names[0]: item}, kind, where)
             except TraceError:
                 if parts is None or len(parts) != 1:
                     raise
