@@ -194,7 +194,7 @@ def _common(
 
 
 _MISUSE: Any = typer.BadParameter.__base__
-"""Click's UsageError: versions of Typer have it in different places."""
+"""Click's UsageError, which Typer does not export."""
 
 
 def run() -> None:
