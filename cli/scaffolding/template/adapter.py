@@ -80,9 +80,6 @@ class Adapter:
     """
 
     control = Control.SCHEDULED
-    # You can leave `trusted` out. It is for `quorate conform --beyond`, an extra test that tries
-    # steps which the spec forbids and expects the code to reject them. That test skips these steps.
-    trusted = ("answer", "count", "reboot")
 
     def start(self, parameters, flaws):
         """Begin a new run."""
