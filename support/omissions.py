@@ -106,7 +106,11 @@ class OmissionKind(Enum):
 
     # Of code that is compared with a spec
     FORBIDDEN_STEP = _LIMIT, "steps that the spec does not allow (--beyond)", "add --beyond"
-    EFFECTS = _LIMIT, "effects outside the state", "give the session a method `effects`"
+    EFFECTS = (
+        _LIMIT,
+        "side effects that the state does not show",
+        "give the session a method `effects`",
+    )
     NO_OVERLAP = _LIMIT, "races: steps never overlapped", "use an adapter with `Control.SCHEDULED`"
     NO_CRASH = _LIMIT, "crashes inside steps, as no instance allows one", "raise its bound"
     UNSCHEDULED = (
@@ -121,8 +125,8 @@ class OmissionKind(Enum):
     )
     UNGUARDED_OVERLAP = (
         _DOUBT,
-        "no race was tried in {} in which the code takes a step that the spec forbids",
-        "let the code refuse a step that is disabled",
+        "some overlaps were skipped, because the code takes a step that the spec forbids: {}",
+        "let the code ignore such a step, or let the adapter raise `StepRefused`",
     )
     EARLY_STEP = (
         _DOUBT,
@@ -131,7 +135,7 @@ class OmissionKind(Enum):
     )
     UNJUDGED_OVERLAP = (
         _DOUBT,
-        "no race was judged in {} of steps that can exceed a declared bound",
+        "some overlaps were not judged, because their steps can exceed a declared bound: {}",
         "raise the bound",
     )
     CUT_SHORT = _DOUBT, "cut short by the time limit: {}", _LONGER
@@ -143,16 +147,16 @@ class OmissionKind(Enum):
     UNJUDGED_FAULT = (
         _DOUBT,
         "a fault within {} was not judged",
-        "let the adapter take it at any await",
+        "let the adapter handle that fault at any await",
     )
     HALF_STEP = (
         _DOUBT,
-        "a crash can leave half a step, which a retry completes and no property minds: {}",
+        "a crash can leave half a step done, though a retry completes it and no property fails: {}",
         "make the writes atomic, or give the spec an action for that half",
     )
     UNPLACED_CRASH = (
         _DOUBT,
-        "crashes that struck no step, since the node's code was not recognised: {}",
+        "these crashes were never tried inside a step, as the node's code was not recognised: {}",
         "let the adapter replace the node's object when it crashes or restarts",
     )
     UNDRIVEN_ACTION = _DOUBT, "actions never taken by the code: {}", "enable them in the instance"
@@ -169,7 +173,7 @@ class OmissionKind(Enum):
     )
     EARLY_ANSWER = (
         _DOUBT,
-        "a crash or a request right after {}, whose work goes on after its answer",
+        "no crash or request was tried right after {}, whose work goes on after its answer",
         "add crashes and overlaps to --stages",
     )
 

@@ -79,7 +79,7 @@ def select_layer(
         settings = replace(settings, symmetry=True)
     settings, added = _bounded(family, layer, settings, named)
     note = f"using {layer.name}, the smallest layer of {model.name} with {', '.join(missing)}"
-    note += f"; bounds of {settings.bounds}" if settings.bounds else ""
+    note += f"; parameters from instance {settings.bounds}" if settings.bounds else ""
     note += f"; also set: {' '.join(assignments(added))}" if added else ""
     say(f"note: {note}")
     if not narrowed and (lacking := _lacking(model, layer, named)):

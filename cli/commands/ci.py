@@ -6,6 +6,7 @@ import os
 import sys
 import time
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import asdict, dataclass
 from functools import partial
 from pathlib import Path
@@ -25,8 +26,11 @@ from ...reports.sarif import sarif
 from ...support.errors import UsageError
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status, gravest
-from ...traces.display.diagram import sketch, steps_heading
+from ...traces.claims.explanation import explain_violation
+from ...traces.display.diagram import MOST_STEPS, sketch, steps_heading
+from ...traces.display.fitting import TextSizeLimit
 from ...traces.display.render import trace_lines
+from ...traces.trace import Trace
 from ..catalog.configuration import CiConfiguration, manifests_of, overridden, read_configuration
 from ..catalog.manifest import Manifest
 from ..catalog.named_code import replay_command
@@ -34,10 +38,11 @@ from ..judging.implementations import TypedJobResult
 from ..judging.project import CiShard, judge_cases, judge_implementations
 from ..judging.specs import cases_of, unreadable
 from ..running.pools import pool_for_manifests, require_one_of
+from ..running.replay import load
 from ..terminal import options
 from ..terminal.detail import is_verbose
-from ..terminal.outputs import JsonOutput, OutputTarget
-from ..terminal.screen import ScreenSection, more, present, to_copy, window
+from ..terminal.outputs import JsonOutput, OutputTarget, stdout_is_ours
+from ..terminal.screen import ScreenSection, heading, more, present, to_copy, window
 from ..terminal.spec_errors import note_spec_errors
 from ..terminal.status import guarded, say, tolerating_closed_output
 
@@ -199,15 +204,16 @@ def _details(covered: str, judged: Sequence[JobResult]) -> Iterator[ScreenSectio
     drawn = False
     for finding in found:
         yield Text(f"\n{finding.title}", style="bold yellow" if finding.open else "bold red")
-        yield from (f"  {line}" for line in finding.text.splitlines())
-        code = finding.judged.implementation
+        code, lines = finding.judged.implementation, finding.text.splitlines()
+        lines[1:1] = [x.text for x in finding.judged.claims if x.name == finding.about and x.text]
+        yield from (f"  {line}" for line in lines)
         trace = None if drawn and not code else finding.trace()
         if trace is not None and not drawn:
-            yield from [Text(f"  {steps_heading(trace)}", style="dim")] * bool(trace.meta.overlap)
+            yield from [heading(f"  {steps_heading(trace)}")] * bool(trace.meta.overlap)
             if is_verbose():
-                yield from ("", *trace_lines(trace, window().width))
+                yield from (Text(), *trace_lines(trace, window().width))
             else:
-                yield partial(sketch, trace, fails=True)
+                yield partial(_drawn, finding, trace)
             drawn = True
         if trace is not None and trace.meta.overlap and finding.path:  # quicker than a new search
             yield to_copy("  replay:", replay_command(finding.path, trace.meta.model, code))
@@ -215,6 +221,21 @@ def _details(covered: str, judged: Sequence[JobResult]) -> Iterator[ScreenSectio
             yield to_copy("  check again:", finding.command)
         if finding.path is not None and is_verbose():
             yield Text(f"  trace:       {finding.path}", no_wrap=True)
+
+
+def _drawn(finding: ReportedFinding, trace: Trace, limit: TextSizeLimit) -> list[Text]:
+    """The steps of a counterexample, as `check` draws them. A log has room for all their words."""
+    why = None
+    if not finding.judged.implementation and (saved := finding.path or finding.in_memory):
+        with suppress(Exception), stdout_is_ours():  # Another spec may have a module of its name.
+            loaded = load(saved, anywhere=True)
+            why = explain_violation(loaded.trace, loaded.instance)
+    draw = partial(sketch, trace, fails=True, why=why, said=True)
+    if len(trace.labels) <= MOST_STEPS:
+        full = draw(limit._replace(height=sys.maxsize))
+        if len(full) <= limit.height or not limit.strict:
+            return full
+    return [*draw(limit._replace(height=limit.height - 1)), *more("the steps in full")]
 
 
 def _models(judged: Sequence[JobResult]) -> Iterator[Text]:

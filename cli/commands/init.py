@@ -21,13 +21,13 @@ from ..terminal.status import guarded, tell
 
 _NEXT = """\
   quorate check election                      the design holds
-  quorate check election --flaw forgetful     without a disk: two leaders
+  quorate check election --flaw forgetful     a lost vote gives two leaders
   quorate conform election                    the code does what the spec does
   quorate explore election                    take the steps in a browser\
 """
 _MISTAKES = """\
   In specs/election.py, delete the `require` of `stand`. `check` finds it.
-  In specs/server.py, delete the line with `await self.save`. `conform` does.
+  In specs/server.py, delete the line with `await self.save`. `conform` finds it.
   With --watch, each runs again when you save.\
 """
 

@@ -33,6 +33,7 @@ if TYPE_CHECKING:
     from ...checkers.code.conformance.result import Divergence
     from ...harness.replay import ReplayResult
 
+_TABLE = "the table shows only the lines where a task waits or ends"
 _COVERED = {"edges": "transitions", "actions": "actions", "paths": "pairs of transitions"}
 
 
@@ -177,10 +178,18 @@ def differs(report: ConformanceReport) -> Iterator[str]:
 def further_details(report: ConformanceReport) -> Iterator[str]:
     """The rest, after the lines of code: a timeline, and a line for each other divergence."""
     first = decisive(report.result)
-    if first is not None and first.race is not None:
-        yield from filter(None, first.race.timeline(said=first.first.reason))
+    if first is not None:
+        yield from filter(None, _timeline(first))
     others = (one for one in report.result.groups if one is not first)
     yield from dict.fromkeys(f"it also {_does(one, report.result)}" for one in others)
+
+
+def _timeline(group: DivergenceGroup) -> Iterator[str]:
+    """The delays and the table of a race or a crash, with a line that says how to read it."""
+    if group.race is not None and (failure := group.race.failure) is not None:
+        legend = _TABLE + "; >> marks a delay or a fault" * bool(failure.told)
+        for line in group.race.timeline(said=group.first.reason):
+            yield from [line] if line else ["", legend]
 
 
 def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterator[ScreenSection]:
@@ -189,7 +198,7 @@ def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterat
     if group.race is not None:  # its table has the steps that overlap
         before = trace.labels[: trace.meta.overlap.start if trace.meta.overlap else 0]
         yield from [f"after {', '.join(map(step_text, before))}"] * bool(before)
-        yield from group.race.timeline(said=group.first.reason)
+        yield from _timeline(group)
     elif trace.labels or trace.meta.forbidden:
         yield Text(f"\n{steps_heading(trace)}", style="dim")
         yield partial(sketch, trace, fails=True)
@@ -207,7 +216,7 @@ def _everything(report: ConformanceReport) -> Iterator[Line]:
     yield from _schedules(result)
     yield from _figures(result)
     yield from (f"not checked: {one}" for one in limits_among(report.omissions))
-    yield from _actions(result)
+    yield from _actions(result) if CampaignStage.TRANSITIONS in result.stages else ()
     for number in range(len(result.groups)):
         yield from _group(report, number)
     yield ""
@@ -234,22 +243,23 @@ def _random_runs(result: Conformance) -> Iterator[str]:
 def _schedules(result: Conformance) -> Iterator[str]:
     overlaps = result.overlaps
     if overlaps is not None and overlaps.cases:
-        search, cases = overlaps.search, counted(overlaps.cases, "combination")
-        runs = f"{counted(search.schedules, 'run')} ({search.different:,} different)"
-        yield f"steps overlapped in {runs} of {cases}"
+        search, cases = overlaps.search, counted(overlaps.cases, "choice")
+        runs = f"{counted(search.schedules, 'schedule')} ({search.different:,} without repeats)"
+        yield f"steps overlapped in {runs}, for {cases} of a state and its steps"
 
 
 def _figures(result: Conformance) -> Iterator[str]:
-    least = "" if result.least is None else f" (at least {result.least:,} are needed)"
     rate = result.steps / result.seconds if result.seconds > 0 else 0.0
-    yield (
-        f"{counted(result.steps, 'step')}{least} in {counted(result.sessions, 'session')}, "
-        f"{result.seconds:.1f} s, {rate:,.0f} steps/s"
-    )
-    yield f"control: {result.control.value.replace('_', ' ')}"
-    for times in sorted(set(result.compared.values()) - {0}, reverse=True):
+    if CampaignStage.TRANSITIONS in result.stages:
+        took = f"{counted(result.steps, 'step')} in {counted(result.sessions, 'session')}"
+        yield f"the code took {took}, {result.seconds:.1f} s, {rate:,.0f} steps/s"
+        if result.least:
+            yield f"full coverage takes at least {counted(result.least, 'step')}"
+    yield f"the adapter has `control = Control.{result.control.name}`"
+    is_counted = {CampaignStage.TRANSITIONS, CampaignStage.LARGER}.intersection(result.stages)
+    for times in sorted(set(result.compared.values()) - {0}, reverse=True) if is_counted else ():
         names = (name for name, number in result.compared.items() if number == times)
-        yield f"compared {_times(times)}: {', '.join(names)}"
+        yield f"variables compared with the spec, {_times(times)} in all: {', '.join(names)}"
     if result.tears:
         yield f"crashes tried inside steps: {result.tears:,}"
     if result.attempts:
@@ -279,10 +289,9 @@ def _group(report: ConformanceReport, number: int) -> Iterator[Line]:
     group = report.result.groups[number]
     trace = group.trace
     told = f"\n{report.asked.against} {_does(group, report.result)}"
-    yield Text.assemble((told, "bold red"), f"; {_times(group.count)} in this way")
+    yield Text.assemble((told, "bold red"), f"; this happened {_times(group.count)}")
     yield from (f"  {line}" for line in _values(group, told))
-    if group.race is not None:
-        yield from group.race.timeline(said=group.first.reason)
+    yield from _timeline(group)
     if number == 0:
         yield ""
         yield from trace_lines(replace(trace, meta=replace(trace.meta, note="")), window().width)

@@ -132,7 +132,7 @@ def title(model: Model, settings: CheckSettings, parameters: Mapping[str, Settin
     if settings.entry is not None:
         text.append(f"  (instance {settings.entry.name})", style="dim")
     elif settings.bounds is not None:
-        text.append(f"  (bounds of {settings.bounds})", style="dim")
+        text.append(f"  (parameters from instance {settings.bounds})", style="dim")
     return text
 
 
@@ -334,7 +334,7 @@ def _obligations(result: CheckResult, *, every: bool) -> Iterator[Text]:
 def _bounds(result: CheckResult) -> Iterator[Text]:
     if not result.proposed_bounds:
         return
-    yield Text("\nbounds seen", style="bold").append(" (declared, they catch mistakes)", "not bold")
+    yield heading("bounds seen").append(" (declare them to catch a value outside)", "not bold")
     for name, annotation in result.proposed_bounds.items():
         record, _, field = name.rpartition(".")
         yield Text(f"  {field}: {annotation}{f'  # in {record}' if record else ''}")

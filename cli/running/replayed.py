@@ -145,8 +145,10 @@ def _one(replayed: FinishedReplay) -> Iterator[Line]:
         yield _ended(replayed)
     if result.outcome is not result.expected and result.expected is not Outcome.REPRODUCED:
         yield f"the trace expects: {result.expected.words}"
-    if replayed.against is None and (names := ", ".join(loaded.model.adapters)):
-        yield Text(f"no code has run; --against takes {names}", style="dim")
+    if replayed.against is None and (names := " or ".join(loaded.model.adapters)):
+        yield Text(
+            f"only the spec has run; to run the code too, add --against {names}", style="dim"
+        )
 
 
 def _cause(replayed: FinishedReplay) -> Iterator[str]:

@@ -199,7 +199,7 @@ def steps_heading(trace: Trace) -> str:
     if overlap is None or overlap.fault or not overlap.lanes[1:]:
         return "the steps, and what each changes in the spec"
     first = overlap.start + 1
-    return f"the steps as the spec takes them; in the code, they overlap from step {first} on"
+    return f"this is the run in the spec; in the code, steps overlap from step {first} on"
 
 
 def sketch(
@@ -210,11 +210,13 @@ def sketch(
     printed: Mapping[int, list[str]] | None = None,
     fails: bool = False,
     why: Explanation | None = None,
+    said: bool = False,
 ) -> list[Text]:
     """A trace within a window: `why` it fails, its steps, their changes, and `focus` at its end.
 
     Where room is short, the messages that arrows show are left out first, then the last values.
     Then each step is cut to one line, and at last steps go. No other change is hidden in silence.
+    If `why` has been `said`, it only marks and orders the changes.
     """
     diagram = SequenceDiagram(trace, window.width, fails=fails)
     ended, last = failure(trace), len(trace.labels)
@@ -235,7 +237,7 @@ def sketch(
     def drawn(
         form: DetailLevel, shown: Collection[str], gaps: Mapping[int, range]
     ) -> Iterator[Text]:
-        if why is not None:
+        if why is not None and not said:
             yield from _reasons(why, window, form)
             yield from [Text()] * bool(last)
         yield from (Text(f"     > {line}") for line in (printed or {}).get(0, ()))

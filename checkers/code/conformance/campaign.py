@@ -19,7 +19,6 @@ from ....language.instance import Instance
 from ....language.ir.nodes import Kind
 from ....support.limits import NO_DEADLINE, Deadline, Limit
 from ....support.omissions import INTERRUPTION, Omission, OmissionKind
-from ....support.plurals import counted
 from ....support.processes import ProcessDied
 from ....traces.trace import Outcome, Setting, stored
 from ..stages import CRASHES, SCHEDULES, CampaignCounts, CampaignStage
@@ -441,7 +440,7 @@ class _Campaign:
             pairs = "; ".join(overlaps.unjudged)
             reasons.append(f"steps overlap only beyond a declared bound, so raise it: {pairs}")
         if overlaps and overlaps.blind:
-            doubt = OmissionKind.UNJUDGED_OVERLAP.of(counted(overlaps.blind, "combination"))
+            doubt = OmissionKind.UNJUDGED_OVERLAP.of(", ".join(overlaps.blind_actions))
             result = replace(result, unjudged=(*result.unjudged, doubt))
         for tester in (one for one in self.testers if one.ended is StopReason.LATE):
             if tester is self._needed and not tester.fits:

@@ -117,8 +117,9 @@ class OverlapCoverage:
     `left_out` counts the cases that the code fails even one step at a time, because one step
     disables another and the adapter relies on that guard. In `blind` of the `cases`, an order
     of the steps leaves the spec's types. `unjudged` are the pairs of actions with only such cases.
-    `same_node` is true if steps of one node overlapped as well. `doubts` are failures that the
-    code may not be to blame for.
+    `same_node` is true if steps of one node overlapped as well. `doubts` name the steps of the
+    cases left out, and failures that the code may not be to blame for. `blind_actions` are those of
+    the blind cases.
     """
 
     search: Interleaving
@@ -128,6 +129,7 @@ class OverlapCoverage:
     unjudged: tuple[str, ...] = ()
     same_node: bool = False
     doubts: tuple[Omission, ...] = ()
+    blind_actions: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -322,8 +324,6 @@ class Conformance:
             yield OmissionKind.SAMPLE.of("other schedules of overlapping steps")
         if overlaps is not None and not overlaps.same_node:
             yield OmissionKind.SAME_NODE_OVERLAP.of()
-        if overlaps is not None and overlaps.left_out:
-            yield OmissionKind.UNGUARDED_OVERLAP.of(counted(overlaps.left_out, "combination"))
         yield from overlaps.doubts if overlaps else ()
         yield from self.unjudged
         yield from self.left_out

@@ -58,6 +58,7 @@ def total_overlaps(parts: Sequence[OverlapCoverage]) -> OverlapCoverage | None:
     )
     unjudged = (pair for pair in parts[0].unjudged if all(pair in one.unjudged for one in parts))
     sums = _sums(parts, ("cases", "left_out", "blind"))
+    sums["blind_actions"] = tuple(sorted({pair for one in parts for pair in one.blind_actions}))
     doubts = tuple(dict.fromkeys(doubt for one in parts for doubt in one.doubts))
     return replace(parts[-1], search=search, unjudged=tuple(unjudged), doubts=doubts, **sums)
 

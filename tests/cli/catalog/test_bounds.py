@@ -72,7 +72,7 @@ def test_a_flaw_is_shown(quorate: Quorate, model: str, flaw: str, said: str, fou
     ran = quorate("check", model, "--flaw", flaw, "-v")
     second, first = ran.out.splitlines()[:2]
     assert (ran.status, second.partition(" after ")[0]) == (1, f"violated: {found}")
-    assert first.endswith(f"+{flaw}  (bounds of {said})")
+    assert first.endswith(f"+{flaw}  (parameters from instance {said})")
     again = next(line for line in ran.out.splitlines() if line.startswith("check again: quorate "))
     repeated = quorate(*again.split()[3:], "-v")
     assert (repeated.status, repeated.out.splitlines()[0]) == (1, second)

@@ -110,7 +110,7 @@ def test_the_printed_command_checks_the_same(
 
 def test_the_trace_of_a_flaw_names_the_layer(quorate: Quorate) -> None:
     ran = quorate("check", "lock.py:Lock", "--flaw", "late", "--json", "-")
-    assert "bounds of late; also set: timed=true ticks=1" in ran.err
+    assert "parameters from instance late; also set: timed=true ticks=1" in ran.err
     trace = Path(ran.json["violations"][0]["trace"])
     assert read_document(trace).required_header().model == "timed"
     assert quorate("replay", trace).status == 0

@@ -35,7 +35,7 @@ def test_every_command_knows_the_names_of_a_project(
     assert (held.status, held.out.splitlines()[1]) == (0, "lock clients=3  (instance three)")
     found = quorate("check", "lock", "--flaw", "steal", "-v")
     assert found.status == 1
-    assert found.out.splitlines()[1] == "lock mode=greedy +steal  (bounds of stolen)"
+    assert found.out.splitlines()[1] == "lock mode=greedy +steal  (parameters from instance stolen)"
     assert "check again: quorate check lock --set" in found.out
     assert quorate("replay", "quorate-traces").status == 0
     assert quorate("replay", "quorate-traces", "--against", "real").status == 0

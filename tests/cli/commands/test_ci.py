@@ -233,6 +233,7 @@ class Lock(UnorderedNetwork[Put]):
 
     @invariant
     def bare(self) -> bool:
+        "Nothing is stored."
         return not self.stored
 """
 
@@ -242,7 +243,9 @@ def test_a_counterexample_is_drawn_as_check_draws_it(quorate: Quorate) -> None:
     instance = '[[instances]]\nname = "one"\nparameters = { files = 1 }\n'
     write(Path(), "specs/lock/manifest.toml", head + instance)
     write(Path(), "specs/lock/lock.py", ROUTED)
-    drawn = quorate("ci").out.partition("got violated\n")[2].partition("  check again")[0]
+    out = quorate("ci").out
+    assert "(1 step)\n  Nothing is stored.\n  false" in out
+    drawn = out.partition("got violated\n")[2].partition("  check again")[0]
     assert "put(Put(file=file1))" in drawn
     assert "stored gains (file1, 1)" in drawn
     assert drawn in quorate("check", "lock", "--instance", "one").out

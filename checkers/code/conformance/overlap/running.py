@@ -100,9 +100,8 @@ class OverlapTester(CaseRunner):
         found = replace(found, schedules=found.schedules + aimed, different=found.different + aimed)
         found = replace(found, omissions=(*found.omissions, *late), seconds=search.deadline.elapsed)
         coverage = self._coverage(found, search.ran, search.left_out)
-        return replace(coverage, doubts=tuple(filter(None, search.early.values()))), self._group(
-            found
-        )
+        doubts = *coverage.doubts, *filter(None, search.early.values())
+        return replace(coverage, doubts=doubts), self._group(found)
 
     def states_along(
         self, runs: Sequence[SpecRun], seed: int, workers: int, deadline: Deadline
@@ -228,12 +227,25 @@ class OverlapTester(CaseRunner):
         trusted = {*(self.adapter.trusted if isinstance(self.adapter, TrustingAdapter) else ())}
         # Nobody can deliver a message before it is sent, and nobody takes a trusted step unasked.
         unguarded = {
-            (one.states[-1], one.lanes)
+            (one.states[-1], one.lanes): one
             for one in left_out
             if not {one.steps[-1].kind, one.steps[-1].action} & trusted
             if self._begin_together(one) or one.steps[-1].kind is not Kind.DELIVER
-        }
-        return OverlapCoverage(found, len(cases), len(unguarded), *blind, self._concurrent)
+        }.values()
+        doubts = OmissionKind.UNGUARDED_OVERLAP.each(sorted({*map(self._forbidden, unguarded)}))
+        names = tuple(sorted({one.actions for one in cases if one.is_blind}))
+        counts = len(cases), len(unguarded), *blind
+        return OverlapCoverage(found, *counts, self._concurrent, tuple(doubts), names)
+
+    def _forbidden(self, case: OverlapCase) -> str:
+        """Name the action that the spec forbids in some order of a case, and its neighbour."""
+        for order in orders(self._paths.lanes(case)):
+            labels = [one.label for one in order]
+            for at, label in enumerate(labels):
+                if len(self._paths.taken(case.states[-1], labels[: at + 1])) <= at and labels[1:]:
+                    other = f"after {labels[at - 1].action}" if at else f"before {labels[1].action}"
+                    return f"{label.action} {other}"
+        return case.actions
 
     def _begin_together(self, case: OverlapCase) -> bool:
         """True if the first step of each lane is possible at the start, and may run beside all."""

@@ -32,6 +32,7 @@ from .probing import StepProbe
 from .runner import ClosestOrder, LoneStep, fields_of, lane_name, until
 
 _MARGIN = 1e-4  # virtual seconds
+_HALF_DONE = "and leaves the step half done"
 Differences = tuple[FieldDiff, ...]
 
 
@@ -116,8 +117,8 @@ class FaultTrial(ABC):
     def _complaint(self) -> str:
         """The words for a state that the spec does not allow."""
         if self._is_after or self._is_answered:
-            return "and the step is lost in part or whole"
-        return "and leaves the step half done"
+            return "and some or all of the step is lost"
+        return _HALF_DONE
 
     def _half(self, shown: Named) -> State | None:
         """The code's state if it has a part of the step, and a retry in the spec completes that."""
@@ -151,7 +152,8 @@ class FaultTrial(ABC):
     def _when(self) -> str:
         stack = max(self._lone.moments.stacks(), key=len, default=[])
         places = list(dict.fromkeys(innermost_line(stack[: at + 1]) for at in range(len(stack))))
-        place = f" ({' > '.join(places[1:] or places)})" if places else ""
+        calls = ", called from ".join(reversed(places[1:] or places))
+        place = f" (at {calls})" if places else ""
         if self.driver.files is not None and self.driver.files.struck_at:
             place = f", {self.driver.files.struck_at}"
         when = "after the answer to" if self._is_answered else "in the middle of"
@@ -205,8 +207,22 @@ class FaultTrial(ABC):
         if agrees:
             return shown
         found = differences(shown)
-        self._diverge(f"{complaint} ({fields_of(found)})", found, self._half(shown))
+        done = self._done_part(shown, found) if complaint == _HALF_DONE else ""
+        text = f"{complaint}: {done}the value of `{fields_of(found)}` is wrong"
+        self._diverge(text, found, self._half(shown))
         return None
+
+    def _done_part(self, shown: Named, wrong: Differences) -> str:
+        """The words for a change of the step that the code has made, to go before what is wrong."""
+        own = self._step.changes - self.probe.given
+        undone = {
+            n: x for end in self._ends(*self.case.recovery) for n, x in end.items() if n in own
+        }
+        for one in state_differences(undone, shown):
+            if one.right and all(one.field != other.field for other in wrong):
+                verb = "already has" if one.elements else "is already"
+                return f"`{one.field}` {verb} {one.right[-1]}, but "
+        return ""
 
     def _diverge(self, text: str, found: Differences = (), half: State | None = None) -> None:
         order = ClosestOrder(self._order, found, half)

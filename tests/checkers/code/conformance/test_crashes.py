@@ -95,7 +95,7 @@ def test_right_code_has_no_race(tested, server):
 @pytest.mark.parametrize(
     ("server", "disk", "reason"),
     [
-        ("TwoWrites", "SlowToAnswer", "the step half done"),
+        ("TwoWrites", "SlowToAnswer", "the step half done: `"),
         ("TwoWritesInAWorker", "SlowToWrite", "the step half done"),
         ("WritesInALoop", "SlowToWrite", "the step half done"),
         ("WritesSideBySide", "SlowToAnswer", "the step half done"),
@@ -105,7 +105,11 @@ def test_right_code_has_no_race(tested, server):
         ("ReceiptFirst", "SlowToWrite", "receipts"),
         ("NeverWrites", "SlowToWrite", "comes after note("),
         ("WritesBehind", "SlowToWrite", "comes after the answer to pay(server1)"),
-        ("RewritesAtStart", "SlowToWrite", "the next restart finds something lost (noted"),
+        (
+            "RewritesAtStart",
+            "SlowToWrite",
+            "the next restart finds something lost: the value of `noted",
+        ),
         ("MarksFirst", "SlowToWrite", "taken again, and the state is not the spec's"),
         ("RecoveryRaises", "SlowToWrite", "raised AssertionError: damaged"),
     ],

@@ -97,6 +97,12 @@ class NobodyIsRefused(Right):
         async with self.lock:
             await self.take(client)
 
+class Unguarded(Right):
+    async def grab(self, client):
+        async with self.lock:
+            await asyncio.sleep(30)
+            self.owner = client
+
 class WrongAnswer(Right):
     async def book(self, client):
         return await super().book(client) or True
@@ -249,6 +255,12 @@ def test_right_code_conforms_though_it_sleeps_and_relies_on_a_guard(conform, nam
     assert (found["verdict"], found["steps_overlapped"]) == ("conforms", True)
     assert found["overlaps"]["cases"] > 10
     assert found["overlaps"]["schedules"] == RUNS
+
+
+def test_the_doubt_about_skipped_overlaps_names_the_forbidden_step(conform):
+    doubts = conform("Unguarded").json["doubts"]
+    skipped = {one["subject"] for one in doubts if one["kind"] == "unguarded_overlap"}
+    assert {one.partition(" after ")[0] for one in skipped} == {"grab"}
 
 
 @pytest.mark.parametrize(
