@@ -61,7 +61,13 @@ _PRIVATE = (
     *("LOAD_CONST", "LOAD_COMMON_CONSTANT", "LOAD_SMALL_INT"),
 )
 """The beginnings of the instructions that no other thread can notice."""
-_REWRITING = Path.write_text.__code__, Path.write_bytes.__code__  # the file is empty in between
+_REWRITING = {
+    id(vars(base)[name].__code__)
+    for base in Path.__mro__  # in Python 3.13, a base class does the work
+    for name in ("write_text", "write_bytes")
+    if name in vars(base)
+}
+"""The code of the methods that empty a file before they fill it."""
 
 
 def point() -> None:
@@ -111,7 +117,7 @@ def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], A
 
     def entered(frame: FrameType, event: str, arg: Any) -> Any:
         inner, code = outer and outer(frame, event, arg), frame.f_code
-        if not (is_own(code.co_filename) or code is _REWRITING[0] or code is _REWRITING[1]):
+        if not (is_own(code.co_filename) or id(code) in _REWRITING):
             return inner
         lines, back = points(code), frame.f_back
         is_within = (
