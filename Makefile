@@ -33,8 +33,10 @@ $(STAMP): pyproject.toml constraints.txt
 demo: install
 	@$(BIN)/python -m quorate.tools.demo out/demo
 
-# With --jobs=2, as in CI, the tests use the core that mypy leaves idle.
-test: lint types pytest
+# The tests use the core that mypy leaves idle.
+test: install
+	@$(MAKE) --no-print-directory $(if $(findstring jobserver,$(MAKEFLAGS)),,--jobs=2) \
+		lint types pytest
 
 # Tests start some hundred processes. With PYTHONDONTWRITEBYTECODE, each would compile what changed,
 # and each pytest would take a second to rewrite the assertions of its plugins.

@@ -36,11 +36,11 @@ PARTS = (
     "cli/commands",
     "cli/catalog",
     ".",
-    "cli/scaffolding",
     "cli/terminal",
     "docs",
     "harness",
     "meta",
+    "cli/scaffolding",
 )
 
 # With `--interpreter`: the tests of code that reads bytecode, frames and annotations, patches the
