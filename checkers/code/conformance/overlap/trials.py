@@ -29,7 +29,7 @@ from .atomicity import AtomicityJudge
 from .cases import LabelFollower, OverlapCase, OverlappingStep
 from .judging import ObservedCall, SpecOracle
 from .probing import StepProbe
-from .runner import ClosestOrder, LoneStep, fields_of, lane_name, until
+from .runner import ClosestOrder, LoneStep, fields_of, is_answer, lane_name, until
 
 _MARGIN = 1e-4  # virtual seconds
 _HALF_DONE = "and leaves the step half done"
@@ -352,7 +352,8 @@ class CrashInOverlap(FaultTrial):
     """The first step waits while a second runs. Nothing may rest on the first if it is then lost.
 
     The second step rests on the first if it sends, writes or answers what the spec has only after
-    the first.
+    the first. It also does if it sends or answers, but leaves its own write to the first, as a
+    duplicate may that finds the first one's change in memory.
     """
 
     _answer: ObservedCall | None = None
@@ -408,7 +409,7 @@ class CrashInOverlap(FaultTrial):
             self._fits(both, shown, {name}) and not self._fits(alone, shown, {name})
             for name in others - self.probe.given
         )
-        if not (rests or self._is_answer_of_both()):
+        if not (rests or self._is_answer_of_both() or self._leaves_write(shown, lasting - free)):
             return ()
         ends = *both, *self._ends(second, first, *then)
         return min((self._compared(one, shown, lasting - free) for one in ends), key=len)
@@ -418,6 +419,16 @@ class CrashInOverlap(FaultTrial):
 
     def _fits(self, ends: Sequence[Named], shown: Named, names: set[str]) -> bool:
         return any(not self._compared(one, shown, names) for one in ends)
+
+    def _leaves_write(self, shown: Named, names: set[str]) -> bool:
+        """True if the second step has sent or answered, and its own change of `names` is lost."""
+        second, then, messages = self.case.steps[1], self.case.then, {*self.case.messages}
+        alone = self._ends(second, *then)
+        if self._answer is None or not alone or self._fits(alone, shown, names):
+            return False
+        is_new = not self._fits(self._ends(*then), shown, messages)
+        has_sent = is_new and self._fits(alone, shown, messages)
+        return has_sent or is_answer(self.driver, second, self._answer.result)
 
     def _is_answer_of_both(self) -> bool:
         """True if the spec gives the second step's answer after the first, and not without it."""

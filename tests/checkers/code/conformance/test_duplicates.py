@@ -1,0 +1,137 @@
+"""A duplicate that arrives during the first one's write must not be acknowledged before it ends."""
+
+import asyncio
+from dataclasses import dataclass
+
+import pytest
+
+from quorate.checkers.code.conformance.graph import SpecGraph
+from quorate.checkers.code.conformance.moves import edge_coverage
+from quorate.checkers.code.conformance.overlap import CrashTester
+from quorate.checkers.specs.explorer.queries.graph import graph_of
+from quorate.harness import Control
+from quorate.language import Spec, crash, deliver, request
+from quorate.language.instance import instantiate
+from quorate.models.environment import UnorderedNetwork
+from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
+
+__all__ = ["intercepted_once"]
+
+
+@dataclass(frozen=True)
+class Offer: ...
+
+
+@dataclass(frozen=True)
+class Ack: ...
+
+
+class Stored(Spec):
+    stored: bool = False
+
+    @crash
+    def reboot(self) -> None: ...
+
+
+class ByRequest(Stored):
+    @request
+    def put(self) -> None:
+        self.stored = True
+
+
+class ByMessage(UnorderedNetwork[Offer | Ack], Stored):
+    @request
+    def offer(self) -> None:
+        self.send(Offer())
+
+    @deliver
+    def put(self, message: Offer) -> None:
+        self.receive(message)
+        self.stored = True
+        self.send(Ack())
+
+
+class WritesAgain:
+    def __init__(self, disk, acknowledge):
+        self.disk, self.acknowledge, self.seen = disk, acknowledge, disk["stored"]
+
+    async def write(self):
+        await asyncio.sleep(0.001)
+        self.disk["stored"] = True
+
+    async def put(self):
+        await self.write()
+        self.acknowledge()
+
+
+class TrustsItsMemory(WritesAgain):
+    async def put(self):
+        if not self.seen:
+            self.seen = True
+            await self.write()
+        self.acknowledge()
+
+
+class DropsIt(WritesAgain):
+    is_writing = False
+
+    async def put(self):
+        if not self.is_writing:
+            self.is_writing = True
+            await super().put()
+            self.is_writing = False
+
+
+@dataclass
+class Session:
+    kind: type
+    has_network: bool
+
+    def begin(self, initial):
+        self.disk, self.network = {"stored": False}, set()
+        self.boot()
+
+    def boot(self):
+        self.server = self.kind(self.disk, lambda: self.network.add(Ack()))
+
+    async def apply(self, label, before, after):
+        match label.action:
+            case "offer":
+                self.network.add(Offer())
+            case "put":
+                await self.server.put()
+            case "reboot":
+                self.boot()
+
+    def project(self):
+        return self.disk | ({"network": self.network} if self.has_network else {})
+
+    def close(self): ...
+
+
+@dataclass
+class Adapter:
+    kind: type
+    control, concurrent = Control.SCHEDULED, True
+
+    def start(self, parameters, flaws):
+        return Session(self.kind, "duplicating" in parameters)
+
+
+@pytest.mark.parametrize(
+    ("spec", "server", "is_right"),
+    [
+        (ByMessage, WritesAgain, True),
+        (ByMessage, TrustsItsMemory, False),
+        (ByMessage, DropsIt, True),
+        (ByRequest, WritesAgain, True),
+        (ByRequest, TrustsItsMemory, False),
+        (ByRequest, DropsIt, False),  # its return is the answer
+    ],
+)
+def test_a_crash_takes_nothing_that_a_duplicate_has_acknowledged(spec, server, is_right):
+    instance = instantiate(spec, {"duplicating": True} if spec is ByMessage else {}, ())
+    graph = SpecGraph(found := graph_of(instance), edge_coverage(found), beyond=False)
+    coverage, group = CrashTester(instance, Adapter(server), ()).searched(graph, 60, 600)
+    assert coverage.crashes
+    assert group is None if is_right else "the second has relied on it" in group.first.reason
