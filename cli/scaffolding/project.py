@@ -24,7 +24,7 @@ _COPIED = {
     "specs/manifest.toml": ("manifest.toml", "what to check, and what to expect"),
     "specs/README.md": ("guide.md", "what to try"),
     "tests/test_election.py": ("test_election.py", "the same checks for pytest"),
-    ".github/workflows/quorate.yml": ("workflow.yml", "and for every push"),
+    ".github/workflows/quorate.yml": ("workflow.yml", "runs `quorate ci` on GitHub"),
 }
 """The template and the purpose of each file."""
 _CONFIGURATION = '[tool.quorate]\nmanifests = ["specs"]\n'

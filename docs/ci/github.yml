@@ -1,4 +1,4 @@
-# Judges the specs of a project, and its code, with every push. Copy it to .github/workflows/specs.yml.
+# Judges the specs of a project, and its code on GitHub. Copy it to .github/workflows/specs.yml.
 name: specs
 
 on:
