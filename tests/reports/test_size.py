@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 
 from quorate.cli.catalog.configuration import CiConfiguration
@@ -26,9 +27,9 @@ def test_the_page_is_small_enough_to_be_mailed(tmp_path: Path) -> None:
     names, traces = by_depth((SMALL, 3), ((*SMALL, *LARGER), 5))
     configuration = CiConfiguration((), trace_dir=str(tmp_path))
     effort = by_depth(ReportLimits(500, trials=0), ReportLimits(5000, trials=2))
-    page = render(
-        contents(*contents_of([every[name] for name in names], configuration, effort=effort))
-    )
+    # A proof adds little to the page, and much to the time.
+    chosen = [by_depth(replace(every[name], inductive=()), every[name]) for name in names]
+    page = render(contents(*contents_of(chosen, configuration, effort=effort)))
     assert page.count('class="trace"') > traces
     assert len(page.encode()) < PER_MODEL * len(names)
     assert PER_MODEL * len(every) < ATTACHMENT

@@ -138,31 +138,31 @@ def test_a_flaw_is_found_and_shrunk(name: str, flaw: str) -> None:
         assert shorter is None or len(shorter.steps) >= len(small.steps)
 
 
-SCRIPT = """
-import sys
-from quorate.tests.harness.simulation.test_simulation import made
-from quorate.harness.simulation import simulate
-for name in {names!r}:
-    instance, adapter = made(name)
-    for seed in range(3):
-        sys.stdout.write(simulate(instance, adapter, seed=seed, events=400).log())
-"""
+def logs(seeds: int) -> str:
+    """The logs of a few seeds of each model."""
+    return "".join(
+        simulate(instance, adapter, seed=seed, events=400).log()
+        for instance, adapter in map(made, MODELS)
+        for seed in range(seeds)
+    )
 
 
 def test_the_same_seed_gives_the_same_log_byte_by_byte() -> None:
-    """In other processes too, where sets of strings have another order."""
-    script = SCRIPT.format(names=list(MODELS))
-    logs = [
-        subprocess.run(
-            [sys.executable, "-c", script],
-            env={**os.environ, "PYTHONHASHSEED": seed},
-            capture_output=True,
-            check=True,
-        ).stdout
-        for seed in ("1", "2")
-    ]
-    assert logs[0]
-    assert logs[0] == logs[1]
+    """In another process too, where sets of strings have another order."""
+    seeds = by_depth(2, 3)
+    script = (
+        "from quorate.tests.harness.simulation.test_simulation import logs\n"
+        f"print(logs({seeds}), end='')"
+    )
+    other = "2" if os.environ.get("PYTHONHASHSEED") == "1" else "1"
+    there = subprocess.run(
+        [sys.executable, "-c", script],
+        env={**os.environ, "PYTHONHASHSEED": other, "PYTHONIOENCODING": "utf-8"},
+        capture_output=True,
+        check=True,
+    ).stdout
+    assert there
+    assert there == logs(seeds).encode()
 
 
 def test_sets_are_written_in_one_order() -> None:
