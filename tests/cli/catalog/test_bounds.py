@@ -11,6 +11,7 @@ from quorate.cli.catalog.bounds import FlawBounds
 from quorate.cli.catalog.settings import CheckSettings, resolve_settings, with_defaults
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import MANIFEST, write
+from quorate.tests.depth import when_deep
 
 MODELS = {name: registry.from_manifest(one) for name, one in registry.manifests().items()}
 NOT_ALONE = {
@@ -58,13 +59,15 @@ def states(out: str) -> str:
     ("model", "flaw", "said", "found"),
     [
         ("two-phase-commit", "missing_vote", "C08-missing-vote", "AC3"),
-        ("distributed-lock", "keeps_lock", "keeps-lock", "MutualExclusion"),
-        ("raft-prevote", "majority_half", "R09-majority-half of raft", "ElectionSafety"),
         (
             "raft-votes",
             "commit_not_monotonic",
             "R20-commit-not-monotonic of raft",
             "CommitMonotonic",
+        ),
+        *when_deep(
+            ("distributed-lock", "keeps_lock", "keeps-lock", "MutualExclusion"),
+            ("raft-prevote", "majority_half", "R09-majority-half of raft", "ElectionSafety"),
         ),
     ],
 )

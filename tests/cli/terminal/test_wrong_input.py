@@ -14,6 +14,7 @@ import pytest
 
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import LOCK, MANIFEST, write
+from quorate.tests.depth import when_deep
 
 PROGRAM = Path(sys.executable).parent / "quorate"
 
@@ -167,7 +168,9 @@ def test_a_device_is_no_trace(quorate: Quorate) -> None:
 
 
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="this machine has no /dev/full")
-@pytest.mark.parametrize("words", ["list", "list --json -", "--version", "check --help"])
+@pytest.mark.parametrize(
+    "words", ["list", "check --help", *when_deep("list --json -", "--version")]
+)
 def test_a_full_disk_is_no_bug_of_ours(tmp_path: Path, words: str) -> None:
     ran = run(f"$Q {words} >/dev/full", tmp_path)
     assert ran.returncode == 2
@@ -177,11 +180,10 @@ def test_a_full_disk_is_no_bug_of_ours(tmp_path: Path, words: str) -> None:
 @pytest.mark.parametrize(
     ("command", "status"),
     [
-        ("$Q list >&-", 0),
-        ("$Q check no-such-model 2>&-", 2),
         ("$Q check no-such-model <&- >&- 2>&-", 2),
         ("$Q check lock.py:Lock --flaw steal <&- >&- 2>&-", 1),
         ("$Q check lock.py:Lock --flaw steal --json out.json >&-", 1),
+        *when_deep(("$Q list >&-", 0), ("$Q check no-such-model 2>&-", 2)),
     ],
 )
 def test_closed_streams_do_not_change_the_status(tmp_path: Path, command: str, status: int) -> None:

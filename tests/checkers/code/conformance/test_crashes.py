@@ -3,6 +3,7 @@
 import cProfile
 import importlib
 import shutil
+from itertools import product
 from pathlib import Path
 
 import pytest
@@ -43,11 +44,13 @@ def tested(tmp_path_factory):
         yield run
 
 
+SERVERS = "Right", "Worker", "Journal"
 DISKS = "SlowToWrite", "SlowToAnswer", "InAThread"
 
 
-@pytest.mark.parametrize("disk", DISKS)
-@pytest.mark.parametrize("server", ["Right", "Worker", "Journal"])
+@pytest.mark.parametrize(
+    ("server", "disk"), by_depth([*zip(SERVERS, DISKS, strict=True)], [*product(SERVERS, DISKS)])
+)
 def test_right_code_survives_a_crash_at_each_await(tested, server, disk):
     coverage, group = tested(server, disk)
     assert group is None, group.first.reason
@@ -96,14 +99,9 @@ def test_right_code_has_no_race(tested, server):
     ("server", "disk", "reason"),
     [
         ("TwoWrites", "SlowToAnswer", "the step half done: `"),
-        ("TwoWritesInAWorker", "SlowToWrite", "the step half done"),
-        ("WritesInALoop", "SlowToWrite", "the step half done"),
         ("WritesSideBySide", "SlowToAnswer", "the step half done"),
-        ("WritesSideBySide", "InAThread", "the step half done"),
         ("UndoesInFinally", "SlowToWrite", "the step half done"),
         ("SendsFirst", "InAThread", "comes in the middle of pay(server1)"),
-        ("ReceiptFirst", "SlowToWrite", "receipts"),
-        ("NeverWrites", "SlowToWrite", "comes after note("),
         ("WritesBehind", "SlowToWrite", "comes after the answer to pay(server1)"),
         (
             "RewritesAtStart",
@@ -112,6 +110,13 @@ def test_right_code_has_no_race(tested, server):
         ),
         ("MarksFirst", "SlowToWrite", "taken again, and the state is not the spec's"),
         ("RecoveryRaises", "SlowToWrite", "raised AssertionError: damaged"),
+        *when_deep(
+            ("TwoWritesInAWorker", "SlowToWrite", "the step half done"),
+            ("WritesInALoop", "SlowToWrite", "the step half done"),
+            ("WritesSideBySide", "InAThread", "the step half done"),
+            ("ReceiptFirst", "SlowToWrite", "receipts"),
+            ("NeverWrites", "SlowToWrite", "comes after note("),
+        ),
     ],
 )
 def test_a_step_that_is_not_atomic_is_found(tested, server, disk, reason):
@@ -131,8 +136,8 @@ def test_the_result_does_not_depend_on_the_workers(tested):
         ("Right", None),
         ("Journal", "a cancellation comes in the middle of"),
         ("KeepsTheLock", "is blocked"),
-        ("ShieldsAll", None),
         ("MemoryFirst", "and then crash_node(server1) changes"),
+        *when_deep(("ShieldsAll", None)),
     ],
 )
 def test_a_cancelled_request_does_all_or_nothing(tested, server, reason):
@@ -271,10 +276,12 @@ class AnswersInVain(DataFirst):
     [
         ("DataFirst", "crashes", 0, "doubt: a crash can leave half a step"),
         ("FlagFirst", "crashes", 1, "the step half done"),
-        ("DataFirst", "overlaps", 0, "conforms"),
-        ("AnswersInVain", "overlaps", 1, "recover() and store() overlap"),
         ("ListensLater", "overlaps", 0, "before its recovery has ended: read during recover"),
         ("UpAtOnce", "overlaps", 1, "recover() and read() overlap"),
+        *when_deep(
+            ("DataFirst", "overlaps", 0, "conforms"),
+            ("AnswersInVain", "overlaps", 1, "recover() and store() overlap"),
+        ),
     ],
 )
 def test_half_a_step_and_a_node_that_is_starting(quorate, name, stage, status, words):

@@ -216,10 +216,9 @@ class NamesTwo(Right):
     ("code", "name", "value"),
     [
         (StartsWithTwo, "clients", 3),
-        (NamesTwo, "clients", 3),
         (FixedQuorum, "clients", 4),
         (HoldsTwo, "max_records", 3),
-        (TriesOnce, "max_tries", 2),
+        *when_deep((NamesTwo, "clients", 3), (TriesOnce, "max_tries", 2)),
     ],
 )
 def test_a_fixed_size_is_a_limit_and_the_others_are_raised(code, name, value):

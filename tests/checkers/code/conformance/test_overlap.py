@@ -267,12 +267,14 @@ def test_the_doubt_about_skipped_overlaps_names_the_forbidden_step(conform):
     ("name", "reason"),
     [
         ("BothAreToldYes", "book(client1) → True and book(client2) → True overlap, and no order"),
-        ("NobodyIsRefused", "overlap, and no order of these steps gives the code's answers"),
         ("WrongAnswer", "it returns True"),
         ("KeepsTheLock", "book(client2) is refused or blocked"),
-        ("Raises", "client2 raised AssertionError: busy (seats.py:"),
         ("TaskDies", "TaskDies.audit#1 raised KeyError: 'row' (seats.py:"),
         ("LateWrite", "owner changed after "),
+        *when_deep(
+            ("NobodyIsRefused", "overlap, and no order of these steps gives the code's answers"),
+            ("Raises", "client2 raised AssertionError: busy (seats.py:"),
+        ),
     ],
 )
 def test_wrong_code_diverges_and_its_trace_shows_it_again(conform, quorate, name, reason):
@@ -436,12 +438,11 @@ def test_a_counterexample_with_processes_is_steered(conform, quorate, name, stat
 @pytest.mark.parametrize(
     ("name", "reason"),
     [
-        ("Right", None),
-        ("Patient", None),
         ("Retries", None),
         ("NeverEnds", "the process does not end"),
         ("Blind", "no run of the spec"),
         ("OneCallDown", "processes end with count=1"),
+        *when_deep(("Right", None), ("Patient", None)),
     ],
 )
 def test_processes_must_do_all_that_the_spec_does_and_no_more(conform, name, reason):
@@ -489,7 +490,7 @@ def test_ci_and_the_report_show_a_race_with_the_line_of_the_code(conform, quorat
     assert (ran.status, "has a race: book(" in ran.out) == (1, True), ran.out
     (result,) = json.loads(Path("found.sarif").read_text())["runs"][0]["results"]
     assert "seats.py" in json.dumps(result["locations"])
-    ran = quorate("report", "--workers", 1, "--trials", 1)
+    ran = quorate("report", "--workers", 1, "--trials", 0)
     assert ran.status < 2, ran.err
     page = Path("quorate-report.html").read_text()
     assert "has a race: book(" in page

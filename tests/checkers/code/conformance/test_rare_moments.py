@@ -161,7 +161,9 @@ def test_right_code_passes_in_all_sizes(conform, server, monkeypatch):
     assert found["verdict"] == "conforms", found
 
 
-@pytest.mark.parametrize(("server", "step"), [("AnswersEarly", "size"), ("ReportsEarly", "report")])
+@pytest.mark.parametrize(
+    ("server", "step"), [("AnswersEarly", "size"), *when_deep(("ReportsEarly", "report"))]
+)
 def test_a_step_may_not_rely_on_one_that_a_crash_undoes(quorate, conform, server, step):
     found = conform(server, "crashes")
     assert f"when {step}() has overtaken it, and the first step is lost" in json.dumps(found)

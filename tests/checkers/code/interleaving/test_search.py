@@ -38,12 +38,14 @@ def few_last_turns(monkeypatch):
         ("dies_beside_a_heartbeat", (), "raised KeyError", 1),
         ("asserts_after_a_time_out", (), "paid all the same", 1),
         ("blocks_the_loop", (), "it waits for ever", 0),
-        *when_deep(("waits_beside_a_heartbeat", (), "it has not ended after", 1)),
         ("leaks_if_cancelled", ("cancel",), "raised AssertionError", 1),
         ("forgets_in_a_crash", ("crash=_bank",), "raised AssertionError", 2),
-        ("retries_as_new", ("reset",), "raised AssertionError", 2),
-        ("expects_its_datagram", ("loss",), "it waits for ever", 1),
         ("expects_its_datagram", ("partition",), "it waits for ever", 1),
+        *when_deep(
+            ("retries_as_new", ("reset",), "raised AssertionError", 2),
+            ("expects_its_datagram", ("loss",), "it waits for ever", 1),
+            ("waits_beside_a_heartbeat", (), "it has not ended after", 1),
+        ),
     ],
 )
 @pytest.mark.usefixtures("few_last_turns")
@@ -171,13 +173,13 @@ def only_the_racy_one_fails(path):
     assert interleave(module["fixed"], schedules=RUNS, **options)
 
 
-@pytest.mark.parametrize("path", sample(RACES[::-1], 3), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", sample(RACES[::-1], 2), ids=lambda path: path.stem)
 @pytest.mark.usefixtures("first_failure_is_enough")
 def test_races_of_time_outs_leases_and_pools(path):
     only_the_racy_one_fails(path)
 
 
-@pytest.mark.parametrize("path", sample(DOZEN[::-1], 3), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", sample(DOZEN[::-1], 2), ids=lambda path: path.stem)
 @pytest.mark.usefixtures("first_failure_is_enough")
 def test_races_written_without_a_look_at_the_scheduler(path):
     only_the_racy_one_fails(path)

@@ -26,17 +26,19 @@ def search(program, schedules=600, **options):
     ("name", "failure"),
     [
         ("split_lock", "AssertionError"),
-        ("pool_split", "AssertionError"),
         ("opposite_order", "waits for ever"),
         ("lost_update", "AssertionError"),
-        ("lost_wake_up", "AssertionError"),
         ("stolen_wake_up", "IndexError"),
-        *when_deep(("emptied_queue", "Empty")),
         ("half_written", "ValueError"),
         ("through_a_getter", "AssertionError"),
         ("forgotten_job", "job 1 raised ZeroDivisionError"),
         ("failing_callback", "a callback raised ZeroDivisionError"),
-        *when_deep(("timer_and_barrier", "AssertionError")),
+        *when_deep(
+            ("pool_split", "AssertionError"),
+            ("lost_wake_up", "AssertionError"),
+            ("emptied_queue", "Empty"),
+            ("timer_and_barrier", "AssertionError"),
+        ),
     ],
 )
 @pytest.mark.usefixtures("first_failure_is_enough")
