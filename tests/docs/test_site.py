@@ -7,12 +7,14 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
+SPHINX = "import gc, runpy; gc.disable(); runpy.run_module('sphinx', run_name='__main__')"
+"""`python -m sphinx`, without collections that scan the trees of all pages again and again."""
 
 
 def test_nothing_is_wrong_with_the_pages(tmp_path: Path) -> None:
     options = ["-q", "-W", "--keep-going", "-b", "dummy", "-c", "docs"]
     built = subprocess.run(
-        [sys.executable, "-m", "sphinx", *options, ".", str(tmp_path)],
+        [sys.executable, "-c", SPHINX, *options, ".", str(tmp_path)],
         cwd=ROOT,
         capture_output=True,
         text=True,

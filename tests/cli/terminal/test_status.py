@@ -224,6 +224,7 @@ class Endless(Spec):
     @action
     def tick(self, i: int) -> None:
         require(0 <= i < 4)
+        require(all(self.terms[j] == 0 for j in range(4) if j > i))  # one way to each state
         self.terms[i] += 1
 """
 on_linux = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux's limits, and glibc")
