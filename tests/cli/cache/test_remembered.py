@@ -27,6 +27,7 @@ from quorate.cli.running.engines import CheckLimits
 from quorate.cli.running.instances import build
 from quorate.support import lifeline
 from quorate.tests.cli.specs import write
+from quorate.tests.depth import sample
 
 SPEC = '''
 from __future__ import annotations
@@ -531,7 +532,7 @@ def before_and_after(
     return before, apart(folder, lambda: looked_up(folder))
 
 
-@pytest.mark.parametrize("what", MATTERS)
+@pytest.mark.parametrize("what", sample(MATTERS, 32))
 def test_what_has_changed_is_judged_again(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, what: str
 ) -> None:

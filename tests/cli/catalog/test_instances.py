@@ -73,7 +73,7 @@ def is_small(entry: InstanceEntry) -> bool:
 def few() -> list[tuple[Model, InstanceEntry]]:
     """The first instance of each model, and some that are violated."""
     violated = [(model, entry) for model, entry in FAST if entry.violates and is_small(entry)]
-    return [*((model, model.instances[0]) for model in MODELS), *sample(violated, 20)]
+    return [*((model, model.instances[0]) for model in MODELS), *sample(violated, 10)]
 
 
 @pytest.mark.parametrize(

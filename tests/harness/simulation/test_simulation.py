@@ -76,7 +76,7 @@ def first_failing(
     ],
 )
 def test_correct_implementations_survive(name: str, seeds: int, events: int) -> None:
-    assert first_failing(*made(name), seeds=by_depth(15, seeds), events=events) is None
+    assert first_failing(*made(name), seeds=by_depth(8, seeds), events=events) is None
 
 
 FLAWS = {

@@ -16,7 +16,7 @@ from quorate.checkers.specs.stateful.findings import ImplementationUnderTest
 from quorate.checkers.specs.stateful.search import RandomSearchLimits, search
 from quorate.harness.simulation import simulate
 from quorate.language import Instance, UsageError, instantiate
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, sample
 from quorate.tests.implementations.mistakes.conftest import loaded
 from quorate.tests.implementations.mistakes.planted import (
     ADAPTER,
@@ -73,7 +73,7 @@ def test_what_is_right_is_found_by_nothing(tmp_path: Path) -> None:
     [
         pytest.param(way, one, id=one.name.replace(" ", "-"))
         for way, several in MISTAKES.items()
-        for one in several
+        for one in sample(several, (len(several) + 1) // 2)
     ],
 )
 def test_a_mistake_is_found_as_it_was(way: str, mistake: Mistake, tmp_path: Path) -> None:

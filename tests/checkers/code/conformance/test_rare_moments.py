@@ -181,8 +181,10 @@ def test_a_step_may_not_rely_on_one_that_a_crash_undoes(quorate, conform, server
     ids=["compiled", "not compiled"],
 )
 def test_an_await_that_only_a_larger_instance_reaches_is_tried(
-    quorate, conform, server, stage, spec
+    quorate, conform, server, stage, spec, monkeypatch
 ):
+    counts = by_depth((8, 60, 50), (16, 120, 160))
+    monkeypatch.setenv("QUORATE_COUNTS", "runs={},crashes={},schedules={}".format(*counts))
     found = conform(server, f"larger,{stage}", spec)
     assert (found["verdict"], found["stage"]) == ("diverged", stage)
     trace = json.loads(Path(shlex.split(found["groups"][0]["replay"])[2]).read_text())

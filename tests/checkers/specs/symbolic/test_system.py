@@ -220,7 +220,7 @@ LARGE = (
     *(name for name in manifests() if name.endswith("-forever")),
 )
 """Models whose formulas take long; the parts of their specs stand in others, too."""
-MODELS = by_depth([name for name in manifests() if name not in LARGE][::12], [*manifests()])
+MODELS = by_depth([name for name in manifests() if name not in LARGE][12::12], [*manifests()])
 
 
 @pytest.mark.parametrize("name", MODELS)

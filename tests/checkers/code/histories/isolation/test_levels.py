@@ -54,7 +54,7 @@ def assert_is_true(edge, source, target):
 @pytest.mark.parametrize("lists", [True, False])
 def test_small_histories_satisfy_the_levels_that_brute_force_finds(lists):
     strongest = Counter()
-    for seed in range(by_depth(700, 4000)):
+    for seed in range(by_depth(400, 4000)):
         events = small(seed, lists)
         found, right = (
             check_history(events, isolation=STRICT),

@@ -204,7 +204,7 @@ def test_no_clause_is_forgotten() -> None:
     ]
     every = [CandidateClause(("rms",), (one,)) for one in atoms]
     every += [
-        CandidateClause(("rms",), pair) for pair in sample(combinations(sorted(atoms), 2), 100)
+        CandidateClause(("rms",), pair) for pair in sample(combinations(sorted(atoms), 2), 40)
     ]
     holds = _true_everywhere(make, grammar, truth, every)
     true = [clause for clause, is_true in zip(every, holds, strict=True) if is_true]

@@ -13,6 +13,7 @@ from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.specs.symbolic.prove import engine
 from quorate.checkers.specs.symbolic.prove.evidence import VacuityCheck
 from quorate.language import UsageError, instantiate
+from quorate.tests.depth import when_deep
 
 SOURCE = """
 from quorate.language import *
@@ -49,11 +50,13 @@ def proof(folder: Path, body: str) -> CheckResult:
 @pytest.mark.parametrize(
     ("template", "right", "wrong"),
     [
-        ("self.clock = max(self.clock {} 1, 0)", "+", "-"),
         ("assert (-2 * self.clock + 1) // 2 == {} - self.clock\nrequire(self.clock > 5)", "0", "1"),
         ("if self.clock + {} in self.used: raise ValueError", "1", "-1"),
-        ("require(all(m {} n or self.older(m) for m in self.nodes))", "==", "!="),
         ("for m in self.nodes:\n if m != n: assert self.stamp[m] < {}", "self.clock", "1"),
+        *when_deep(
+            ("self.clock = max(self.clock {} 1, 0)", "+", "-"),
+            ("require(all(m {} n or self.older(m) for m in self.nodes))", "==", "!="),
+        ),
     ],
 )
 def test_only_the_true_claim_is_proved(

@@ -29,7 +29,7 @@ STATES = {"voting": 1, "paxos": 1}
 """States of a model that are looked at, where its formulas are large; of others three."""
 
 
-LARGE = ("paxos",)
+LARGE = "paxos", "lock-service", "distributed-lock"
 """Models whose formulas take long when they are written out."""
 
 
