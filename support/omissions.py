@@ -113,6 +113,11 @@ class OmissionKind(Enum):
     )
     NO_OVERLAP = _LIMIT, "races: steps never overlapped", "use an adapter with `Control.SCHEDULED`"
     NO_CRASH = _LIMIT, "crashes inside steps, as no instance allows one", "raise its bound"
+    UNSENT_MESSAGE = (
+        _LIMIT,
+        "a crash can keep a message from being sent, but no instance loses messages",
+        "add an instance with `lossy = true`",
+    )
     UNSCHEDULED = (
         _LIMIT,
         "{}overlaps need an adapter with `control = Control.SCHEDULED`",

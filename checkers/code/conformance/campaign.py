@@ -367,6 +367,10 @@ class _Campaign:
         can_crash = any(one.kind is Kind.CRASH for one in self.testers[0].instance.ir.actions)
         if CampaignStage.CRASHES in self.ran and can_crash and not is_tried:
             self.omissions.append(OmissionKind.NO_CRASH.of())
+        settings = (pair for one in self.testers for pair in one.parameters.items())
+        losses = [value for name, value in settings if name.endswith("lossy")]
+        if self.striking and losses and not any(losses):
+            self.omissions.append(OmissionKind.UNSENT_MESSAGE.of())
 
     def _overlap(
         self, starts: Callable[[], list[_StartStates]], left: int, deadline: Deadline

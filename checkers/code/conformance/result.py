@@ -31,6 +31,8 @@ REMARKED = (
     OmissionKind.UNSTARTED_INSTANCE,
     OmissionKind.FIXED_SIZE,
     OmissionKind.NO_CRASH,
+    OmissionKind.NO_LOSS,
+    OmissionKind.UNSENT_MESSAGE,
     OmissionKind.UNCALLED_FUNCTION,
 )
 """The kinds of omission that `Conformance.remarks` has."""

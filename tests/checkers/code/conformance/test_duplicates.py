@@ -1,6 +1,7 @@
 """A duplicate that arrives during the first one's write must not be acknowledged before it ends."""
 
 import asyncio
+import shutil
 from dataclasses import dataclass
 
 import pytest
@@ -14,8 +15,9 @@ from quorate.language import Spec, crash, deliver, request
 from quorate.language.instance import instantiate
 from quorate.models.environment import UnorderedNetwork
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
+from quorate.tests.cli.conftest import own_imports, quorate
 
-__all__ = ["intercepted_once"]
+__all__ = ["intercepted_once", "own_imports", "quorate"]
 
 
 @dataclass(frozen=True)
@@ -100,6 +102,8 @@ class Session:
                 self.network.add(Offer())
             case "put":
                 await self.server.put()
+            case "lose":
+                self.network.remove(dict(label.parameters)["message"])
             case "reboot":
                 self.boot()
 
@@ -111,7 +115,7 @@ class Session:
 
 @dataclass
 class Adapter:
-    kind: type
+    kind: type = WritesAgain
     control, concurrent = Control.SCHEDULED, True
 
     def start(self, parameters, flaws):
@@ -135,3 +139,12 @@ def test_a_crash_takes_nothing_that_a_duplicate_has_acknowledged(spec, server, i
     coverage, group = CrashTester(instance, Adapter(server), ()).searched(graph, 60, 600)
     assert coverage.crashes
     assert group is None if is_right else "the second has relied on it" in group.first.reason
+
+
+@pytest.mark.parametrize("lossy", ["false", "true"])
+def test_a_pass_says_if_the_spec_never_loses_what_a_crash_leaves_unsent(quorate, lossy):
+    shutil.copy(__file__, "store.py")
+    settings = "--set", "duplicating=true", "--set", f"lossy={lossy}", "--stages", "crashes"
+    ran = quorate("conform", "store.py:ByMessage", "--against", "store.py:Adapter", *settings)
+    said = "no instance loses messages" in " ".join(ran.out.split())
+    assert (ran.status, said) == (0, lossy == "false"), ran.out + ran.err
