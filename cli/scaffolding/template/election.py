@@ -3,14 +3,11 @@
 from dataclasses import dataclass
 
 from quorate.language import (
-    Map,
     Node,
     Nodes,
-    Set,
     crash,
     deliver,
     each,
-    empty,
     flaw,
     invariant,
     require,
@@ -46,8 +43,8 @@ class Election(UnorderedNetwork[Ask | Vote]):
     servers: Nodes  # a parameter: the manifest says how many there are
     forgetful: bool = flaw("a server does not write its vote to disk")
 
-    voted_for: Map[Node, Node | None] = each(None)  # the vote that a server gave, on its disk
-    votes: Map[Node, Set[Node]] = each(empty())  # the votes that a server got, in its memory
+    voted_for: dict[Node, Node | None] = each(None)  # the vote that a server gave, on its disk
+    votes: dict[Node, set[Node]] = each(set())  # the votes that a server got, in its memory
 
     # Each decorated method is one atomic step. Quorate tries the steps in every order.
 

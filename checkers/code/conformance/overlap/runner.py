@@ -314,9 +314,9 @@ def not_controlled(loop: SimulatedLoop, error: object) -> None:
     loop.scheduler.end(AbortReason(AbortKind.ESCAPED, f"not under the adapter's control: {error}"))
 
 
-def fields_of(found: Sequence[FieldDiff]) -> str:
+def fields_of(found: Sequence[FieldDiff], between: str = ", ") -> str:
     """The fields that differ, in words."""
-    return ", ".join(dict.fromkeys(one.field for one in found))
+    return between.join(dict.fromkeys(one.field for one in found))
 
 
 def lane_name(lanes: Sequence[Sequence[Label]], number: int) -> str:

@@ -517,7 +517,7 @@ class OverlapTester(CaseRunner):
         fields = fields_of(nearest.differences)
         is_told = any(text for _, text in (*answers, *later))
         what = "answers" if is_told else "state"
-        what = f"value of `{fields}`" if fields else what
+        what = f"value of `{fields_of(nearest.differences, '` and `')}`" if fields else what
         what += f" after {', '.join(step_text(a) + b for a, b in later)}" if later else ""
         reason = f"{steps} ran, and the spec does not give the code's {what}"
         if case.lanes[1:]:

@@ -208,7 +208,7 @@ class FaultTrial(ABC):
             return shown
         found = differences(shown)
         done = self._done_part(shown, found) if complaint == _HALF_DONE else ""
-        text = f"{complaint}: {done}the value of `{fields_of(found)}` is wrong"
+        text = f"{complaint}: {done}the value of `{fields_of(found, '` and `')}` is wrong"
         self._diverge(text, found, self._half(shown))
         return None
 
