@@ -143,7 +143,7 @@ class Cluster(Deployment):
 
 @pytest.mark.parametrize("copies", [1, 2, 3])
 def test_histories_are_linearizable_and_keys_end_on_their_holders(copies):
-    seeds = by_depth(2, 30)
+    seeds = by_depth(2, 60)
     runs = [Cluster.run(seed, 7, FAULTS, copies=copies).verify() for seed in range(seeds)]
     seen = sum((run.seen for run in runs), Counter())
     assert seen[Done] > 50 * seeds
