@@ -130,8 +130,8 @@ class OmissionKind(Enum):
     )
     UNGUARDED_OVERLAP = (
         _DOUBT,
-        "some overlaps were skipped, because the code takes a step that the spec forbids: {}",
-        "let the code ignore such a step, or let the adapter raise `StepRefused`",
+        "some overlaps were skipped, because the code does not refuse what the spec forbids: {}",
+        "ignore such a step, raise `StepRefused`, or name it in the adapter's `trusted`",
     )
     EARLY_STEP = (
         _DOUBT,

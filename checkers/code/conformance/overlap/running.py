@@ -227,25 +227,27 @@ class OverlapTester(CaseRunner):
         trusted = {*(self.adapter.trusted if isinstance(self.adapter, TrustingAdapter) else ())}
         # Nobody can deliver a message before it is sent, and nobody takes a trusted step unasked.
         unguarded = {
-            (one.states[-1], one.lanes): one
+            (one.states[-1], one.lanes): words
             for one in left_out
             if not {one.steps[-1].kind, one.steps[-1].action} & trusted
             if self._begin_together(one) or one.steps[-1].kind is not Kind.DELIVER
-        }.values()
-        doubts = OmissionKind.UNGUARDED_OVERLAP.each(sorted({*map(self._forbidden, unguarded)}))
+            for step, words in [self._forbidden(one)]
+            if not {step.kind, step.action} & trusted
+        }
+        doubts = OmissionKind.UNGUARDED_OVERLAP.each(sorted({*unguarded.values()}))
         names = tuple(sorted({one.actions for one in cases if one.is_blind}))
         counts = len(cases), len(unguarded), *blind
         return OverlapCoverage(found, *counts, self._concurrent, tuple(doubts), names)
 
-    def _forbidden(self, case: OverlapCase) -> str:
-        """Name the action that the spec forbids in some order of a case, and its neighbour."""
+    def _forbidden(self, case: OverlapCase) -> tuple[Label, str]:
+        """The step that the spec forbids in some order of a case, and words for its place."""
         for order in orders(self._paths.lanes(case)):
             labels = [one.label for one in order]
             for at, label in enumerate(labels):
                 if len(self._paths.taken(case.states[-1], labels[: at + 1])) <= at and labels[1:]:
-                    other = f"after {labels[at - 1].action}" if at else f"before {labels[1].action}"
-                    return f"{label.action} {other}"
-        return case.actions
+                    when, other = ("after", labels[at - 1]) if at else ("before", labels[1])
+                    return label, f"`{label.action}` {when} `{other.action}`"
+        return case.steps[-1], case.actions
 
     def _begin_together(self, case: OverlapCase) -> bool:
         """True if the first step of each lane is possible at the start, and may run beside all."""

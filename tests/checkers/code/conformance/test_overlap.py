@@ -260,7 +260,7 @@ def test_right_code_conforms_though_it_sleeps_and_relies_on_a_guard(conform, nam
 def test_the_doubt_about_skipped_overlaps_names_the_forbidden_step(conform):
     doubts = conform("Unguarded").json["doubts"]
     skipped = {one["subject"] for one in doubts if one["kind"] == "unguarded_overlap"}
-    assert {one.partition(" after ")[0] for one in skipped} == {"grab"}
+    assert {one.partition(" after ")[0] for one in skipped} == {"`grab`"}
 
 
 @pytest.mark.parametrize(
