@@ -243,9 +243,9 @@ def _random_runs(result: Conformance) -> Iterator[str]:
 def _schedules(result: Conformance) -> Iterator[str]:
     overlaps = result.overlaps
     if overlaps is not None and overlaps.cases:
-        search, cases = overlaps.search, counted(overlaps.cases, "choice")
+        search, cases = overlaps.search, counted(overlaps.cases, "combination")
         runs = f"{counted(search.schedules, 'schedule')} ({search.different:,} without repeats)"
-        yield f"steps overlapped in {runs}, for {cases} of a state and its steps"
+        yield f"steps overlapped in {runs}, for {cases} of a starting state and steps"
 
 
 def _figures(result: Conformance) -> Iterator[str]:
