@@ -115,7 +115,7 @@ class OmissionKind(Enum):
     NO_CRASH = _LIMIT, "crashes inside steps, as no instance allows one", "raise its bound"
     UNSENT_MESSAGE = (
         _LIMIT,
-        "no instance is lossy, so the design was not checked for messages that a crash leaves unsent",
+        "no instance is lossy, so nothing checks the design if a crash leaves a message unsent",
         "add an instance with `lossy = true`",
     )
     UNSCHEDULED = (

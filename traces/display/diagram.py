@@ -199,9 +199,7 @@ def steps_heading(trace: Trace) -> str:
     if overlap is None or overlap.fault or not overlap.lanes[1:]:
         return "the steps, and what each changes in the spec"
     first = overlap.start + 1
-    return (
-        f"the spec takes the steps below in turn; in the code, they overlap from step {first}"
-    )
+    return f"the spec takes the steps below in turn; in the code, they overlap from step {first}"
 
 
 def sketch(
