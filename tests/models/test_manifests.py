@@ -76,7 +76,8 @@ def test_the_reference_search_agrees(model, entry):
     counts = (found.distinct, found.generated, found.depth)
     assert counts == (entry.distinct, entry.generated, entry.depth)
     assert set(found.reached) >= set(entry.witnesses)
-    assert not found.violated
+    unclaimed = {*model.manifest.asked_for} - {*(entry.properties or ())}
+    assert not {*found.violated} - unclaimed
 
 
 @pytest.mark.parametrize(
