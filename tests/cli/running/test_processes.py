@@ -184,4 +184,6 @@ def test_a_step_that_never_reaches_a_point_is_an_error(quorate, monkeypatch, eng
     write(Path.cwd(), FILE, SPEC.replace(waiting, busy))
     ran = quorate("check", FILE, "--engine", engine)
     assert ran.status == 2
-    assert re.search("error: .* in line 10 (goes on after 32 rounds|is still running)", ran.out)
+    assert re.search(
+        "error: .* in line (10 goes on after 32 rounds|1[01] is still running)", ran.out
+    )

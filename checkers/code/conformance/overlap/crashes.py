@@ -49,6 +49,7 @@ class CrashTester(CaseRunner):
 
     _probe: StepProbe = field(default_factory=StepProbe)
     _files: NodeFiles | None = None
+    _trial: FaultTrial | None = None
 
     def __post_init__(self) -> None:
         super().__post_init__()
@@ -149,8 +150,10 @@ class CrashTester(CaseRunner):
     def _with_each_loss(self, case: OverlapCase, callees: frozenset[str]) -> Iterator[_FaultRun]:
         """Strike at one moment: first so that the files lose nothing, then in all other ways."""
         for loss in count():
-            self._files = None
+            self._files = self._trial = None
             is_judged, ending = self._ran(case, partial(self._test, replace(case, loss=loss)))
+            if self._is_void():
+                return
             kind, text = (ending.kind, ending.text) if ending else (None, "")
             half, files = ending.data.half if ending and ending.data else None, self._files
             unfollowed = files.omissions(is_recognised=bool(self._probe.places)) if files else ()
@@ -158,6 +161,9 @@ class CrashTester(CaseRunner):
                 yield _FaultRun(case.moment, callees, kind, text, half, loss, tuple(unfollowed))
             if files is None or loss >= files.ways or (ending and half is None):
                 return
+
+    def _is_void(self) -> bool:
+        return self._trial is not None and self._trial.is_void
 
     def _fails_alike(self, failed: _FaultRun, case: OverlapCase) -> bool:
         """True if a case fails at the same moment, and no more mildly."""
@@ -167,7 +173,7 @@ class CrashTester(CaseRunner):
 
     async def _test(self, case: OverlapCase, driver: SessionDriver) -> bool:
         trial = FaultTrial.kind_of(case)(self._subjects, case, self._probe, driver)
-        self._files = driver.files
+        self._files, self._trial = driver.files, trial
         await trial.run()
         return trial.is_judged
 

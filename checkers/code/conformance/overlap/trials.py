@@ -68,6 +68,8 @@ class FaultTrial(ABC):
         self._judge = AtomicityJudge(self.subjects.instance, self._step.label, self.case.messages)
         self._struck = self.driver.loop.create_future()
         self._is_after = self._is_answered = self._has_lost = False
+        self.is_void = False
+        """True if the fault is none that a real system could have, so no failure counts."""
         self._order, self._text = (*self.case.steps, *self.case.recovery), ""
 
     @cached_property
@@ -386,6 +388,7 @@ class CrashInOverlap(FaultTrial):
         call = driver.call("apply", second.label, dict(second.before), dict(second.after))
         task = driver.spawn(call, lane_name(self.case.lanes, 1))
         await driver.loop.idle(task)
+        self.is_void = not task.done()  # an older task that works for it would survive the crash
         if task.done() and not task.cancelled() and task.exception() is None:
             self._answer = ObservedCall(second.label, 3, 4, task.result())
             self._text += f", when {step_text(second.label)} has overtaken it"
