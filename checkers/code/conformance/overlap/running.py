@@ -5,13 +5,13 @@ from __future__ import annotations
 import asyncio
 import math
 from collections import Counter
-from collections.abc import Awaitable, Callable, Hashable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Sequence
 from copy import deepcopy
 from dataclasses import dataclass, field, replace
 from functools import partial
-from itertools import chain, count, islice
+from itertools import chain, count, islice, repeat
 from random import Random
-from typing import Any, TypeVar
+from typing import Any, Literal, TypeVar
 
 from .....harness.adapter import (
     NondeterministicStep,
@@ -54,6 +54,17 @@ _RESTS = 40  # times that the state of free processes is read
 _EARLY = 100  # positions in a history before its first call
 
 
+@dataclass(frozen=True)
+class _Skipped:
+    """Stands for a case that cannot be judged, because the code does not refuse its `step`."""
+
+    step: Label
+    words: str
+
+    def __bool__(self) -> Literal[False]:
+        return False
+
+
 @dataclass
 class _OverlapSearch:
     """A search under way: the pairs that were probed, and the cases that ran or were left out."""
@@ -62,9 +73,16 @@ class _OverlapSearch:
     options: dict[str, Any]
     pairs: list[OverlapCase] = field(default_factory=list)
     ran: list[OverlapCase] = field(default_factory=list)
-    left_out: list[OverlapCase] = field(default_factory=list)
+    left_out: list[tuple[OverlapCase, _Skipped]] = field(default_factory=list)
     early: dict[str, Omission | None] = field(default_factory=dict)
     is_late: bool = False
+
+    def leave_out(
+        self, cases: Iterable[OverlapCase], found: Iterable[OverlapCase | _Skipped]
+    ) -> None:
+        """Note the cases for which the workers have `found` that they cannot be judged."""
+        pairs = zip(cases, found, strict=False)
+        self.left_out += [(case, why) for case, why in pairs if isinstance(why, _Skipped)]
 
 
 @dataclass
@@ -162,7 +180,7 @@ class OverlapTester(CaseRunner):
         results = zip(aimed, self._all(search, self._judged, aimed), strict=False)
         judged = [(case and case.at(one), has_failed) for one, (case, has_failed) in results]
         search.ran += [case for case, _ in judged if case]
-        search.left_out += [one for one, (case, _) in zip(aimed, judged, strict=False) if not case]
+        search.leave_out(aimed, (case for case, _ in judged))
         return [case for case, has_failed in judged if case and has_failed]
 
     def _at_random(
@@ -174,7 +192,7 @@ class OverlapTester(CaseRunner):
         again = [one for one in search.ran if not one.is_blind][:share]
         chosen = [*sampler.of_processes(), *plain, *sampler.longer(share), *again][:most]
         fair = self._all(search, self._fair, chosen)
-        search.left_out += [one for one, case in zip(chosen, fair, strict=False) if not case]
+        search.leave_out(chosen, fair)
         self.cases = [case.at(one) for one, case in zip(chosen, fair, strict=False) if case]
         for case in self.cases:  # once, and not in each process of the search
             self._with_sight(case)
@@ -200,9 +218,9 @@ class OverlapTester(CaseRunner):
             if not case:
                 return found
             if not self._is_too_early(search, case):
-                if self._each(partial(self._fair, every=True), [case], 1, NO_DEADLINE)[0]:
+                if why := self._each(partial(self._fair, every=True), [case], 1, NO_DEADLINE)[0]:
                     return found
-                search.left_out += [one for one in self.cases if one.actions == case.actions]
+                search.leave_out((x for x in self.cases if x.actions == case.actions), repeat(why))
             self.cases = [one for one in self.cases if one.actions != case.actions]
         return Interleaving()
 
@@ -218,7 +236,10 @@ class OverlapTester(CaseRunner):
         return Interleaving(schedules=1, different=1), None
 
     def _coverage(
-        self, found: Interleaving, ran: Sequence[OverlapCase], left_out: Sequence[OverlapCase]
+        self,
+        found: Interleaving,
+        ran: Sequence[OverlapCase],
+        left_out: Sequence[tuple[OverlapCase, _Skipped]],
     ) -> OverlapCoverage:
         cases = {(one.states[-1], one.lanes): one for one in ran}.values()
         pairs = [one for one in cases if len(one.steps) == 2 and self._begin_together(one)]
@@ -227,27 +248,30 @@ class OverlapTester(CaseRunner):
         trusted = {*(self.adapter.trusted if isinstance(self.adapter, TrustingAdapter) else ())}
         # Nobody can deliver a message before it is sent, and nobody takes a trusted step unasked.
         unguarded = {
-            (one.states[-1], one.lanes): words
-            for one in left_out
-            if not {one.steps[-1].kind, one.steps[-1].action} & trusted
+            (one.states[-1], one.lanes): why.words
+            for one, why in left_out
+            if not any({step.kind, step.action} & trusted for step in (one.steps[-1], why.step))
             if self._begin_together(one) or one.steps[-1].kind is not Kind.DELIVER
-            for step, words in [self._forbidden(one)]
-            if not {step.kind, step.action} & trusted
         }
         doubts = OmissionKind.UNGUARDED_OVERLAP.each(sorted({*unguarded.values()}))
         names = tuple(sorted({one.actions for one in cases if one.is_blind}))
         counts = len(cases), len(unguarded), *blind
         return OverlapCoverage(found, *counts, self._concurrent, tuple(doubts), names)
 
-    def _forbidden(self, case: OverlapCase) -> tuple[Label, str]:
-        """The step that the spec forbids in some order of a case, and words for its place."""
-        for order in orders(self._paths.lanes(case)):
-            labels = [one.label for one in order]
-            for at, label in enumerate(labels):
-                if len(self._paths.taken(case.states[-1], labels[: at + 1])) <= at and labels[1:]:
-                    when, other = ("after", labels[at - 1]) if at else ("before", labels[1])
-                    return label, f"`{label.action}` {when} `{other.action}`"
-        return case.steps[-1], case.actions
+    def _skipped(
+        self, case: OverlapCase, labels: Sequence[Label], calls: Sequence[ObservedCall]
+    ) -> _Skipped:
+        """Blame the last step that the spec forbids, up to the first that it cannot explain."""
+        looks = [at for at, one in enumerate(calls) if one.label is None]
+        until = sum(self._oracle.explains(calls[: at + 1], strict=False) for at in looks)
+        state, found = case.states[-1], _Skipped(case.steps[-1], case.actions)
+        for at, label in enumerate(labels[: until + 1]):
+            if taken := self._paths.taken(state, [label]):
+                state = taken[0][1]
+            else:
+                when, other = ("after", labels[at - 1]) if at else ("before", labels[1])
+                found = _Skipped(label, f"`{label.action}` {when} `{other.action}`")
+        return found
 
     def _begin_together(self, case: OverlapCase) -> bool:
         """True if the first step of each lane is possible at the start, and may run beside all."""
@@ -322,17 +346,17 @@ class OverlapTester(CaseRunner):
         probes = (partial(is_gated, restart, step, at) for at in {0, 1, case.moment})
         return any(self._ran(case, probe)[0] for probe in probes)
 
-    def _judged(self, case: OverlapCase) -> tuple[OverlapCase | None, bool]:
+    def _judged(self, case: OverlapCase) -> tuple[OverlapCase | _Skipped, bool]:
         """Run a case without delays. Return it as it can be judged, and True if it fails."""
         if self._ran(case, partial(self._test, case))[1] is None:
             return self._with_sight(case), False
         fair = self._fair(case, every=True)
-        if fair is None or fair.strict == case.strict:
+        if not fair or fair.strict == case.strict:
             return fair, True
         return fair, self._ran(fair, partial(self._test, fair))[1] is not None
 
-    def _fair(self, case: OverlapCase, *, every: bool = False) -> OverlapCase | None:
-        """The case as it can be judged; None if the code fails it even one step at a time.
+    def _fair(self, case: OverlapCase, *, every: bool = False) -> OverlapCase | _Skipped:
+        """The case as it can be judged, unless the code fails it even one step at a time.
 
         That happens if the adapter relies on a guard of the spec, so the orders with a forbidden
         step are tried. It also happens if it relies on the state that it is told: see `every`.
@@ -342,15 +366,20 @@ class OverlapTester(CaseRunner):
         for order in orders(self._paths.lanes(case)):
             taken = self._paths.taken(case.states[-1], (one.label for one in order))
             if every or len(taken) < len(order):
-                calls, ending = self._ran(case, partial(self._one_by_one, case, order))
+                calls = list[ObservedCall]()
+                done, ending = self._ran(case, partial(self._one_by_one, case, order, calls))
                 self._start(case)
-                if calls is None or ending or not self._oracle.explains(calls, strict=False):
-                    return None
+                if done is None or ending or not self._oracle.explains(calls, strict=False):
+                    return self._skipped(case, [one.label for one in order], calls)
                 case = replace(
                     case, strict=self._oracle.explains(calls, strict=case.strict) and case.strict
                 )
         # An adapter that shows a node as down, and refuses nothing, relies on the guard as well.
-        return self._with_sight(case) if case.strict or case.is_shown else None
+        return (
+            self._with_sight(case)
+            if case.strict or case.is_shown
+            else _Skipped(case.steps[-1], case.actions)
+        )
 
     def _with_sight(self, case: OverlapCase) -> OverlapCase:
         self._start(case)
@@ -358,9 +387,13 @@ class OverlapTester(CaseRunner):
         return replace(case, is_blind=self._oracle.can_leave(every))
 
     async def _one_by_one(
-        self, case: OverlapCase, order: Sequence[OverlappingStep], driver: SessionDriver
+        self,
+        case: OverlapCase,
+        order: Sequence[OverlappingStep],
+        calls: list[ObservedCall],
+        driver: SessionDriver,
     ) -> list[ObservedCall]:
-        calls, clock, state = list[ObservedCall](), count(), case.states[-1]
+        clock, state = count(), case.states[-1]
         for step in order:
             (true,) = self._paths.lane(state, [step.label])
             expected = step.before if true.before == true.after else true.after

@@ -260,7 +260,9 @@ def test_right_code_conforms_though_it_sleeps_and_relies_on_a_guard(conform, nam
 def test_the_doubt_about_skipped_overlaps_names_the_forbidden_step(conform):
     doubts = conform("Unguarded").json["doubts"]
     skipped = {one["subject"] for one in doubts if one["kind"] == "unguarded_overlap"}
-    assert {one.partition(" after ")[0] for one in skipped} == {"`grab`"}
+    assert any(one.startswith("`grab` after") for one in skipped)
+    # The code lets anybody leave, but a second `leave` changes nothing.
+    assert all(one.startswith("`grab`") for one in skipped - {"`leave` after `book`"}), skipped
 
 
 @pytest.mark.parametrize(
