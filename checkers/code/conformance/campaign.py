@@ -150,6 +150,7 @@ class _Campaign:
     larger_starts: list[_StartStates] = field(default_factory=list)
     crash_notes: list[Omission] = field(default_factory=list)
     striking: set[str] = field(default_factory=set)
+    can_leave_unsent: bool = False
     tears: int = 0
     faults: int = 0  # of the stage `crashes` alone
     cancellations: int = 0
@@ -351,6 +352,7 @@ class _Campaign:
             self.faults += found.crashes + found.cancellations
             self.crash_notes += found.omissions
             self.striking |= found.striking
+            self.can_leave_unsent |= found.can_leave_unsent
             if group is not None:
                 self.finding = _Finding(CampaignStage.CRASHES, about, instance, group)
 
@@ -369,7 +371,7 @@ class _Campaign:
             self.omissions.append(OmissionKind.NO_CRASH.of())
         settings = (pair for one in self.testers for pair in one.parameters.items())
         losses = [value for name, value in settings if name.endswith("lossy")]
-        if self.striking and losses and not any(losses):
+        if self.can_leave_unsent and losses and not any(losses):
             self.omissions.append(OmissionKind.UNSENT_MESSAGE.of())
 
     def _overlap(

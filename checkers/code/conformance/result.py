@@ -176,6 +176,8 @@ class CrashCoverage:
     cancellations: int = 0
     omissions: tuple[Omission, ...] = ()
     striking: frozenset[str] = frozenset()
+    can_leave_unsent: bool = False
+    """True if a crash has struck within a step that sends a message."""
 
 
 @dataclass(frozen=True)

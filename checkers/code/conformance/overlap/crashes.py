@@ -16,6 +16,7 @@ from .....harness.event_loop.sessions import SessionDriver
 from .....language.values.core import State
 from .....support.limits import NO_DEADLINE, Deadline
 from .....support.omissions import Omission, OmissionKind
+from .....traces.differences import state_differences
 from .....traces.formatting import step_text
 from .....traces.trace import Trace
 from ...interleaving import Interleaving
@@ -96,9 +97,14 @@ class CrashTester(CaseRunner):
             group = self._group(self._shown_again(case))
             text = f"a {case.fault} within {step_text(case.steps[0])} failed, but not a second time"
             omissions += [] if group else [OmissionKind.UNREPEATED_FAILURE.of(text)]
-        return CrashCoverage(
-            judged[CRASH], judged[CANCEL], tuple(omissions), _striking(runs)
-        ), group
+        counts = judged[CRASH], judged[CANCEL]
+        sends = any(self._sends(case) for case, _ in runs if case.fault == CRASH and case.moment)
+        return CrashCoverage(*counts, tuple(omissions), _striking(runs), sends), group
+
+    def _sends(self, case: OverlapCase) -> bool:
+        (step,) = self._paths.lane(case.states[-1], case.steps[:1])
+        network = {name: step.before[name] for name in case.messages}
+        return any(one.right for one in state_differences(network, step.after))
 
     def _harmless(self, runs: Sequence[tuple[OverlapCase, _FaultRun]]) -> list[str]:
         """The actions whose half steps, which a retry completes, lead to no violation."""
