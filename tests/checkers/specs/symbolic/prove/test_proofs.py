@@ -11,6 +11,7 @@ import pytest
 
 from quorate.checkers.result import CheckResult, Verdict
 from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.symbolic.prove import examples
 from quorate.checkers.specs.symbolic.prove.engine import prove
 from quorate.checkers.specs.symbolic.prove.generalizing import SizeDependentSpec, generalize_sizes
 from quorate.cli.catalog.registry import Model, from_manifest, manifests
@@ -114,9 +115,10 @@ def test_a_flaw_breaks_the_proof_at_its_action(name: str, flaw: str, step: str) 
     ],
 )
 def test_a_flaw_of_paxos_breaks_the_proof_at_its_action(
-    name: str, step: str, conjunct: str
+    name: str, step: str, conjunct: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Also where the instance is too small to show it: the proof is about any number of ballots."""
+    monkeypatch.setattr(examples, "SECONDS", 600)  # the machine's speed must not matter
     model = named("paxos")
     entry = model.instance(name)
     result = proved(model, entry.flaws, entry.parameters)
