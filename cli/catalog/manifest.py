@@ -59,18 +59,19 @@ class ImplementationEntry:
     adapter: str = _ADAPTER
     """`module:name` of its adapter."""
     package: str = ""
-    """Its name in the package index, which enables `--against NAME@VERSION`."""
+    """The code's name on PyPI, which enables `--against NAME@VERSION`."""
     instance: str = ""
-    """An instance that is driven whatever its size, with the small ones that differ from it only in
-    node counts and bounds. By default, all correct instances of at most 5,000 states are."""
+    """The instance to test the code in, whatever its size. Small instances that differ from it only
+    in node counts and bounds are tested too. The default is every instance without flaws that holds
+    and has at most 5,000 states."""
     parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
-    """Overrides of the parameters of each instance that is driven."""
+    """Values that replace those of each instance while this code is tested."""
     expected: str = "conforms"
     """`conforms`, or `diverges` for a known bug."""
     because: str = ""
     """The reason for `diverges`."""
     mistakes: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
-    """Known bugs: instances whose counterexamples the correct code reproduces, with reasons."""
+    """Known bugs, as `{ instance = "reason" }`: the code follows that instance's counterexample."""
     fast: bool = True
     """If false, it is tested only with `--slow`."""
 
@@ -95,12 +96,13 @@ class RefiningCodeEntry:
     implementation: str = ""
     """One of that model's implementations; by default its first."""
     parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
-    """That model's parameters. A string that names an abstract parameter stands for its value, and
-    parameters of the same name pass on by themselves."""
+    """The parameters of the detailed model. With `{ participants = "rms" }`, `participants` gets
+    the value of this model's `rms`. Parameters with the same name need no entry."""
     flaws: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
     """`{ abstract = "concrete, another" }`; by default the flaw of the same name."""
     through: tuple[str, ...] = ()
-    """The mappings, from `model` upwards; by default the shortest chain, if there is only one."""
+    """The refinement mappings that lead from `model` to this model. By default Quorate takes the
+    shortest chain, if only one is shortest."""
     ignore: tuple[str, ...] = ()
     """Abstract variables that the run need not follow."""
     detour: bool = False
@@ -195,14 +197,15 @@ class InstanceEntry:
     flaws: tuple[str, ...] = ()
     """The flaws that are switched on."""
     properties: tuple[str, ...] | None = None
-    """The properties to check, perhaps with `deadlock`; by default all but `asked_for`."""
+    """The properties to check; the list may include `deadlock`. The default is all properties
+    except those under `asked_for`."""
     expected: str = "holds"
     """`holds`, `violated` or `error`."""
     violates: str | None = None
-    """The broken property. It is given if and only if the instance is not expected to hold."""
+    """The property that must fail. Give it exactly when `expected` is not `holds`."""
     length: int | None = None
-    """The states of the shortest counterexample. For a lasso, those of the explorer's, including
-    the one that closes the loop. Needs `violates`."""
+    """The number of states in the shortest counterexample. For a lasso, count the states of the one
+    that `check` finds, including the state that closes the loop. Needs `violates`."""
     distinct: int | None = None
     """The expected number of distinct states."""
     generated: int | None = None
@@ -224,7 +227,7 @@ class InstanceEntry:
     control: str = ""
     """The reason why the instance holds although a flaw is on, or a rule of the paper is off."""
     loop: int | None = None
-    """The index of the state that the explorer's lasso returns to; less than `length`."""
+    """For a lasso, the index of the state that its loop returns to; less than `length`."""
     partial_order: bool = False
     """Search with `--partial-order`; the counts are then those of the reduced search."""
     empty: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
@@ -311,15 +314,16 @@ class MeasureEntry:
     parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
     """Overrides of that instance's parameters."""
     share: str = ""
-    """A method whose long-run share of time is wanted."""
+    """A method of the spec. Asks for the share of time in which it is true, in the long run."""
     recovery: str = ""
-    """A method for which the time until it is true again is wanted."""
+    """A method of the spec. Asks how long it takes to become true again."""
     reach: str = ""
-    """A method for which the time until it is first true is wanted."""
+    """A method of the spec. Asks how long it takes to become true for the first time."""
     by: str = ""
-    """A duration: the probability of `reach` by then is wanted."""
+    """A duration. Asks for the probability that `reach` has become true by then."""
     per: str = ""
-    """The counter, action, method or duration for each of which the counters are wanted."""
+    """A counter, action, method or duration. Asks for costs per unit: `commit` gives the cost of
+    each commit."""
     sensitivity: bool = False
     """If true, the rates are ranked by their effect."""
     sweep: str = ""
@@ -327,7 +331,7 @@ class MeasureEntry:
     fast: bool = True
     """If false, the report has it only with `--slow`."""
     mean: str = ""
-    """A method or variable whose long-run mean is wanted."""
+    """A method or a variable. Asks for its mean in the long run."""
 
 
 FAMILIES: dict[str, type] = {
@@ -483,7 +487,7 @@ class ManifestSpecEntry:
     title: str
     """One line about the model."""
     source: str = ""
-    """Its paper."""
+    """The paper that describes the protocol."""
     asked_for: tuple[str, ...] = ()
     """Properties that are checked only where an instance or `--property` names them."""
     inductive: tuple[str, ...] = ()
@@ -491,12 +495,14 @@ class ManifestSpecEntry:
     flawed: str = ""
     """`module:Class` of a subclass with the known mistakes; the module is beside the manifest."""
     invariants: tuple[str, ...] = ()
-    """Modules whose property functions are all claimed, under their `@named` name or their own.
+    """Modules whose property functions are all checked. `@named` can give a function another name.
 
-    `module:Class` claims those whose first parameter has that type, besides the inherited ones.
+    With `module:Class`, only the functions whose first parameter has that type are added, and the
+    spec keeps its inherited properties.
     """
     without: tuple[str, ...] = ()
-    """Exceptions to `invariants`: a property, or the type of the first parameter of several."""
+    """Properties to leave out of `invariants`. A class name leaves out all functions whose first
+    parameter has that type."""
     own_bounds: bool = False
     """If true, `--flaw` takes no parameters from the instances of base specs."""
 

@@ -11,13 +11,13 @@ M = TypeVar("M")
 
 
 class Connections(Spec, Generic[M, N]):
-    """At most one connection between two nodes, as by TCP: each end gets a prefix of what was sent.
+    """Connections as in TCP, at most one between two nodes. Messages arrive in order, without gaps.
 
-    Both ends learn of a close in the same step, and no message reaches a later connection. If
-    `breaking`, a connection may close at any time. A spec with crashes calls `close_all` in them.
+    Both ends learn of a close in the same step, and no message reaches a later connection. With
+    `breaking`, a connection may close at any time. Call `close_all` in your crash steps.
 
-    A step cannot send while `capacity` messages are under way. That is reported as a bound, unless
-    `senders_wait` makes it part of the system. `require(self.has_room(...))` does so for one step.
+    A step cannot send while `capacity` messages are in flight. Quorate reports that as a bound. If
+    real senders wait too, set `senders_wait`, or write `require(self.has_room(...))` in the step.
     """
 
     breaking: bool = parameter(True)  # a connection may break

@@ -24,10 +24,10 @@ from .nodes import N
 
 
 class FailureDetector(Spec, Generic[N]):
-    """Each node suspects some others of being down; a crash clears its own suspicions.
+    """Each node suspects some others of being down. A node that crashes forgets its suspicions.
 
-    News of a crash or restart takes any time, so a short outage can go unnoticed. With
-    `max_mistakes=0` a suspicion begins only while its node is down. Otherwise the detector is
+    News of a crash or restart may take any time, so a short outage can go unnoticed. With
+    `max_mistakes=0` only a node that is down becomes suspected. Otherwise the detector is
     eventually perfect (Chandra and Toueg, 1996). Override `alive` in a spec with crashes.
 
     One mistake of such detectors is left out: trusting a suspected node again while it is down.

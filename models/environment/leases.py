@@ -9,14 +9,14 @@ from .nodes import N
 
 
 class Leases(Spec, Generic[N]):
-    """A grantor promises a node `lease` ticks, and the node trusts in `drift` fewer.
+    """A grantor gives a node a lease for `lease` ticks. The node relies on `lease - drift` ticks.
 
-    Gray and Cheriton, 'Leases' (SOSP 1989). Time is that of the grantor's clock. A holder's clock
-    misses at most `drift` of any `lease` ticks in a row. A fast one only ends its trust early, and
-    is left out. The state has the ticks that are left, so time needs no bound.
+    See Gray and Cheriton, 'Leases' (SOSP 1989). A tick is a step of the grantor's clock. A holder's
+    clock misses at most `drift` of any `lease` ticks in a row. Fast clocks are not modelled: they
+    only make a holder give up early. The state holds the remaining ticks, so time needs no bound.
 
-    Call `ask_lease`, `grant_lease` and `accept_lease` in this order, in one step or in several.
-    The grant that a node accepts must answer its latest request.
+    Call `ask_lease`, `grant_lease` and `accept_lease` in this order, in one step or in several. The
+    grant that a node accepts must answer its latest request.
     """
 
     lease: int = parameter(2, at_least=1, at_most=15)

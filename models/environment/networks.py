@@ -65,12 +65,12 @@ class Copy(Enum):
 
 
 class BoundedNetwork(Spec, Generic[M]):
-    """Messages in flight, as a set of at most `max_messages`: for messages that have many values.
+    """A set of at most `max_messages` messages in flight. Use it if messages have many values.
 
-    A step that sends is disabled while the network is full, so every run is also a run of
-    `UnorderedNetwork`. With `lossy` a message may vanish. With `duplicating` a delivered message
-    may stay or go, so duplicates alone never block the network. With `keeps_copies` it always
-    stays; that gives far fewer states, and is enough if there is room for all messages.
+    While the network is full, a step that sends cannot happen. With `lossy` a message may vanish.
+    With `duplicating` a delivered message may stay in flight or leave, so duplicates never fill the
+    network for good. With `keeps_copies` as well, the message always stays. That gives far fewer
+    states, and is enough if all messages fit.
     """
 
     lossy: bool = parameter(False)  # a message may vanish
@@ -145,10 +145,10 @@ class CountingNetwork(Spec, Generic[M]):
 
 
 class FifoNetwork(Spec, Generic[M, N]):
-    """A channel for every ordered pair of nodes; nothing overtakes (TCP within one connection).
+    """A channel from each node to each other node, in which messages keep their order.
 
-    `lossy`: the oldest message of a channel may vanish. More than `capacity` messages in a channel
-    are out of bounds, with their own verdict.
+    With `lossy` the oldest message of a channel may vanish. More than `capacity` messages in a
+    channel are a bounds error.
     """
 
     lossy: bool = parameter(False)  # a message may vanish

@@ -9,7 +9,7 @@ from .nodes import N
 
 
 class Timers(Spec, Generic[N]):
-    """One timer per node. Not needed if the state alone enables a spec's time-outs."""
+    """One timer per node. You do not need it if `require` can tell when a time-out may happen."""
 
     timers: Set[N] = empty()  # the nodes whose timer is set
 

@@ -27,7 +27,7 @@ Version = Annotated[int, between(0, "max_version")]
 
 
 class Views(Spec, Generic[V, N]):
-    """One authority numbers the views. Each node acts on the latest that it has on its disk.
+    """Numbered views, such as lists of members. Each node acts on the latest view on its disk.
 
     Call `publish` in `@start` for version 0, which all nodes know, and in steps for later ones.
     """
