@@ -24,7 +24,6 @@ from ..graph import SpecGraph
 from ..result import CrashCoverage, DivergenceGroup
 from .atomicity import HarmSearch
 from .cases import OverlapCase
-from .power_loss import NodeFiles
 from .probing import StepProbe, StepProber
 from .runner import CaseRunner
 from .sampling import OverlapSampler
@@ -49,8 +48,6 @@ class CrashTester(CaseRunner):
     """Strikes steps with crashes and, if the adapter is `cancellable`, with cancellations."""
 
     _probe: StepProbe = field(default_factory=StepProbe)
-    _files: NodeFiles | None = None
-    _trial: FaultTrial | None = None
 
     def __post_init__(self) -> None:
         super().__post_init__()
@@ -156,20 +153,19 @@ class CrashTester(CaseRunner):
     def _with_each_loss(self, case: OverlapCase, callees: frozenset[str]) -> Iterator[_FaultRun]:
         """Strike at one moment: first so that the files lose nothing, then in all other ways."""
         for loss in count():
-            self._files = self._trial = None
-            is_judged, ending = self._ran(case, partial(self._test, replace(case, loss=loss)))
-            if self._is_void():
+            begun = list[FaultTrial]()
+            test = partial(self._test, replace(case, loss=loss), begun=begun.append)
+            is_judged, ending = self._ran(case, test)
+            if begun and begun[-1].is_void:
                 return
             kind, text = (ending.kind, ending.text) if ending else (None, "")
-            half, files = ending.data.half if ending and ending.data else None, self._files
+            half = ending.data.half if ending and ending.data else None
+            files = begun[-1].driver.files if begun else None
             unfollowed = files.omissions(is_recognised=bool(self._probe.places)) if files else ()
             if is_judged or ending:
                 yield _FaultRun(case.moment, callees, kind, text, half, loss, tuple(unfollowed))
             if files is None or loss >= files.ways or (ending and half is None):
                 return
-
-    def _is_void(self) -> bool:
-        return self._trial is not None and self._trial.is_void
 
     def _fails_alike(self, failed: _FaultRun, case: OverlapCase) -> bool:
         """True if a case fails at the same moment, and no more mildly."""
@@ -177,9 +173,14 @@ class CrashTester(CaseRunner):
         runs = (one for one in runs if one.loss == failed.loss)
         return any(one.half is None or one.half == failed.half for one in runs)
 
-    async def _test(self, case: OverlapCase, driver: SessionDriver) -> bool:
+    async def _test(
+        self,
+        case: OverlapCase,
+        driver: SessionDriver,
+        begun: Callable[[FaultTrial], None] = lambda _: None,
+    ) -> bool:
         trial = FaultTrial.kind_of(case)(self._subjects, case, self._probe, driver)
-        self._files, self._trial = driver.files, trial
+        begun(trial)
         await trial.run()
         return trial.is_judged
 
