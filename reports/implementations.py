@@ -67,10 +67,10 @@ class ImplementationResults:
 
 
 def implementations(judged: Iterable[JobResult]) -> list[ImplementationResults]:
-    """Group the results for code by implementation, in order."""
+    """Group the results for code by implementation, in order. Untested code has none."""
     found: dict[tuple[str, str], list[JobResult]] = {}
     for one in judged:
-        if one.implementation:
+        if one.implementation and not one.is_untested:
             found.setdefault((one.model, one.implementation), []).append(one)
     return [ImplementationResults(*names, tuple(each)) for names, each in found.items()]
 

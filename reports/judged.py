@@ -8,7 +8,7 @@ from pathlib import Path
 
 from ..checkers.result import EVERY_STATE, CheckResult, Verdict, premises
 from ..harness.judgement import ReplayVerdict
-from ..support.omissions import CodeLine, Omission, SourceLine
+from ..support.omissions import CodeLine, Omission, OmissionKind, SourceLine
 from ..support.results import Status, VerdictEnum
 from ..traces.itf.document import ItfDocument
 from ..traces.itf.untyped import as_trace
@@ -96,6 +96,8 @@ class JobResult:
     breaks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     lines: tuple[CodeLine, ...] = ()
     details: tuple[str, ...] = ()
+    is_untested: bool = False
+    """True for code that has no instance to run in. It gets a doubt in place of a verdict."""
 
     @property
     def counterexamples(self) -> Mapping[str, Path | ItfDocument]:
@@ -136,6 +138,8 @@ class JobResult:
     @property
     def omissions(self) -> tuple[Omission, ...]:
         """The limits and doubts of the verdict."""
+        if self.is_untested:
+            return (OmissionKind.UNTESTED_CODE.of(self.reason),)
         return self.evidence.omissions if self.evidence else ()
 
     @property
@@ -175,6 +179,8 @@ class JobResult:
     @property
     def ci_verdict(self) -> CiVerdict:
         """The verdict compared with the expectation."""
+        if self.is_untested:
+            return CiVerdict.EXPECTED
         if self.problem or self.verdict is None:
             return CiVerdict.FAILED
         if self.verdict.status is Status.INCONCLUSIVE:

@@ -66,6 +66,8 @@ def _case(
         if kind != "skipped":
             result.set("type", judged.ci_verdict.value)
             result.text = "\n".join([text, *_next(finding)])
+    elif judged.is_untested:
+        ElementTree.SubElement(case, "skipped", message=judged.reason)
     others = {(OmissionKind.EMPTY_CLAIM, one) for one in judged.result.properties if one != name}
     doubts = doubt_lines(one for one in judged.omissions if (one.kind, one.subject) not in others)
     premises = () if finding else judged.premises.get(name, ())

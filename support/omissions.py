@@ -145,6 +145,7 @@ class OmissionKind(Enum):
     )
     CUT_SHORT = _DOUBT, "cut short by the time limit: {}", _LONGER
     UNTESTED_WORK = _DOUBT, "not tested at all within the time limit: {}", _LONGER
+    UNTESTED_CODE = _DOUBT, "the code was not tested, as {}", "add an instance to the manifest"
     UNSELECTED_STAGE = _LIMIT, "stages that were not selected: {}", "name them with --stages"
     UNDRIVEN_INSTANCE = _LIMIT, "other instances: {}", "name one with --instance"
     UNSTARTED_INSTANCE = _LIMIT, "instance {}, which cannot be started", "adapt the code to it"

@@ -308,6 +308,6 @@ def _document(judged: Sequence[JobResult], status: Status) -> dict[str, Any]:
                 "result": one.document or None,
             }
             for one in judged
-            if one.implementation
+            if one.implementation and not one.is_untested
         ],
     }

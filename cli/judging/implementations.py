@@ -101,10 +101,7 @@ def code_cases(
 ) -> list[ConformanceJob]:
     """List each implementation's conformance case, and a replay case per counterexample."""
     found = []
-    lifted = {lift.model.rpartition(":")[2] for one in manifests for lift in one.lifts}
     for manifest in manifests:
-        if not manifest.instances and lifted & {manifest.name, manifest.spec.rpartition(":")[2]}:
-            continue  # its code serves the replays of another model, which give it parameters
         own = [one for one in judged if one.model == manifest.name and one.engine == EXPLORE]
         for code in manifest.implementations:
             if code.fast or slow:
@@ -227,6 +224,11 @@ def _key(case: ConformanceJob, model: Model, limits: CheckLimits, source: str) -
 
 
 def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: Path) -> JobResult:
+    if not case.manifest.instances:
+        needed = (name for name, one in model.parameters.items() if one.default is None)
+        if unset := [name for name in needed if name not in case.code.parameters]:
+            reason = f"no instance gives a value to {', '.join(unset)}"
+            return _judged(case, is_untested=True, reason=reason)
     asked = conform.ConformRequest(
         case.code.name,
         workers=None,

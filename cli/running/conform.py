@@ -267,7 +267,7 @@ def _campaign(
     adapter, flaws = implementation(model, asked.against, settings.flaws)
     chooser = InstanceChooser(model, *asked.limits)
     progress.say("exploring")
-    if asked.listed and model.instances:
+    if asked.listed and model.manifest:
         chosen = chooser.listed(asked.against, settings.flaws, single=asked.cover is not None)
     else:
         chosen = [chooser.given(settings)]

@@ -60,6 +60,9 @@ class InstanceChooser:
         With `single`, only that of `small_instance`.
         """
         code = _entry(self.model, against)
+        if not self.model.instances:
+            given = assignments(code.parameters)
+            return [self.given(resolve_settings(self.model, set_=given, flaws=flaws))]
         if single:
             code = ImplementationEntry(
                 code.name, instance=small_instance(self.model, against) or ""

@@ -160,14 +160,30 @@ class Stuck:
 """
 
 
-def test_code_is_tested_although_its_manifest_lists_no_instance(quorate: Quorate) -> None:
+def unlisted(declaration="", given=""):
     model = '[model]\nname = "switch"\nspec = "switch:Switch"\ntitle = "A switch"\n'
     code = '[[implementations]]\nname = "stuck"\nadapter = "switch:Stuck"\n'
-    write(Path(), "specs/switch/switch.py", UNLISTED)
-    write(Path(), "specs/switch/manifest.toml", model + code)
+    spec = UNLISTED.replace("    on: bool", f"{declaration}\n    on: bool")
+    write(Path(), "specs/switch/switch.py", spec.replace("Spec, action", "Nodes, Spec, action"))
+    write(Path(), "specs/switch/manifest.toml", model + code + given)
+
+
+@pytest.mark.parametrize("parameter", [(), ("    lamps: Nodes", "parameters = { lamps = 2 }")])
+def test_code_is_tested_although_its_manifest_lists_no_instance(quorate, parameter):
+    unlisted(*parameter)
     ran = quorate("ci")
     assert ran.status == 1
     assert "stuck differs from the spec at step 1, press()" in ran.out
+
+
+def test_code_without_values_for_its_parameters_has_a_doubt_and_is_not_said_to_pass(quorate):
+    unlisted("    lamps: Nodes")
+    ran = quorate("ci", "--junit", "out.xml")
+    said = " ".join(ran.out.split())
+    assert ran.status == 0
+    assert "doubt: stuck against switch: the code was not tested, as no instance gives" in said
+    assert "implementation" not in said and "conforms" not in said
+    assert '<skipped message="no instance gives a value to lamps"' in Path("out.xml").read_text()
 
 
 def test_parts_are_all_together(quorate: Quorate) -> None:
