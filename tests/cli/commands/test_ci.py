@@ -182,7 +182,8 @@ def test_code_without_values_for_its_parameters_has_a_doubt_and_is_not_said_to_p
     said = " ".join(ran.out.split())
     assert ran.status == 0
     assert "doubt: stuck against switch: the code was not tested, as no instance gives" in said
-    assert "implementation" not in said and "conforms" not in said
+    assert "implementation" not in said
+    assert "conforms" not in said
     assert '<skipped message="no instance gives a value to lamps"' in Path("out.xml").read_text()
 
 
