@@ -39,6 +39,7 @@ class ReplayVerdict:
 
 _good = partial(ReplayVerdict, CodeGrade.GOOD)
 _bad = partial(ReplayVerdict, CodeGrade.BAD)
+NO_MISTAKE = "the code does not have this mistake"
 _AS_IT_SHOULD = "reproduced, as it should be"
 
 
@@ -94,7 +95,7 @@ def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False
     told = f"it diverges from the flawed design {_place(result)}"
     if result.outcome is Outcome.NOT_REPRODUCED:
         told = result.reason
-    return _good("the code does not have this mistake", told)
+    return _good(NO_MISTAKE, told)
 
 
 _UNTOLD = (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR, Outcome.DIVERGED_ON_SPEC, Outcome.RAISED)

@@ -108,8 +108,12 @@ def _surprising(judged: JobResult) -> Iterator[ReportedFinding]:
     details = "\n".join(judged.surprises)
     unexpected = [v for v in judged.check.violations if v.property != judged.violates]
     for violation in unexpected:
-        name, length = violation.property, violation.length
-        text = violation.message + (f" ({counted(length - 1, 'step')})" if length else "")
+        name, text = violation.property, violation.message
+        if violation.length:
+            steps = counted(violation.length - 1, "step")
+            when = f"after {steps}" if violation.length > 1 else "at the start"
+            claim, at_end, rest = text.partition("in the last state")
+            text = f"{claim}{when}{rest}" if at_end else f"{text} ({steps})"
         text = "\n".join([text, *violation.why, *judged.premises.get(name, ())])
         finding = ReportedFinding(judged, name, f"{text}\n{details}", _place(judged, name))
         yield _shown_by(name, finding)

@@ -13,6 +13,7 @@ _LIMIT, _DOUBT = False, True
 _SHORT = 45  # characters
 _EXPLORE = "let `quorate check --engine explore` run to its end"
 _LONGER = "raise `code_time` in [tool.quorate], or run `quorate conform` with a higher --time-limit"
+_LOSSY = "add an instance with `lossy = true`"
 _COPIED = "declare them as Set, Seq or Map"
 _PROJECT = "return them from `project`"
 
@@ -115,8 +116,8 @@ class OmissionKind(Enum):
     NO_CRASH = _LIMIT, "crashes inside steps, as no instance allows one", "raise its bound"
     UNSENT_MESSAGE = (
         _LIMIT,
-        "no instance is lossy, so nothing checks the design if a crash leaves a message unsent",
-        "add an instance with `lossy = true`",
+        f"nothing checks that the design survives a message left unsent by a crash; {_LOSSY}",
+        _LOSSY,
     )
     UNSCHEDULED = (
         _LIMIT,
@@ -130,8 +131,13 @@ class OmissionKind(Enum):
     )
     UNGUARDED_OVERLAP = (
         _DOUBT,
-        "some overlaps were skipped, because the code does not refuse what the spec forbids: {}",
-        "ignore such a step, raise `StepRefused`, or name it in the adapter's `trusted`",
+        "some overlaps were skipped: the spec forbids {}, but the code does not refuse that step",
+        "let the code ignore it, or let the adapter raise `StepRefused` or list it in `trusted`",
+    )
+    SEQUENTIAL_FAILURE = (
+        _DOUBT,
+        "some overlaps were skipped, because these steps fail even one after the other: {}",
+        "do not let the adapter rely on the spec's states that `apply` is given",
     )
     EARLY_STEP = (
         _DOUBT,

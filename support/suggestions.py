@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import difflib
+import re
 import textwrap
 from collections.abc import Iterable, Sequence
 
@@ -28,7 +29,8 @@ def unknown(what: str, given: str, allowed: Iterable[str], hint: str = "") -> Us
     names, given, what = list(allowed), brief(given), what.rstrip(":")
     close = difflib.get_close_matches(given, names, n=3)
     ordered = close + [name for name in names if name not in close]
-    lines = [f"unknown {what} {given!r}"]
+    kind, *owner = re.split("(?= of | in )", what, maxsplit=1)
+    lines = [f"unknown {kind} {given!r}{''.join(owner)}"]
     if close:
         lines.append(f"  {suggestion(given, close, 3)}")
     listed = f"  allowed: {', '.join(ordered)}" if ordered else f"  there is no {what}"

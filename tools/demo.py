@@ -17,7 +17,6 @@ from ..cli.catalog.settings import resolve_settings
 from ..cli.commands import replay
 from ..cli.running.check import run
 from ..cli.running.engines import CheckLimits
-from ..cli.running.instances import CORRECT
 from ..cli.running.present import check_details, check_result
 from ..cli.running.results import CheckReport
 from ..cli.terminal.screen import present
@@ -74,9 +73,9 @@ def _flaw(name: str, instance: str, folder: Path) -> Status:
     tell("\nThe counterexample on the spec, then on the code with the same flaw:\n")
     flawed = replay.replay_all([path], against=entry.implementation, json=None)
     tell("\nand on the code as it should be, which takes another step:\n")
-    correct = replay.replay_all([path], against=f"{entry.implementation}{CORRECT}", json=None)
+    correct = replay.replay_all([path], against=entry.implementation, json=None, fixed=True)
     _where(report, path, entry.implementation)
-    as_it_should = flawed.status is Status.HOLDS and correct.status is Status.VIOLATED
+    as_it_should = flawed.status is Status.HOLDS and correct.status is Status.HOLDS
     return Status.HOLDS if as_it_should else Status.VIOLATED
 
 

@@ -191,6 +191,8 @@ def _result(judged: Sequence[JobResult], seconds: float) -> CommandResult[Sequen
         first = found[0].judged.reason if found[0].open else found[0].text
         first = first.partition("\n")[0]
         where = found[0].scope if found[0].about in first else found[0].title
+        if found[0].judged.diverges and not found[0].judged.readings:  # the instance has passed
+            where = f"the code of {found[0].judged.model}"
         word, reason = "inconclusive" if found[0].open else "failed", f"{where}: {first}{others}"
     status = gravest([one.ci_verdict.status for one in judged])
     return CommandResult(status, word, reason, judged, covered, omissions_of(judged))

@@ -15,6 +15,7 @@ from ...reports.doubts import with_doubts_closed
 from ...reports.judged import JobResult
 from ...reports.summaries import FlawVerdict
 from ...support.errors import UsageError
+from ...support.plurals import counted
 from ...support.processes import ProcessPool
 from ...support.suggestions import brief
 from ...support.system import usable_cores
@@ -146,12 +147,13 @@ def _judged(
 
 
 def _progress(cases: Sequence[AnyCase], found: Mapping[tuple[str, ...], JobResult]) -> str:
-    """Count the cases that are done, and name the oldest that is running. Replays run last."""
+    """Name the oldest case that is running. Replays run last."""
     left = (one for one in cases if _key_of(one) not in found)
-    now, done = min(left, key=lambda x: x.engine == REPLAY, default=None), len(found)
+    now = min(left, key=lambda one: one.engine == REPLAY, default=None)
     if isinstance(now, ConformanceJob):
-        return f"{done} of {len(cases)} done, testing {now.code.name} against {now.manifest.name}"
-    return f"{done} of {len(cases)} done" + (f", checking {now.name}" if now else "")
+        return f"testing {now.code.name} against {now.manifest.name}"
+    done = f"{len(found):,} of {counted(len(cases), 'instance')} done"
+    return f"checking {now.name}, {done}" if now else "collecting the results"
 
 
 def _key(model: str, instance: str, engine: str, code: str) -> tuple[str, ...]:

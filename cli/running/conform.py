@@ -263,7 +263,7 @@ def _campaign(
 
     kinds = [one.value for one in CoverageGoal]
     if asked.cover not in (None, *kinds):
-        raise unknown("kind of cover", str(asked.cover), kinds)
+        raise unknown("coverage goal", str(asked.cover), kinds)
     adapter, flaws = implementation(model, asked.against, settings.flaws)
     chooser = InstanceChooser(model, *asked.limits)
     progress.say("exploring")

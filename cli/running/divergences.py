@@ -149,12 +149,14 @@ def _values(group: DivergenceGroup, said: str, *, brief: bool = False) -> Iterat
     return difference_lines(group.first, said=group.first.reason in said, brief=brief)
 
 
-def difference_lines(end: Divergence | ReplayResult, *, said: bool, brief: bool) -> Iterator[str]:
+def difference_lines(
+    end: Divergence | ReplayResult, *, said: bool, brief: bool, spec: str = "the spec"
+) -> Iterator[str]:
     """The fields in which the code differs, and a reason if it says more than they do."""
     parts = end.reason_parts if end.reason_parts and end.reason_parts.only_states else None
     if end.reason and not (said or parts):
         yield end.reason
-    yield from contrast(end.differences, "the spec", "the code")
+    yield from contrast(end.differences, spec, "the code")
     if parts and parts.running and not said:
         yield "some work was still running, which -v names" if brief else parts.running
 
@@ -197,7 +199,7 @@ def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterat
     trace = group.trace
     if group.race is not None:  # its table has the steps that overlap
         before = trace.labels[: trace.meta.overlap.start if trace.meta.overlap else 0]
-        yield from [f"after {', '.join(map(step_text, before))}"] * bool(before)
+        yield from [f"earlier steps: {', '.join(map(step_text, before))}"] * bool(before)
         yield from _timeline(group)
     elif trace.labels or trace.meta.forbidden:
         yield Text(f"\n{steps_heading(trace)}", style="dim")

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from rich.text import Text
 
-from ...harness.judgement import CodeGrade, ReplayVerdict
+from ...harness.judgement import NO_MISTAKE, CodeGrade, ReplayVerdict
 from ...harness.replay import ALL_AGREE, IMPLEMENTATION, PARTED, ReplayResult
 from ...reports.summaries import ReplaySummary
 from ...support.omissions import sentences, within
@@ -28,6 +28,7 @@ from ..terminal.detail import is_quiet, is_verbose
 from ..terminal.screen import ScreenSection, more, verdict, window
 from .causes import cause_of
 from .divergences import cause_lines, difference_lines
+from .instances import CORRECT
 from .replay import LoadedTrace, summarise
 
 _COUNTED = {
@@ -118,7 +119,7 @@ def replay_details(outcomes: list[ReplayedFile]) -> Iterator[ScreenSection]:
 def _ended(replayed: FinishedReplay) -> str:
     """The outcome, with its side and its step."""
     result, word = replayed.result, replayed.result.outcome.words
-    side = replayed.against if result.on == IMPLEMENTATION else "spec"
+    side = str(replayed.against).removesuffix(CORRECT) if result.on == IMPLEMENTATION else "spec"
     step = f"step {result.step}" + (f", {step_text(result.label)}" if result.label else "")
     return f"{word} on {side} at {step}"
 
@@ -127,8 +128,10 @@ def _one(replayed: FinishedReplay) -> Iterator[Line]:
     loaded, result, reading = replayed.loaded, replayed.result, replayed.reading
     meta, width = loaded.trace.meta, window().width - 2
     is_told = reading is None or result.reason in (reading.detail, ALL_AGREE)
+    lacks_mistake = reading is not None and reading.headline == NO_MISTAKE
     if result.on == IMPLEMENTATION:
-        details = [*difference_lines(result, said=is_told, brief=not is_verbose())]
+        spec = "the flawed design" if lacks_mistake else "the spec"
+        details = [*difference_lines(result, said=is_told, brief=not is_verbose(), spec=spec)]
         details += _cause(replayed)
     else:
         details = [*contrast(result.differences, "the trace", "the spec")]
@@ -139,12 +142,14 @@ def _one(replayed: FinishedReplay) -> Iterator[Line]:
         yield f"  {note}" if is_verbose() else Text("  ") + clipped(note, 2 * width - 10)
     settings = assignments(non_defaults(loaded.model, meta.parameters))
     about = " ".join([meta.model, *settings, *(f"+{flaw}" for flaw in meta.flaws)])
-    claim = f": {meta.property} ({meta.property_kind})" if meta.property else ""
-    yield f"{about}{claim}, {counted(len(loaded.trace.labels), 'step')}"
-    if reading is not None and meta.property:
+    claim = f", and is about {meta.property}" if meta.property else ""
+    yield f"the trace has {counted(len(loaded.trace.labels), 'step')} of {about}{claim}"
+    if reading is not None and meta.property and not lacks_mistake:
         yield _ended(replayed)
     if result.outcome is not result.expected and result.expected is not Outcome.REPRODUCED:
         yield f"the trace expects: {result.expected.words}"
+    elif lacks_mistake and replayed.status is Status.VIOLATED:
+        yield "exit status 1, because replay expects the mistake; with --fixed, this outcome passes"
     if replayed.against is None and (names := " or ".join(loaded.model.adapters)):
         yield Text(
             f"only the spec has run; to run the code too, add --against {names}", style="dim"
@@ -166,7 +171,8 @@ def _steps(replayed: FinishedReplay) -> Iterator[ScreenSection]:
     why = explain_violation(loaded.trace, loaded.instance)
     if loaded.trace.labels or loaded.trace.meta.trap or why:
         output = {at: x for at, x in printed(loaded.trace, loaded.instance).items() if at <= last}
-        told = "the violation and the steps in the trace" if why else "the steps in the trace"
+        told = "the steps in the trace"
+        told = f"the violation of {loaded.trace.meta.property}, and {told}" if why else told
         if replayed.result.on == IMPLEMENTATION and not why:  # so the spec agrees with the trace
             told = steps_heading(loaded.trace)
         yield Text(f"\n{told}", style="dim")

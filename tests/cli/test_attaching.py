@@ -36,7 +36,7 @@ def test_the_example_is_found_reproduced_and_parted_from(quorate: Quorate) -> No
     assert "reproduced on mirror_adapter.py:adapter" in flawed.out
     correct = quorate("replay", "quorate-traces", "--against", "mirror_adapter.py:adapter/correct")
     assert correct.status == 1
-    assert "state mismatch" in correct.out
+    assert "in the code, but" in correct.out
 
 
 def without_times(text: str) -> str:

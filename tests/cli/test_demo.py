@@ -31,7 +31,7 @@ def test_a_flaw_is_found_and_replayed(
     assert "0 not as expected" in shown
     assert "violated: ElectionSafety after 6 steps, as the manifest expects" in shown
     assert "reproduced on raft at step 6" in shown
-    assert "state mismatch on raft/correct at step 2" in shown
+    assert "it diverges from the flawed design at step 2" in shown
     assert f"replay {trace} --against raft" in shown
 
 

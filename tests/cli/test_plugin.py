@@ -159,7 +159,7 @@ def test_wrong_use_is_told_without_a_traceback(project: pytest.Pytester) -> None
     )
     result = project.runpytest_inprocess()
     result.assert_outcomes(failed=2)
-    result.stdout.fnmatch_lines(["unknown flaw of * 'steel'", "cannot read the trace nowhere*"])
+    result.stdout.fnmatch_lines(["unknown flaw 'steel' of *", "cannot read the trace nowhere*"])
     assert "registry.py" not in result.stdout.str()
 
 

@@ -69,7 +69,7 @@ def test_a_finding_says_what_to_do(judged: dict[str, JobResult]) -> None:
     assert not list(findings([judged["three"], judged["stolen"]]))
     (violated,) = findings([judged["unexpected"]])
     assert violated.title == "lock/unexpected: exclusive"
-    assert violated.text.startswith("exclusive is violated in the last state (2 steps)\n")
+    assert violated.text.startswith("exclusive is violated after 2 steps\n")
     assert violated.text.splitlines()[1] == "false for client1, client2 because"
     assert violated.command.endswith("lock.py:Lock --instance unexpected")
     trace = violated.trace()

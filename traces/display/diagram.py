@@ -198,8 +198,10 @@ def steps_heading(trace: Trace) -> str:
     overlap = trace.meta.overlap
     if overlap is None or overlap.fault or not overlap.lanes[1:]:
         return "the steps, and what each changes in the spec"
-    first = overlap.start + 1
-    return f"the spec takes the steps below in turn; in the code, they overlap from step {first}"
+    last = min(overlap.start + sum(map(len, overlap.lanes)), len(trace.labels))
+    others = ", ".join(map(str, range(overlap.start + 1, last)))
+    which = f"steps {others} and {last} overlap" if others else f"step {last} overlaps another"
+    return f"what each step changes in the spec; in the code, {which}"
 
 
 def sketch(

@@ -57,7 +57,7 @@ def conform(
     steps forbidden only by bounds are counted separately. `workers` is the number of processes.
 
     `max_states` limits the graph, `time_limit` the whole check and `step_limit` each adapter call,
-    both in seconds. `progress` is called a few times a second.
+    both in seconds. `progress` is called up to a few times a second.
 
     Raises UsageError, SpecErrors, and SpecProblem if a step of the spec traps.
     """

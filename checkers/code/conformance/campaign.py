@@ -403,12 +403,8 @@ class _Campaign:
         options, seconds = self.options, deadline.remaining / parts
         if seconds == math.inf:
             seconds = 1e9 if options.schedules else SECONDS
-
-        def progress(runs: str) -> None:
-            options.progress(f"{what}: {runs}")
-
-        given = {"seed": options.seed, "workers": options.workers, "progress": progress}
-        return Deadline(max(seconds, 1)), given
+        options.progress(f"testing {what}")
+        return Deadline(max(seconds, 1)), {"seed": options.seed, "workers": options.workers}
 
     def _note_late(self, what: str, done: int) -> None:
         """Say that time ran out for some work, of which so much was `done`."""

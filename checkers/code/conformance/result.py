@@ -151,7 +151,8 @@ class LargerCoverage:
     def __str__(self) -> str:
         nodes = " and ".join(f"{self.reached[name]} {name}" for name in self.node_sets)
         bounds = ", ".join(f"{name}={value}" for name, value in self.reached.items())
-        return counted(self.runs, "run") + f" with up to {nodes or bounds}" * bool(bounds)
+        sizes = f" with up to {nodes}" if nodes else f" (up to {bounds})"
+        return counted(self.runs, "run") + sizes * bool(bounds)
 
 
 @dataclass(frozen=True)

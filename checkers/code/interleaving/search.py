@@ -493,10 +493,10 @@ class _ScheduleSearch:
         if once.ending is not None and once.ending.kind not in _FAILURES:
             return Interleaving(obstacle=once.ending)
         if once.ending is None:
-            wanted, taken = saved.schedule.decisions, once.schedule.decisions
-            note = f"{len(taken)} of its {counted(len(wanted), 'decision')} took effect"
-            stale = replace(OmissionKind.STALE_SCHEDULE.of(note), is_doubt=len(taken) < len(wanted))
-            found = [stale] * bool(wanted)
+            missed = len(saved.schedule.decisions) - len(once.schedule.decisions)
+            what = counted(missed, "delay or fault", "delays or faults")
+            note = f"{what} of the saved run did not happen again"
+            found = [OmissionKind.STALE_SCHEDULE.of(note)] * (missed > 0)
             if saved.hash_seed != os.environ.get("PYTHONHASHSEED", ""):
                 note = f"it was found with PYTHONHASHSEED={saved.hash_seed or 'random'}"
                 found.append(OmissionKind.STALE_SCHEDULE.of(note))

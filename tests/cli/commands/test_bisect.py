@@ -120,7 +120,7 @@ def test_a_trace_is_replayed_on_several_versions_in_one_process(
     bad = quorate("replay", trace, "--against", "shop@1.1")
     assert (bad.status, "reproduced on shop@1.1" in bad.out) == (0, True)
     good = quorate("replay", trace, "--against", "shop@1.0")
-    assert (good.status, "state mismatch on shop@1.0 at step 2" in good.out) == (1, True)
+    assert (good.status, "from the flawed design at step 2" in good.out) == (1, True)
     broken = quorate("replay", trace, "--against", "shop@0.9")
     assert (broken.status, "has no attribute 'value'" in broken.out) == (2, True)
 
@@ -145,7 +145,7 @@ def test_versions_known_to_be_good_and_bad_bound_the_search(trace: Path, quorate
     ("words", "message"),
     [
         (("--package", "tolly"), "did you mean 'tally'?"),
-        (("--package", "tally", "--bad", "7.0"), "unknown version of tally '7.0'"),
+        (("--package", "tally", "--bad", "7.0"), "unknown version '7.0' of tally"),
         (("--package", "tally", "--bad", "1.0"), "tally 1.0 is not bad: state mismatch"),
         (("--package", "tally", "--good", "1.1"), "tally 1.1 is not good: reproduced"),
     ],

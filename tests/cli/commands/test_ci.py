@@ -261,7 +261,7 @@ def test_a_counterexample_is_drawn_as_check_draws_it(quorate: Quorate) -> None:
     write(Path(), "specs/lock/manifest.toml", head + instance)
     write(Path(), "specs/lock/lock.py", ROUTED)
     out = quorate("ci").out
-    assert "(1 step)\n  Nothing is stored.\n  false" in out
+    assert "after 1 step\n  Nothing is stored.\n  false" in out
     drawn = out.partition("got violated\n")[2].partition("  check again")[0]
     assert "put(Put(file=file1))" in drawn
     assert "stored gains (file1, 1)" in drawn

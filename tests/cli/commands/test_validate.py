@@ -86,7 +86,7 @@ def test_limits_make_it_inconclusive(quorate: Quorate, lease: list[str]) -> None
         (["wrong.ndjson"], "wrong.ndjson:2:1: not a JSON object: Expecting value"),
         (["lock.ndjson", "--order", "clock"], "--order clock: line 1 has no clock"),
         (["lock.ndjson", "--order", "files"], "unknown order 'files'"),
-        (["lock.ndjson", "--map", "raft"], "unknown log of lease.py:Lease 'raft'"),
+        (["lock.ndjson", "--map", "raft"], "unknown log 'raft' of lease.py:Lease"),
         (["lock.ndjson", "--map", "lease.py:Lease"], "is not a LogMap"),
         (["lock.ndjson", "--unlogged", "steal"], "no action steal to be unlogged (actions: lend,"),
     ],

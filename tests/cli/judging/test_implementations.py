@@ -302,7 +302,7 @@ def test_slow_implementations_are_judged_when_asked_for(quorate: Quorate) -> Non
         ('mistakes = { stollen = "x" }', "did you mean 'stolen'?"),
         ('mistakes = { three = "x" }', "'three' is expected to hold"),
         ('instance = "stolen"', "it has flaws"),
-        ('instance = "four"', "unknown instance of lock"),
+        ('instance = "four"', "unknown instance 'four' of lock"),
     ],
 )
 def test_what_a_manifest_cannot_mean_of_code(about: str, problem: str) -> None:

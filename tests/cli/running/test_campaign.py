@@ -139,7 +139,9 @@ def test_an_action_of_another_instance_is_tested(quorate, names):
     put(*names, store=WRONG_CLEAR)
     ran = quorate("ci")
     assert ran.status == 1
-    assert ran.out.startswith("failed: shelf/clearing: code differs from the spec at step 1, clear")
+    assert ran.out.startswith(
+        "failed: the code of shelf: code differs from the spec at step 1, clear"
+    )
     assert "store.py:9" in ran.out
     assert "--instance clearing --against code" in ran.out
 
@@ -435,10 +437,10 @@ def test_the_progress_of_ci_names_the_work_that_is_running(quorate, monkeypatch)
     monkeypatch.setattr(ProgressDisplay, "say", lambda _, text: lines.append(text))
     put("clearing", "many")
     assert quorate("ci", "--workers", 1).status == 0
-    assert [one for one in lines if "done," in one] == [
-        "0 of 2 done, checking shelf/clearing",
-        "1 of 2 done, checking shelf/many",
-        "0 of 1 done, testing code against shelf",
+    assert [one for one in lines if "shelf" in one] == [
+        "checking shelf/clearing, 0 of 2 instances done",
+        "checking shelf/many, 1 of 2 instances done",
+        "testing code against shelf",
     ]
 
 

@@ -233,7 +233,7 @@ def test_outcomes(quorate, old, new, steps, status, told):
         ('"guests" }', "3 }", "guests = 3, but the trace has 2"),
         ("# more", 'ignore = ["lid"]', "[[lifts]] 'real': unknown variable"),
         ("# more", 'through = ["room"]', "['badges', 'room']"),
-        ("# more", 'implementation = "x"', "unknown implementation of door"),
+        ("# more", 'implementation = "x"', "unknown implementation 'x' of door"),
         ('callers = "guests"', "", "door needs `parameters = { callers = ... }`"),
         ("{ callers =", "{ caller =", "did you mean 'callers'"),
         ("{ crowds =", "{ crowd =", "unknown flaw"),

@@ -61,7 +61,6 @@ class CrashTester(CaseRunner):
         *,
         seed: int = 0,
         workers: int = 1,
-        progress: Callable[[str], None] = lambda _: None,
     ) -> tuple[CrashCoverage, DivergenceGroup | None]:
         """Try about `most` faults of each kind, in a sample of the steps out of some states."""
         states, steps = sampled(spec, seed), -(-most // 3)
@@ -69,7 +68,6 @@ class CrashTester(CaseRunner):
         cases = [*sampler.crashes(steps - steps // 8), *sampler.crashes_in_overlaps(steps // 8 + 1)]
         if isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable:
             cases += sampler.cancellations(steps)
-        progress(f"{len(cases):,} steps")
         found = self._each(self._struck, cases, workers, Deadline(seconds))
         runs = list(_of_the_node(cases, found))
         harmless = self._harmless(runs)

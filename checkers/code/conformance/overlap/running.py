@@ -60,6 +60,7 @@ class _Skipped:
 
     step: Label
     words: str
+    kind: OmissionKind = OmissionKind.UNGUARDED_OVERLAP
 
     def __bool__(self) -> Literal[False]:
         return False
@@ -248,12 +249,12 @@ class OverlapTester(CaseRunner):
         trusted = {*(self.adapter.trusted if isinstance(self.adapter, TrustingAdapter) else ())}
         # Nobody can deliver a message before it is sent, and nobody takes a trusted step unasked.
         unguarded = {
-            (one.states[-1], one.lanes): why.words
+            (one.states[-1], one.lanes): why.kind.of(why.words)
             for one, why in left_out
             if not any({step.kind, step.action} & trusted for step in (one.steps[-1], why.step))
             if self._begin_together(one) or one.steps[-1].kind is not Kind.DELIVER
         }
-        doubts = OmissionKind.UNGUARDED_OVERLAP.each(sorted({*unguarded.values()}))
+        doubts = sorted({*unguarded.values()}, key=str)
         names = tuple(sorted({one.actions for one in cases if one.is_blind}))
         counts = len(cases), len(unguarded), *blind
         return OverlapCoverage(found, *counts, self._concurrent, tuple(doubts), names)
@@ -264,7 +265,8 @@ class OverlapTester(CaseRunner):
         """Blame the last step that the spec forbids, up to the first that it cannot explain."""
         looks = [at for at, one in enumerate(calls) if one.label is None]
         until = sum(self._oracle.explains(calls[: at + 1], strict=False) for at in looks)
-        state, found = case.states[-1], _Skipped(case.steps[-1], case.actions)
+        state = case.states[-1]
+        found = _Skipped(case.steps[-1], case.actions, OmissionKind.SEQUENTIAL_FAILURE)
         for at, label in enumerate(labels[: until + 1]):
             if taken := self._paths.taken(state, [label]):
                 state = taken[0][1]
@@ -375,11 +377,10 @@ class OverlapTester(CaseRunner):
                     case, strict=self._oracle.explains(calls, strict=case.strict) and case.strict
                 )
         # An adapter that shows a node as down, and refuses nothing, relies on the guard as well.
-        return (
-            self._with_sight(case)
-            if case.strict or case.is_shown
-            else _Skipped(case.steps[-1], case.actions)
-        )
+        if case.strict or case.is_shown:
+            return self._with_sight(case)
+        restart, step = case.steps[0], case.steps[-1]
+        return _Skipped(step, f"`{step.action}` before `{restart.action}`")
 
     def _with_sight(self, case: OverlapCase) -> OverlapCase:
         self._start(case)

@@ -33,6 +33,7 @@ from .runner import ClosestOrder, LoneStep, fields_of, is_answer, lane_name, unt
 
 _MARGIN = 1e-4  # virtual seconds
 _HALF_DONE = "and leaves the step half done"
+_LOST = "and some or all of the step is lost"
 Differences = tuple[FieldDiff, ...]
 
 
@@ -118,9 +119,7 @@ class FaultTrial(ABC):
 
     def _complaint(self) -> str:
         """The words for a state that the spec does not allow."""
-        if self._is_after or self._is_answered:
-            return "and some or all of the step is lost"
-        return _HALF_DONE
+        return _LOST if self._is_after or self._is_answered else _HALF_DONE
 
     def _half(self, shown: Named) -> State | None:
         """The code's state if it has a part of the step, and a retry in the spec completes that."""
@@ -209,22 +208,22 @@ class FaultTrial(ABC):
         if agrees:
             return shown
         found = differences(shown)
-        done = self._done_part(shown, found) if complaint == _HALF_DONE else ""
-        text = f"{complaint}: {done}the value of `{fields_of(found, '` and `')}` is wrong"
-        self._diverge(text, found, self._half(shown))
+        text = f"the value of `{fields_of(found, '` and `')}` is wrong"
+        if complaint in (_HALF_DONE, _LOST):
+            text = self._halves(shown, found) or text
+        self._diverge(f"{complaint}: {text}", found, self._half(shown))
         return None
 
-    def _done_part(self, shown: Named, wrong: Differences) -> str:
-        """The words for a change of the step that the code has made, to go before what is wrong."""
-        own = self._step.changes - self.probe.given
-        undone = {
-            n: x for end in self._ends(*self.case.recovery) for n, x in end.items() if n in own
-        }
-        for one in state_differences(undone, shown):
-            if one.right and all(one.field != other.field for other in wrong):
-                verb = "already has" if one.elements else "is already"
-                return f"`{one.field}` {verb} {one.right[-1]}, but "
-        return ""
+    def _halves(self, shown: Named, wrong: Differences) -> str:
+        """The words for a change of the step that the code has made, and for one that it lacks."""
+        own, recovery = self._step.changes - self.probe.given, self.case.recovery
+        done, undone = (
+            {name: one for end in self._ends(*way) for name, one in end.items() if name in own}
+            for way in ((self._step.label, *recovery), recovery)
+        )
+        late = [_value_text(x, "still") for x in state_differences(done, undone) if x in wrong]
+        early = [_value_text(x, "already") for x in state_differences(undone, shown) if x.right]
+        return ", but ".join([*early[:1], late[0]]) if late else ""
 
     def _diverge(self, text: str, found: Differences = (), half: State | None = None) -> None:
         order = ClosestOrder(self._order, found, half)
@@ -479,6 +478,14 @@ class Cancellation(FaultTrial):
             self._diverge(f"and then {step_text(step.label)} is blocked: {blocked}")
         except StepRefused:
             pass
+
+
+def _value_text(found: FieldDiff, adverb: str) -> str:
+    """The code's side of a difference, as in "`count` is still 0"."""
+    if not found.elements:
+        return f"`{found.field}` is {adverb} {next(iter(found.right), 'absent')}"
+    verb, elements = ("has", found.right) if found.right else ("lacks", found.left)
+    return f"`{found.field}` {adverb} {verb} {elements[-1]}"
 
 
 def _hides(shown: Named, name: str) -> bool:

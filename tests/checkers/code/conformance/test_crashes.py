@@ -98,7 +98,7 @@ def test_right_code_has_no_race(tested, server):
 @pytest.mark.parametrize(
     ("server", "disk", "reason"),
     [
-        ("TwoWrites", "SlowToAnswer", "the step half done: `"),
+        ("TwoWrites", "SlowToAnswer", "` is still "),
         ("WritesSideBySide", "SlowToAnswer", "the step half done"),
         ("UndoesInFinally", "SlowToWrite", "the step half done"),
         ("SendsFirst", "InAThread", "comes in the middle of pay(server1)"),

@@ -146,5 +146,5 @@ def test_a_pass_says_if_the_spec_never_loses_what_a_crash_leaves_unsent(quorate,
     shutil.copy(__file__, "store.py")
     settings = "--set", "duplicating=true", "--set", f"lossy={lossy}", "--stages", "crashes"
     ran = quorate("conform", "store.py:ByMessage", "--against", "store.py:Adapter", *settings)
-    said = "no instance is lossy" in " ".join(ran.out.split())
+    said = "left unsent by a crash; add an instance" in " ".join(ran.out.split())
     assert (ran.status, said) == (0, lossy == "false"), ran.out + ran.err

@@ -11,6 +11,7 @@ from quorate.benchmarks.mistakes.planting import PROJECTS, planted
 from quorate.checkers.code.conformance import conform
 from quorate.checkers.code.conformance.larger import RUNS, run_larger
 from quorate.checkers.code.conformance.larger.sizes import InstanceSizes
+from quorate.checkers.code.conformance.result import LargerCoverage
 from quorate.harness import IGNORE, Control, StepRefused
 from quorate.harness.replay import follow, replay
 from quorate.language import (
@@ -478,3 +479,8 @@ def test_a_mistake_of_a_service_is_found_and_no_file_is_left(project, mistake, s
     done = subprocess.run([sys.executable, "-Bc", script], cwd=folder, capture_output=True)
     assert done.stdout.split() == [b"state_mismatch"], done.stderr
     assert set(folder.iterdir()) == before
+
+
+def test_the_raised_bounds_stand_apart_from_the_counts_of_other_stages():
+    coverage = LargerCoverage(82, 900, {"max_chunks": 5, "capacity": 3}, (), {})
+    assert str(coverage) == "82 runs (up to max_chunks=5, capacity=3)"
