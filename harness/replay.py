@@ -10,6 +10,7 @@ from collections.abc import Callable, Sequence
 from copy import deepcopy
 from dataclasses import dataclass, field
 from dataclasses import replace as changed
+from functools import partial
 
 from ..language.ir.nodes import SpecIR
 from ..language.outline import semantics_of
@@ -299,7 +300,7 @@ class _CodeReplay:
                     before, after = trace.named(index - 1), trace.named(index)
                     shown = run.step(trace.labels[index - 1], before, after)
                     if index == len(trace.labels) and trace.meta.engine == "conform":
-                        self._tear(run, trace.states[index - 1])
+                        self._tear(run, trace.states[index - 1], trace.labels[index - 1])
             except ReplayStopped as stopped:
                 return self._stopped(index, stopped)
             every.append(deepcopy(dict(shown)))  # it may be the code that goes on changing it
@@ -341,11 +342,12 @@ class _CodeReplay:
         doubts = [OmissionKind.HIDDEN_PROGRESS.of(name) for name in unseen]
         return _omitting(changed(result, reason=reason), doubts)
 
-    def _tear(self, run: SessionRun, before: State) -> None:
+    def _tear(self, run: SessionRun, before: State, struck: Label) -> None:
         """Try crashes within the last step again: conformance may have found one of them."""
         if (semantics := self.semantics) is not None:
             labels = [label for label, _ in steps_from(before, semantics)]
-            run.tear(labels, lambda: map(self._named, states_after_crash(before, semantics)))
+            crashed = partial(states_after_crash, before, semantics, struck)
+            run.tear(labels, lambda: map(self._named, crashed()))
 
     def _named(self, state: State) -> Named:
         return dict(zip(self.trace.variables, state, strict=True))

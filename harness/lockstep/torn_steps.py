@@ -20,20 +20,34 @@ def steps_from(state: State, semantics: Semantics) -> list[tuple[Label, State]]:
     return [(one.label, one.target) for one in steps if not isinstance(one.target, Trap)]
 
 
-def states_after_crash(state: State, semantics: Semantics) -> Iterator[State]:
+def may_replace(other: Label, struck: Label) -> bool:
+    """True if a step of the spec may explain what a crash has left of the `struck` step.
+
+    The system may take any step by itself, but a request happens only if a client has made it.
+    """
+    is_same = (other.action, other.parameters) == (struck.action, struck.parameters)
+    return is_same or other.kind is not Kind.REQUEST
+
+
+def states_after_crash(
+    state: State, semantics: Semantics, struck: Label | None = None
+) -> Iterator[State]:
     """The states after at most one step and a crash, with and without a restart."""
-
-    def ends(state: State, kind: Kind | None) -> list[State]:
-        return [to for one, to in steps_from(state, semantics) if kind in (None, one.kind)]
-
-    return ends_after_crash(state, ends)
+    return ends_after_crash(state, lambda state, _: steps_from(state, semantics), struck)
 
 
 def ends_after_crash(
-    state: State, ends: Callable[[State, Kind | None], Iterable[State]]
+    state: State,
+    steps: Callable[[State, Kind | None], Iterable[tuple[Label, State]]],
+    struck: Label | None,
 ) -> Iterator[State]:
-    """The same, given the `ends` of the steps of a kind, or of all steps, out of a state."""
-    for near in dict.fromkeys((state, *ends(state, None))):
+    """The same, given the `steps` out of a state. It may leave out those of other kinds."""
+
+    def ends(state: State, kind: Kind) -> Iterator[State]:
+        return (to for one, to in steps(state, kind) if one.kind is kind)
+
+    first = (to for one, to in steps(state, None) if struck is None or may_replace(one, struck))
+    for near in dict.fromkeys((state, *first)):
         for down in ends(near, Kind.CRASH):
             yield down
             yield from ends(down, Kind.RESTART)

@@ -192,7 +192,7 @@ class CodeWalkDriver:
             try:
                 run.step(self.spec.label(move), before, after)
                 if not done.covered[move]:
-                    done.torn_steps += self._tear(run, moves.state.item(moves.source.item(move)))
+                    done.torn_steps += self._tear(run, move)
             except ReplayStopped as stopped:
                 done.failing[move] = True
                 done.failures.append(WalkFailure.of(walk, taken, stopped))
@@ -221,8 +221,10 @@ class CodeWalkDriver:
         spent = time.monotonic() - began
         self.spare = max(0, self.spare - (spent if spent < SHORT_WAIT else max(spent, 1)))
 
-    def _tear(self, run: SessionRun, state: int) -> int:
-        return run.tear(self.spec.labels(state), lambda: self.spec.crashed(state))
+    def _tear(self, run: SessionRun, move: int) -> int:
+        spec = self.spec
+        state = spec.moves.state.item(spec.moves.source.item(move))
+        return run.tear(spec.labels(state), lambda: spec.crashed(state, spec.label(move)))
 
     def _close(self, run: SessionRun, walk: PlannedWalk) -> None:
         """Close a session. The first failure to close is recorded as an adapter error.

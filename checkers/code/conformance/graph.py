@@ -68,16 +68,14 @@ class SpecGraph:
         if label.kind in UNAIMED:
             yield from (self.state(to) for one, to in self._steps(state) if one.kind is label.kind)
 
-    def crashed(self, state: int) -> Iterator[Named]:
+    def crashed(self, state: int, struck: Label | None = None) -> Iterator[Named]:
         """The states that a crash at a step out of this state leads to in the spec.
 
         The graph may end here, at a limit or a constraint, so the evaluator is asked.
         """
-        for one in ends_after_crash(self.graph.state(state), self._ends):
+        start = self.graph.state(state)
+        for one in ends_after_crash(start, lambda state, _: self._evaluated(state), struck):
             yield dict(zip(self.names, one, strict=True))
-
-    def _ends(self, state: State, kind: Kind | None) -> list[State]:
-        return [to for one, to in self._evaluated(state) if kind in (None, one.kind)]
 
     def beyond_bounds(self, state: int, label: Label) -> Iterator[Named]:
         """Yield the targets of a step that only the instance's bounds forbid.

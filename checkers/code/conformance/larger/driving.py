@@ -25,7 +25,7 @@ from .....language.instance import Instance
 from .....language.ir.nodes import Kind
 from .....language.retries import AutoCapacityEvaluator
 from .....language.values.core import State
-from .....language.values.labels import Transition, Trap
+from .....language.values.labels import Label, Transition, Trap
 from .....support.limits import Deadline, LimitReached
 from .....support.plurals import counted
 from .....traces.partial_states import Named
@@ -157,7 +157,7 @@ class _RunDriver:
             self.done.actions[label.action] += 1
             if self._torn[label.action] < _TEARS or at + 1 == len(run.labels):
                 crashes = (one.label for one in self._steps(run.states[at], Kind.CRASH))
-                tears = session.tear(crashes, partial(self._crashed, run.states[at]))
+                tears = session.tear(crashes, partial(self._crashed, run.states[at], label))
                 self._torn[label.action] += tears
                 self.done.tears += tears
             before = after
@@ -172,12 +172,12 @@ class _RunDriver:
             self.calls.number += 1  # This time is not that of a call which hangs.
             yield from self._evaluator(methodcaller("steps_of", name, state))[0]
 
-    def _crashed(self, state: State) -> Iterator[Named]:
-        def ends(state: State, kind: Kind | None) -> Iterator[State]:
-            targets = (one.target for one in self._steps(state, kind))
-            return (one for one in targets if not isinstance(one, Trap))
+    def _crashed(self, state: State, struck: Label) -> Iterator[Named]:
+        def steps(state: State, kind: Kind | None) -> Iterator[tuple[Label, State]]:
+            found = self._steps(state, kind)
+            return ((one.label, one.target) for one in found if not isinstance(one.target, Trap))
 
-        return map(self._named, ends_after_crash(state, ends))
+        return map(self._named, ends_after_crash(state, steps, struck))
 
     def _failed(self, stopped: ReplayStopped) -> RunFailure:
         run = self._run.until(self._taken)

@@ -17,6 +17,7 @@ from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import SessionDriver, StepBlocked
 from .....harness.lockstep.coverage import hidden_parts
 from .....harness.lockstep.session_run import BY_ENVIRONMENT
+from .....harness.lockstep.torn_steps import may_replace
 from .....harness.user_errors import error_line, raised_by_code
 from .....language.instance import Instance
 from .....language.ir.nodes import Kind
@@ -247,7 +248,8 @@ class FaultTrial(ABC):
         if all(found) and not self._is_answered:
             # The spec may have a step of its own for that half, such as a job that runs in vain.
             labels = (x for x in self._paths.labels(self._start) if x.kind not in BY_ENVIRONMENT)
-            ends = (end for one in labels for end in self._ends(one, *recovery))
+            others = (one for one in labels if may_replace(one, self._step.label))
+            ends = (end for one in others for end in self._ends(one, *recovery))
             if any(not judge.differences(one, shown, probe.given) for one in ends):
                 return ()
         return min(found, key=len)
