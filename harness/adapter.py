@@ -28,11 +28,12 @@ from ..traces.trace import Setting
 
 
 class Control(Enum):
-    """An adapter's degree of control over the implementation, which limits what a replay proves.
+    """How much of the code the adapter controls. The more it controls, the more a test can show.
 
-    IN_PROCESS: every event, one at a time. PROCESS_NETWORK: processes and the messages between
-    them. CLIENT_ONLY: requests of clients; all else happens by itself. SCHEDULED: asyncio code on
-    Quorate's event loop, where time is virtual, steps overlap and processes are steered.
+    With IN_PROCESS, the adapter calls the code directly, one step at a time. With SCHEDULED, the
+    code runs on Quorate's event loop, so Quorate can also crash a step halfway and overlap steps.
+    With PROCESS_NETWORK, the code runs in processes of its own, and the adapter passes on their
+    messages. With CLIENT_ONLY, the adapter only sends requests, and the system does the rest.
     """
 
     IN_PROCESS = "in_process"
@@ -44,7 +45,7 @@ class Control(Enum):
 class StepRefused(Exception):
     """Raised by `apply`, with a reason, when the implementation refuses a step.
 
-    `partly` means that it performed part of the step, so its state may have changed.
+    Set `partly` on the exception if the code has performed a part of the step before refusing.
     """
 
     partly = False
@@ -60,15 +61,15 @@ class Session(Protocol):
     def apply(self, label: Label, before: Named, after: Named) -> None:
         """Make the implementation take the step that leads the spec from `before` to `after`.
 
-        Use `after` only to resolve choices that the label leaves open, such as which message; do
-        not copy it into the implementation. Raises StepRefused, NondeterministicStep.
+        Read `after` only to learn what the label does not say, such as which message was taken.
+        Never copy values from `after` into the code. May raise StepRefused or NondeterministicStep.
         """
 
     def project(self) -> Named:
-        """The implementation's state in the spec's variables and values.
+        """Return the code's state, as a dict from the spec's variables to values of their types.
 
-        A variable that is left out counts as IGNORE. Sentinels may stand for a whole variable, a
-        value in a map or a field of a record.
+        A variable that you leave out is not compared. If you cannot see a part of a variable, such
+        as one field of a record, put `IGNORE` or `any_of(...)` in place of that part.
         """
 
     def close(self) -> None:
@@ -77,34 +78,39 @@ class Session(Protocol):
 
 @runtime_checkable
 class TakesInitialState(Protocol):
-    """A session that needs the trace's initial state or its nodes."""
+    """A session that needs the spec's first state, for example to learn its nodes."""
 
     def begin(self, initial: Named) -> None:
-        """Called once, before the first `project`. Raises StepRefused."""
+        """Called once, before the first `project`. May raise StepRefused."""
 
 
 @runtime_checkable
 class ReportsEffects(Protocol):
-    """A session that sees effects which `project` does not show."""
+    """A session that notices side effects which are not in the state, such as a sent email."""
 
     def effects(self) -> Iterable[str]:
-        """Names of effects of the last step that the spec's step does not account for."""
+        """Name each effect that the last step should not have had. Any name is a divergence."""
 
 
 @runtime_checkable
 class ListsEffects(Protocol):
-    """A session that knows all effects of its code."""
+    """A session that sees every side effect of its code, such as each message and each write."""
 
     def looked_at(self) -> Mapping[str, bool]:
-        """Each kind of effect so far, by name; false if nothing that is compared depends on it."""
+        """Map each kind of effect seen so far to True if `project` reports that kind of effect.
+
+        Quorate prints a doubt for each kind that is mapped to False.
+        """
 
 
 @dataclass(frozen=True)
 class TornStep:
-    """A crash of a site within a step: it has `sent` these messages, and one record is `unwritten`.
+    """What a crash in the middle of a step would leave behind.
 
-    `shown` is the state after its restart. `before` and `after` are the states that a restart can
-    give after a crash before the step, and after it.
+    `site` names the node that crashes. `sent` has the messages that the node has already sent, and
+    `unwritten` names a write that it has not made yet. `shown` is what `project` would return after
+    the restart. For comparison, `before` has what `project` could return if the crash had come
+    before the step, and `after` has the same for a crash after the step.
     """
 
     site: str
@@ -120,12 +126,15 @@ class ReportsTornSteps(Protocol):
     """A session that knows the order in which its code writes and sends."""
 
     def tears(self, crashes: Collection[Label]) -> Iterable[TornStep]:
-        """The crashes within the last step, at the sites that these steps of the spec crash."""
+        """Describe each way in which a crash could have interrupted the last step.
+
+        `crashes` are the crash steps that the spec allows here. Consider only their nodes.
+        """
 
 
 @dataclass(frozen=True)
 class RunningTimer:
-    """A running timer of a site. `shown` is the state that its expiry would lead to."""
+    """A timer of the node `site`. If the timer fired now, `project` would return `shown`."""
 
     site: str
     name: str
@@ -134,18 +143,22 @@ class RunningTimer:
 
 @runtime_checkable
 class HasTimers(Protocol):
-    """A session that knows its timers. One that the spec lacks may lead out of a lasso."""
+    """A session that can list its code's timers.
+
+    Quorate asks for them when it replays a counterexample that loops for ever, because a timer
+    might let the code leave that loop.
+    """
 
     def running_timers(self) -> Iterable[RunningTimer]:
-        """The timers that are running. Nothing changes."""
+        """Return the timers that are running, without firing any."""
 
 
 @runtime_checkable
 class ReportsQuiescence(Protocol):
     """A session with background activity, such as processes, threads or a network.
 
-    After the start and after each step, `quiet` is polled until it is true before the state is
-    read. The session's tasks run meanwhile.
+    After each step, and once at the start, Quorate calls `quiet` until it returns True. Only then
+    does Quorate call `project`. The session's tasks keep running during that wait.
     """
 
     def quiet(self) -> bool:
@@ -156,7 +169,7 @@ class ReportsQuiescence(Protocol):
 class ForkableSession(Protocol):
     """A session that can be copied, so that many steps can be tried from one state.
 
-    Without it, the way to that state is driven again for each of them.
+    Without `fork`, Quorate reaches that state again by starting a new session and repeating steps.
     """
 
     def fork(self) -> Session:
@@ -172,16 +185,17 @@ class JudgesProperty(Protocol):
 
 
 class Adapter(Protocol):
-    """The only code that knows both a spec and an implementation."""
+    """Connects a spec with the code that implements it."""
 
     @property
     def control(self) -> Control:
         """The adapter's degree of control over the implementation."""
 
     def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Session:
-        """A fresh implementation with the parameters and flaws of a trace, in its initial state.
+        """Start a fresh copy of the code, and return its session.
 
-        A set of nodes is given by its size; `TakesInitialState` has the nodes themselves.
+        For a parameter such as `servers: Nodes`, `parameters` has only the number of nodes. To get
+        the nodes themselves, give the session a method `begin`.
         """
 
 
@@ -191,11 +205,10 @@ class TrustingAdapter(Protocol):
 
     @property
     def trusted(self) -> Collection[str | Kind]:
-        """Actions, or kinds of action, that are assumed to occur only when the spec allows them.
+        """The actions, or kinds of action, that Quorate should try only where the spec allows them.
 
-        For example, a transaction does not begin twice, and in a synchronous network a time-out
-        occurs only after a failure. Quorate then does not try them where the spec forbids them, as
-        it otherwise would under `--beyond`, in overlaps and in lassos.
+        Quorate sometimes tries a step that the spec forbids, to see whether the code refuses it. If
+        no client ever begins a transaction twice, write `trusted = ("begin",)` to skip that test.
         """
 
 
@@ -214,7 +227,7 @@ class ThreadedAdapter(Protocol):
 
     @property
     def threaded(self) -> bool:
-        """True if a plain `apply` runs in a thread of its own, and threads stop within steps."""
+        """True to run each step in a thread, and to switch between threads inside steps."""
 
 
 def is_threaded(adapter: object) -> bool:
@@ -228,7 +241,7 @@ class CancellableAdapter(Protocol):
 
     @property
     def cancellable(self) -> bool:
-        """True to cancel `apply` of a request at each await. It must do all or nothing."""
+        """True to cancel requests at each await. The request must then do all or nothing."""
 
 
 @runtime_checkable
@@ -237,16 +250,16 @@ class PowerLossAdapter(Protocol):
 
     @property
     def power_loss(self) -> bool:
-        """False if only the process dies. By default, files lose what was not synced."""
+        """By default, a crash loses writes that were not synced. With False, files keep them."""
 
 
 @runtime_checkable
 class DeclaresVariables(Protocol):
-    """An adapter that declares its model, so that use with another one can be refused."""
+    """An adapter that names the variables it needs, so that Quorate can refuse a wrong spec."""
 
     @property
     def variables(self) -> Collection[str]:
-        """Variables that a model must have."""
+        """The names of the variables that the spec must have."""
 
 
 def model_mismatch(adapter: object, variables: Collection[str]) -> str:

@@ -22,7 +22,7 @@ class _IgnoreSentinel:
 
 
 IGNORE = _IgnoreSentinel()
-"""Stands for a value that the adapter cannot see: a variable, a map's value or a record's field."""
+"""Stands for what the adapter cannot see: a whole variable, a value in a dict, or a field."""
 
 
 @dataclass(frozen=True)
@@ -33,7 +33,7 @@ class AnyOf:
 
 
 def any_of(*values: Value) -> AnyOf:
-    """The sentinel for a value known only to be one of `values`."""
+    """Stands for a value of which the adapter knows only that it is one of `values`."""
     if not values:
         raise ValueError("any_of needs at least one value")
     return AnyOf(values)

@@ -11,7 +11,7 @@ from .core import State, Value
 
 @dataclass(frozen=True)
 class Label:
-    """An action with the values of its parameters and, in order, of its `choose` calls."""
+    """One step: the name of its action, its arguments, and what each of its `choose` calls gave."""
 
     action: str
     kind: Kind

@@ -201,7 +201,7 @@ def steps_heading(trace: Trace) -> str:
     last = min(overlap.start + sum(map(len, overlap.lanes)), len(trace.labels))
     others = ", ".join(map(str, range(overlap.start + 1, last)))
     which = f"steps {others} and {last} overlap" if others else f"step {last} overlaps another"
-    return f"what each step changes in the spec; in the code, {which}"
+    return f"here is the same run in the spec (in the code, {which}):"
 
 
 def sketch(
