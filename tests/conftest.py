@@ -20,7 +20,7 @@ from quorate.language.schema.shape import shape_of
 from quorate.language.spec import sizes
 from quorate.support.errors import UsageError
 from quorate.tests.clock import ManualClock
-from quorate.tests.depth import set_depth
+from quorate.tests.depth import by_depth, set_depth
 from quorate.tests.forks import no_fork_beside_our_threads, threads_are_noted  # noqa: F401
 from quorate.tests.imports import forgetting
 
@@ -40,6 +40,9 @@ os.environ.setdefault("QUORATE_CONFIRM", "none")
 # The same goes for campaigns on code, where each larger instance has to be compiled.
 os.environ.setdefault("QUORATE_COUNTS", "runs=0,crashes=20")
 
+# The threads of OpenBLAS spin for a while in every process that imports NumPy.
+os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
+
 # Output is fitted to the window, and that of the person who runs the tests must not matter.
 for _name in ("COLUMNS", "LINES"):
     os.environ.pop(_name, None)
@@ -58,10 +61,16 @@ def imports_of_one_file(tmp_path_factory):
 
 
 @pytest.fixture(autouse=True, scope="module")
-def garbage_of_one_file():
-    """Caches grow to millions of objects, which every full collection would scan again."""
+def garbage_of_one_file(request):
+    """Caches grow to millions of objects, which every full collection would scan again.
+
+    Even one scan of each object takes a twentieth of the time. It pays where tests fork often,
+    since a small process forks faster, and where they run for long.
+    """
     yield
-    gc.collect()
+    folders = by_depth(("cli", "checkers/code", "harness", "runtime", "support"), (".",))
+    if any(request.path.is_relative_to(Path(__file__).parent / one) for one in folders):
+        gc.collect()
     gc.freeze()
 
 
@@ -146,9 +155,9 @@ def pytest_make_collect_report(collector):
 
 
 def pytest_collection_finish() -> None:
-    """Spare the garbage collector the thousands of collected tests, and run it less often."""
+    """Spare the garbage collector the collected tests, and most scans of other old objects."""
     gc.freeze()
-    gc.set_threshold(20_000)
+    gc.set_threshold(*by_depth((5_000, 1_000), (20_000, 10)))
 
 
 def pytest_runtest_protocol(item, nextitem):

@@ -14,6 +14,7 @@ import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
+from tempfile import TemporaryFile
 
 from quorate.support.system import usable_cores
 
@@ -71,21 +72,23 @@ def run_parts(root, parts, options):
 
     def run(part):
         command = [sys.executable, "-m", "pytest", "-q", *options, *selection(part, parts)]
-        streams = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
-        return part, subprocess.run(command, cwd=root, errors="replace", **streams)
+        with TemporaryFile("w+", errors="replace") as log:  # a pipe would wake us for every test
+            status = subprocess.run(command, cwd=root, stdout=log, stderr=log).returncode
+            log.seek(0)
+            return part, status, log.read()
 
     started, totals, failed = time.monotonic(), Counter(), []
     pool = ThreadPoolExecutor(usable_cores() + 1)  # many tests wait for a server or a timer
     try:
         for done in as_completed([pool.submit(run, part) for part in parts]):
-            part, ran = done.result()
+            part, status, output = done.result()
             told = f"pytest {' '.join(selection(part, parts))}"
-            print(told, ran.stdout, sep="\n", flush=True)
-            for summary in re.findall(r"^(\d+ .*) in [\d.]+s", ran.stdout, re.MULTILINE)[-1:]:
+            print(told, output, sep="\n", flush=True)
+            for summary in re.findall(r"^(\d+ .*) in [\d.]+s", output, re.MULTILINE)[-1:]:
                 totals.update({word: int(n) for n, word in re.findall(r"(\d+) (\w+)", summary)})
-            if ran.returncode:
-                failed.append(f"exit status {ran.returncode}: {told}")
-                failed += re.findall(r"^(?:FAILED|ERROR) tests.*", ran.stdout, re.MULTILINE)
+            if status:
+                failed.append(f"exit status {status}: {told}")
+                failed += re.findall(r"^(?:FAILED|ERROR) tests.*", output, re.MULTILINE)
     finally:
         pool.shutdown(cancel_futures=True)
     counts = ", ".join(f"{count} {word}" for word, count in sorted(totals.items()))
