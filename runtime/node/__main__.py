@@ -3,11 +3,17 @@
 from __future__ import annotations
 
 import argparse
+import gc
 import sys
 import traceback
 
-from .config import USUAL_TIMEOUT, ConfigError, NodeConfig
-from .process import serve
+from ...support.memory import without_collector
+
+with without_collector():  # Modules stay, so collections would only delay the start.
+    from .config import USUAL_TIMEOUT, ConfigError, NodeConfig
+    from .process import serve
+
+    gc.freeze()
 
 
 def main() -> int:
