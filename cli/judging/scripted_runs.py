@@ -11,7 +11,8 @@ from ...checkers.specs.confirmation import TraceConfirmer
 from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
 from ...language.retries import growing
-from ...language.values.labels import Trap
+from ...language.values.core import State
+from ...language.values.labels import Transition, Trap
 from ...support.errors import UsageError
 from ...support.limits import LimitReached
 from ...support.processes import apart
@@ -41,15 +42,26 @@ def _scripted(instance: Instance, model: Model, entry: RunEntry) -> tuple[Trace,
     confirmation = TraceConfirmer(instance, "by hand", (item,))
     run = confirmation.follow([lambda _: True])
     for text in entry.steps:
-        steps = {step_text(one.label): one for one in confirmation.steps(run.last)}
-        found = steps.get(text)
+        found = _step(confirmation, run.last, text)
         if found is None or isinstance(found.target, Trap):
-            possible = ", ".join(sorted(steps))
+            texts = {step_text(one.label) for one in confirmation.steps(run.last)}
+            possible = ", ".join(sorted(texts))
             raise TraceError(f"{entry.name}: {text} is not possible; possible: {possible}")
         run = run.then(found.label, found.target)
     trace = confirmation.state(run, item, holds=False)
     meta = replace(trace.meta, model=model.name, instance=entry.name)
     return replace(trace, meta=meta), instance
+
+
+def _step(confirmation: TraceConfirmer, state: State, text: str) -> Transition | None:
+    """The step with this text. The reference is slow, so it takes the others only if it must."""
+
+    def named(steps: Iterable[Transition]) -> Transition | None:
+        return {step_text(one.label): one for one in steps}.get(text)
+
+    likely = named(confirmation.evaluator.successors(state))
+    found = likely and named(confirmation.reference.taken(state, likely.label))
+    return found or named(confirmation.steps(state))
 
 
 def wrong_runs(described: Iterable[Manifest]) -> Iterator[tuple[Path, str]]:
