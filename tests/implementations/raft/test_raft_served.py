@@ -17,7 +17,10 @@ from quorate.runtime.node.cluster import LocalCluster
 from quorate.runtime.storage.file import tear
 from quorate.support.results import Status
 from quorate.tests.depth import when_deep
+from quorate.tests.runtime.node.forking import fork_servers, forked_nodes
 from quorate.tests.runtime.node.nodes import PATIENCE, answer, eventually, health, leader_of
+
+__all__ = ["fork_servers", "forked_nodes"]
 
 OPTIONS = ["--set=snapshot_every=5", "--set=snapshot_chunk=50"]
 OK = 200, {"ok": True}

@@ -238,7 +238,7 @@ def test_a_refusal_has_its_reason_and_only_a_passing_one_is_a_503(server, nodes)
 
 
 def peak_megabytes(node):
-    status = Path(f"/proc/{node.process.pid}/status").read_text()
+    status = Path(f"/proc/{node.process.program_pid}/status").read_text()
     return int(re.search(r"VmHWM:\s*(\d+)", status)[1]) >> 10
 
 
