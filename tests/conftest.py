@@ -143,11 +143,13 @@ def manual_clock(monkeypatch):
 
 @pytest.fixture(scope="session")
 def package_index():
-    """For tests that install releases of other projects."""
+    """For tests that install releases of other projects. Lists the versions of a package."""
+    versions = functools.cache(packages.versions)
     try:
-        packages.versions("pysyncobj")
+        versions("pysyncobj")
     except UsageError as error:
         pytest.skip(f"the package index is not reached: {error}")
+    return versions
 
 
 def pytest_make_collect_report(collector):

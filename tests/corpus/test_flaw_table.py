@@ -146,14 +146,13 @@ def test_every_flaw_has_a_source() -> None:
     ],
 )
 def test_a_change_to_a_manifest_changes_the_table(tmp_path: Path, old: str, new: str) -> None:
-    number, manifest = next((n, m) for n, m in enumerate(MANIFESTS) if m.name == "multi-paxos")
+    manifest = manifests()["multi-paxos"]
     text = manifest.path.read_text(encoding="utf-8")
     assert old in text
     path = tmp_path / "manifest.toml"
     path.write_text(text.replace(old, new, 1), encoding="utf-8")
     changed = dataclasses.replace(load(path), path=manifest.path)
-    described = [*MANIFESTS[:number], changed, *MANIFESTS[number + 1 :]]
-    assert table(described) != as_it_is()
+    assert table([changed]) != table([manifest])
 
 
 def test_the_states_that_a_recording_notes_are_in_the_table(

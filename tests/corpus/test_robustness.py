@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
 
 from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.catalog.manifest import DefectEntry, Manifest, ManifestError, load
-from quorate.cli.catalog.packages import versions
 from quorate.cli.catalog.registry import from_manifest, manifests
 from quorate.cli.judging.scripted_runs import follow
 from quorate.cli.running.replay import load as load_trace
@@ -63,15 +62,14 @@ def test_the_installed_version_has_what_is_not_fixed_and_nothing_else(
 
 
 # To install a release takes seconds. The last defect is in the fewest that other tests do not need.
-@pytest.mark.usefixtures("package_index")
 @pytest.mark.parametrize(
     ("manifest", "defect"), sample(DEFECTS[::-1], 1), ids=sample(NAMES[::-1], 1)
 )
 def test_a_defect_is_in_the_versions_that_the_document_names(
-    manifest: Manifest, defect: DefectEntry
+    manifest: Manifest, defect: DefectEntry, package_index: Callable[[str], tuple[str, ...]]
 ) -> None:
     loaded = load_trace(trace_file(manifest, defect))
-    known = versions(from_manifest(manifest).packages[defect.implementation])
+    known = package_index(from_manifest(manifest).packages[defect.implementation])
     since = known.index(defect.since)
     fixed = known.index(defect.fixed) if defect.fixed else len(known)
     assert since <= known.index(defect.shown) < fixed

@@ -120,9 +120,12 @@ class Deployment(sessions.CoreSession[Any]):
         return made[0]
 
 
-def first_failure(run: Callable[[int], object], seeds: Iterable[int]) -> str:
-    """The reason of the first run that fails; empty if none does."""
-    for seed in seeds:
+def first_failure(run: Callable[[int], object], seeds: Iterable[int], known: int = 0) -> str:
+    """The reason of the first run that fails; empty if none does.
+
+    If one of the seeds is `known` to fail, it comes first. An outdated one only costs time.
+    """
+    for seed in sorted(seeds, key=lambda one: one != known):
         try:
             run(seed)
         except AssertionError as error:

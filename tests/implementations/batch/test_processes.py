@@ -67,8 +67,9 @@ def test_a_frozen_worker_is_replaced(capsys):
 
 def test_a_job_that_always_raises_is_given_up(monkeypatch, capsys):
     monkeypatch.setitem(JOBS, "wordcount", MapReduceJob(abs, max))
+    monkeypatch.setattr(processes, "MAX_DEATHS", 3)
     assert status() == 1
-    assert "8 workers died" in capsys.readouterr().err
+    assert "3 workers died" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(

@@ -108,6 +108,14 @@ RARE = {
     PaxosFlaw.ACCEPT_KEEPS_MAXBAL,
     PaxosFlaw.REPORT_FIRST_ACCEPTED,
 }
+KNOWN_SEEDS = {
+    PaxosFlaw.FORGET_PROMISE: 18,
+    PaxosFlaw.ACCEPT_WITHOUT_CHECK: 17,
+    PaxosFlaw.PROMISE_NOT_RECORDED: 18,
+    PaxosFlaw.FORGET_BALLOT: 22,
+    PaxosFlaw.PROMISE_OF_OTHER_BALLOT: 35,
+    PaxosFlaw.LEARNER_CROSSES_BALLOTS: 23,
+}
 
 
 @pytest.mark.parametrize("flaw", [flaw for flaw in PaxosFlaw if flaw not in RARE])
@@ -115,4 +123,8 @@ def test_the_simulation_finds_flaws(flaw):
     options = PaxosOptions(flaws=frozenset({flaw}), resends=0 if flaw is PaxosFlaw.ACCEPT_GT else 1)
     faults = replace(ROUGH, duplicate=0.4, slow=0.3)
     size = 8 if flaw is PaxosFlaw.QUORUM_HALF else 7
-    assert first_failure(lambda seed: Paxos.run(seed, size, faults, options=options), range(400))
+    assert first_failure(
+        lambda seed: Paxos.run(seed, size, faults, options=options),
+        range(400),
+        KNOWN_SEEDS.get(flaw, 0),
+    )

@@ -147,7 +147,8 @@ def test_the_simulation_can_fail(flaw: RaftFlaw) -> None:
     """Most other flaws need a scripted scenario or an exhaustive search."""
     options = RaftOptions(flaws=frozenset({flaw}), deduplicate=True)
     servers = 4 if flaw is RaftFlaw.MAJORITY_HALF else 3
-    failure = first_failure(lambda seed: run(seed, options, servers, **CHAOS), range(30))
+    known = {RaftFlaw.VOTE_NOT_RECORDED: 10, RaftFlaw.STALE_TERM_APPEND_ACCEPTED: 7}.get(flaw, 0)
+    failure = first_failure(lambda seed: run(seed, options, servers, **CHAOS), range(30), known)
     assert "AssertionError" in failure
 
 

@@ -3,6 +3,7 @@
 import pytest
 
 from quorate.checkers.specs.explorer import explore
+from quorate.cli.catalog import registry
 from quorate.language import instantiate
 from quorate.models.sharding.chord import Chord
 from quorate.models.sharding.chord_system import ChordSystem
@@ -46,5 +47,8 @@ class ListsAlone(ChordSystem):
 
 
 def test_the_assumptions_must_count_answers_under_way():
-    instance = instantiate(ListsAlone, {"ids": 5, "max_messages": 1})
+    """With the full assumptions, the property holds in this instance."""
+    instance = instantiate(
+        ListsAlone, registry.find("chord-system").instance("three-ids").parameters
+    )
     assert explore(instance, properties=["one_live_successor"]).violations[0].kind == "always"

@@ -161,7 +161,7 @@ def test_the_simulation_finds_flaws(flaw, known):
     def run(seed):
         Cluster.run(seed, 7, FAULTS, copies=2, flawed=[flaw]).verify()
 
-    assert "not linearizable" in first_failure(run, [known, *range(40)])
+    assert "not linearizable" in first_failure(run, range(40), known)
 
 
 def test_the_judge_of_histories():

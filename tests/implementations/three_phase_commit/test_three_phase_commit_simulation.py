@@ -120,7 +120,8 @@ def test_survivors_decide_alone_and_the_others_agree_once_all_are_back(participa
     ],
 )
 def test_each_flaw_breaks_agreement_in_some_run(flaw):
-    reason = first_failure(lambda seed: run(seed, 2, 3, mistakes=[flaw]), range(6000))
+    known = {"uncertain_means_commit": 89, "recover_p_commits": 92}.get(flaw, 0)
+    reason = first_failure(lambda seed: run(seed, 2, 3, mistakes=[flaw]), range(6000), known)
     assert "AC" in reason or "decided" in reason
 
 

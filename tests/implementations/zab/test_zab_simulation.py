@@ -111,13 +111,15 @@ def test_same_seed_same_events():
 
 
 @pytest.mark.parametrize(
-    ("flaw", "reasons"),
+    ("flaw", "reasons", "known"),
     [
-        (core.ZabFlaw.DISCONTINUOUS_COMMITTED_LOG, ("order",)),
-        (core.ZabFlaw.PROPOSE_ONLY_TO_SYNCED, ("order", "rejected")),
+        (core.ZabFlaw.DISCONTINUOUS_COMMITTED_LOG, ("order",), 10),
+        (core.ZabFlaw.PROPOSE_ONLY_TO_SYNCED, ("order", "rejected"), 0),
     ],
 )
-def test_the_simulation_finds_flaws(flaw, reasons):
+def test_the_simulation_finds_flaws(flaw, reasons, known):
     flawed = frozenset({flaw})
-    found = first_failure(lambda seed: Ensemble.run(seed, 3, FAULTS, flawed=flawed), range(60))
+    found = first_failure(
+        lambda seed: Ensemble.run(seed, 3, FAULTS, flawed=flawed), range(60), known
+    )
     assert any(reason in found for reason in reasons), found
