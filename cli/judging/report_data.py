@@ -49,6 +49,7 @@ from ...traces.display.glossary import (
 )
 from ...traces.itf.document import ItfDocument
 from ..catalog.flaws import source_of, split_identifier
+from ..catalog.loading import split
 from ..catalog.locations import relative
 from ..catalog.manifest import Manifest
 from ..catalog.registry import Model, from_manifest, manifests
@@ -207,8 +208,9 @@ def _about(spec: type[Spec]) -> tuple[str, ...]:
 def _flaws(model: Model) -> dict[str, FlawDescription]:
     """The flaws of a model. Their sources are its own manifest's, or that of a spec it extends."""
     own = model.manifest.flaws if model.manifest else {}
-    others = [] if own.keys() >= model.flaws.keys() else map(from_manifest, manifests().values())
-    known = [model, *others]
+    others = () if own.keys() >= model.flaws.keys() else manifests().values()
+    bases = {one.__name__ for one in model.spec.__mro__}  # to load all models takes a second
+    known = [model, *(from_manifest(one) for one in others if split(one.spec)[1] in bases)]
     found = {}
     for switch, told in model.flaws.items():
         identifier, text = split_identifier(told)
