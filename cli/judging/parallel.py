@@ -80,7 +80,8 @@ def judge_all(
                     waiting.append(case)
                 else:
                     yield judged
-    for group in run.all(functools.partial(_judged, cache=cache), _together(waiting), _prepare):
+    prepare = functools.partial(_prepare, code=any(isinstance(x, ConformanceJob) for x in waiting))
+    for group in run.all(functools.partial(_judged, cache=cache), _together(waiting), prepare):
         for case, judged in zip_longest(group.task, group.value or ()):
             yield judged or run.without_answer(case, group.error)
 
@@ -105,13 +106,19 @@ def _folders(cases: Iterable[AnyCase], trace_dir: Path) -> dict[Path, Path]:
 
 
 @functools.cache
-def _prepare() -> None:
-    """Load the explorer once, so that forked workers inherit it."""
+def _prepare(*, code: bool) -> None:
+    """Load the explorer once, and what tests of `code` need, so that forked workers inherit it."""
     from ...checkers.specs.explorer import check  # noqa: F401
     from ...checkers.specs.explorer.jit.cache import say_if_closed
     from ...checkers.specs.explorer.jit.kernel_code import load_kernels
     from ...traces import itf  # noqa: F401
 
+    if code:
+        import numpy.ma  # noqa: F401 - `numpy.unique` imports it
+
+        from ...checkers.code.conformance import campaign  # noqa: F401
+        from ...checkers.code.places import unreached  # noqa: F401
+        from ..running import small_instances  # noqa: F401
     say_if_closed()
     load_kernels(False)
     load_kernels(True)
