@@ -32,7 +32,8 @@ def commands() -> list[str]:
         if not (line.startswith("$") and path.resolve() in executed)
     ]
     found = sorted({line.removeprefix("$ ") for line in lines})
-    return [line for line in found if not {*line.split()} & models_of_documents()]
+    written = models_of_documents()
+    return [line for line in found if written.isdisjoint(line.split())]
 
 
 def models_of_documents() -> set[str]:

@@ -28,6 +28,7 @@ from pathlib import Path
 import pytest
 
 from quorate.harness.event_loop.intercepting import intercepting
+from quorate.tests.cli import specs
 from quorate.tests.cli.conftest import Quorate, own_imports, quorate
 from quorate.tests.depth import by_depth, when_deep
 
@@ -162,7 +163,7 @@ def test_a_page_is_true(page: str, quorate: Quorate, monkeypatch) -> None:
     monkeypatch.setenv("QUORATE_COUNTS", by_depth("runs=0,crashes=20,schedules=40", ","))
     for before in PAGES[page]:
         for name, text in files(before):
-            write(name, text)
+            specs.write(Path(), name, text)
     executed, wrong, repairs = 0, [], {}
     for mark, name, kind, text in BLOCK.findall((DOCS / page).read_text(encoding="utf-8")):
         if mark == "mistake":

@@ -12,7 +12,7 @@ SPHINX = "import gc, runpy; gc.disable(); runpy.run_module('sphinx', run_name='_
 
 
 def test_nothing_is_wrong_with_the_pages(tmp_path: Path) -> None:
-    options = ["-q", "-W", "--keep-going", "-b", "dummy", "-c", "docs"]
+    options = ["-q", "-W", "--keep-going", "-b", "dummy", "-c", "docs", "-D", "smartquotes=0"]
     built = subprocess.run(
         [sys.executable, "-c", SPHINX, *options, ".", str(tmp_path)],
         cwd=ROOT,

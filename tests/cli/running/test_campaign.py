@@ -390,7 +390,7 @@ def test_ci_reports_a_finding_inside_steps_that_has_values_of_the_spec(
     quorate, monkeypatch, store, crashes, stage, words
 ):
     put_till(monkeypatch, store, crashes)
-    ran = quorate("ci", "--json", "out.json")
+    ran = quorate("ci", "--workers", 1, "--json", "out.json")
     assert (ran.status, words in ran.out, "store.py:" in ran.out) == (1, True, True), ran.out
     assert ("race" in ran.out.partition("\n")[0]) is (stage == "overlaps")
     found = json.loads(Path("out.json").read_text())["implementations"][0]["result"]

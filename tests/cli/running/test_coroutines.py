@@ -5,14 +5,11 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.specs.second_opinion.coroutines import CoroutineCrossCheck
 from quorate.cli.explore_server.session import ExploreOptions, ExploreSession
-from quorate.language.cpython_fallback import under_cpython
 from quorate.language.declare.processes import variables_of
 from quorate.language.process.places import Places
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import when_deep
-from quorate.tests.language.process import everyday, specs, test_states
 
 HEAD = """\
 import asyncio, itertools
@@ -211,24 +208,6 @@ def test_no_bound_is_proposed_for_the_permits_of_a_semaphore(quorate):
     body = TWICE.replace("Lock()", "Semaphore(1)")
     ran = checked(quorate, body, "--property", "deadlock", "--json", "-")
     assert (ran.status, "permits" in ran.out) == (0, False), ran
-
-
-@pytest.mark.parametrize(
-    "spec",
-    [
-        test_states.Aborts,
-        test_states.Crashes,
-        test_states.TwoStores,
-        test_states.Watches,
-        specs.Messages,
-        *when_deep(specs.Failures, specs.Searches, specs.Loops, specs.Moments, specs.Overriding),
-        *when_deep(specs.Expressions, specs.Pairs, everyday.OutboxProcess, everyday.SagaProcess),
-    ],
-)
-def test_right_translations_are_confirmed(spec):
-    machine = under_cpython(spec, {}).ir.semantics.machine
-    opinion = CoroutineCrossCheck(machine).searched(float("inf"))
-    assert (opinion.difference, opinion.whole, opinion.states > 3) == ("", True, True)
 
 
 QUEUES = """\

@@ -52,7 +52,7 @@ def test_the_changed_line_is_named(quorate, tmp_path, monkeypatch, name, stage, 
     project, mistake = name.split("/")
     monkeypatch.chdir(planted(PROJECTS / project, mistake, tmp_path))
     monkeypatch.setenv("QUORATE_COUNTS", f"crashes={by_depth(60, 200)},schedules=150")
-    ran = quorate("conform", _NAMES[project][0], "--stages", stage)
+    ran = quorate("conform", _NAMES[project][0], "--stages", stage, "--workers", 1)
     changed = changed_lines(Path(f"mistakes/{mistake}.patch").read_text(encoding="utf-8"))
     assert changed & {*_named(ran.out)[:rank]}, ran.out
     replayed = quorate("replay", next(Path().rglob("*.itf.json")), "--against", _NAMES[project][1])

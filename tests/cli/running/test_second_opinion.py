@@ -75,14 +75,21 @@ length = 3
 """
 
 
+def put(body, before=JOB):
+    sys.modules.pop("jobs", None)
+    write(Path(), "jobs.py", source(body, before))
+
+
 @pytest.fixture
-def check(quorate, monkeypatch):
+def confirming(quorate, monkeypatch):
     monkeypatch.delenv("QUORATE_CONFIRM")
     monkeypatch.setattr(sys, "dont_write_bytecode", True)
 
+
+@pytest.fixture
+def check(quorate, confirming):
     def run(body, *words, before=JOB):
-        sys.modules.pop("jobs", None)
-        write(Path(), "jobs.py", source(body, before))
+        put(body, before)
         return quorate("check", "jobs.py:Generated", "--set", "nodes=2", *words)
 
     return run
@@ -177,9 +184,9 @@ claim: len(self.y) < 2"""
 
 @pytest.mark.parametrize(("stored", "status"), [("self.x", 2), ("list(self.x)", 0)])
 def test_a_command_that_needs_compiled_code_refuses_where_it_differs(
-    check, quorate, stored, status
+    confirming, quorate, stored, status
 ):
-    check(SNAP.format(stored), "--confirm", "none")
+    put(SNAP.format(stored))
     write(Path(), "log.ndjson", '{"event": "snap"}\n')
     for words in (
         ["export", "jobs.py", "--to", "tla", "--out", "tla"],
@@ -497,17 +504,17 @@ def test_a_small_instance_keeps_its_engine_if_sharing_makes_no_difference(check)
     assert (found["verdict"], found["engine"]) == ("holds", "explore")
 
 
-def test_other_commands_look_beyond_a_late_store(check, quorate, monkeypatch):
-    check(LATE.format("self.a"), "--confirm", "none")
+def test_other_commands_look_beyond_a_late_store(confirming, quorate, monkeypatch):
+    put(LATE.format("self.a"))
     monkeypatch.setattr(comparison.CompilerCrossCheck, "searched", lambda *_: SecondOpinion())
     ran = quorate("export", "jobs.py", "--to", "tla", "--out", "tla", "--set", "nodes=2")
     assert (ran.status, "leaves one object in a and b" in ran.err) == (2, True)
 
 
 @pytest.fixture
-def unseen_difference(check, monkeypatch):
+def unseen_difference(confirming, monkeypatch):
     """A spec whose unsafe store runs, while CPython's searches end before its effect."""
-    check(LATE.format("self.a"), "--confirm", "none")
+    put(LATE.format("self.a"))
     for search in ("searched", "continued"):
         monkeypatch.setattr(comparison.CompilerCrossCheck, search, lambda *_: SecondOpinion())
 
@@ -529,8 +536,8 @@ def test_a_log_has_a_doubt_only_if_it_needs_the_store(quorate, more):
     assert (ran.status, "unsafe store" in ran.out) == (0, bool(more))
 
 
-def test_a_log_is_validated_on_a_spec_whose_stores_cannot_be_searched_for(check, quorate):
-    check(LATE.format("self.a") + "step set(n: int): self.left = n", "--confirm", "none")
+def test_a_log_is_validated_on_a_spec_whose_stores_cannot_be_searched_for(confirming, quorate):
+    put(LATE.format("self.a") + "step set(n: int): self.left = n")
     write(Path(), "log.ndjson", '{"event": "wait"}\n')
     ran = quorate("validate", "log.ndjson", "--model", "jobs.py", "--set", "nodes=2")
     assert (ran.status, "Python may share" in ran.out) == (0, True)

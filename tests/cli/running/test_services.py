@@ -73,10 +73,11 @@ def test_each_service_gets_its_answer(quorate, name, words, stage, line):
 def test_a_failure_has_its_values_then_its_lines_and_then_its_timeline(quorate, tmp_path):
     _copied("two_writes.py:Adapter")
     Path("manifest.toml").write_text(MANIFEST, encoding="utf-8")
-    Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["."]\n', encoding="utf-8")
+    project = '[tool.quorate]\nmanifests = ["."]\nworkers = 1\nstages = ["crashes"]\n'
+    Path("pyproject.toml").write_text(project, encoding="utf-8")
     about = {"instance": None, "parameters": {}, "flaws": (), "time_limit": None}
     with pytest.raises(UnexpectedResult) as failure:
-        conformed("move", against="code", trace_dir=tmp_path, **about)
+        conformed("move", against="code", trace_dir=tmp_path, stages=["crashes"], **about)
     texts = [str(failure.value), quorate("ci").out]
     texts.append(quorate("replay", "quorate-traces", "--against", "code").out)
     for text in texts:

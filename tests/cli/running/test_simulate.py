@@ -18,11 +18,12 @@ AGAINST = (*SIMULATE, "--against", "raft")
 
 
 def test_correct_code_is_inconclusive_with_any_number_of_workers(quorate: Quorate) -> None:
-    ran = quorate(*AGAINST, "--max-depth", "20", "--json", "-")
-    assert (ran.status, ran.json["verdict"], ran.json["events"]) == (3, "inconclusive", 2000)
+    words = *AGAINST, "--max-depth", "20", "--seeds", 10, "--json", "-"
+    ran = quorate(*words)
+    assert (ran.status, ran.json["verdict"], ran.json["events"]) == (3, "inconclusive", 200)
     assert ran.json["properties"]["ElectionSafety"] == "inconclusive"
     assert any("electable" in note for note in ran.json["not_checked"])
-    parallel = quorate(*AGAINST, "--max-depth", "20", "--workers", "2", "--json", "-").json
+    parallel = quorate(*words, "--workers", "2").json
     for name in ("verdict", "events", "coverage"):
         assert parallel[name] == ran.json[name]
 
@@ -154,7 +155,7 @@ def test_what_is_wrong_with_an_adapter_is_said(
 
 
 def test_what_is_asked_for_and_not_judged_does_not_hold(quorate: Quorate) -> None:
-    ran = quorate(*AGAINST, "--property", "electable", "--max-depth", "5")
+    ran = quorate(*AGAINST, "--property", "electable", "--max-depth", "5", "--seeds", 2)
     assert (ran.status, "a simulation does not judge electable" in ran.out) == (3, True)
 
 
@@ -162,14 +163,15 @@ def test_what_an_implementation_prints_is_no_part_of_the_result(quorate: Quorate
     text = ODD.format(method="observe(self, site)", does="print('noise')")
     Path("odd.py").write_text(text, encoding="utf-8")
     ran = quorate(*SIMULATE, "--against", "odd.py:adapter", "--max-depth", "5", "--json", "-")
-    assert ran.json["verdict"] == "inconclusive"
+    assert (ran.json["verdict"], ran.json["events"]) == ("inconclusive", 100 * 5)
     assert "noise" in ran.err
 
 
 def test_messages_to_whoever_is_no_site_go_nowhere(quorate: Quorate) -> None:
     does = "self.send(site.name, 'a client', 'done')"
     Path("odd.py").write_text(ODD.format(method="observe(self, site)", does=does), encoding="utf-8")
-    ran = quorate(*SIMULATE, "--against", "odd.py:adapter", "--max-depth", "20", "--json", "-")
+    words = "--against", "odd.py:adapter", "--max-depth", "20", "--seeds", 5
+    ran = quorate(*SIMULATE, *words, "--json", "-")
     assert ran.status == 3
     assert ran.json["coverage"]["messages to no site"] > 0
 

@@ -16,8 +16,8 @@ from quorate.cli.catalog import registry
 from quorate.cli.catalog.projects import project_of
 from quorate.cli.commands import listing
 from quorate.cli.commands.table import COMMANDS, load_command
+from quorate.tests.cli import specs
 from quorate.tests.cli.goldens import GOLDEN, assert_golden
-from quorate.tests.cli.specs import edited
 from quorate.tests.cli.terminal.project import FILES
 from quorate.tests.docs.test_pages import write
 
@@ -44,14 +44,14 @@ def test_a_form_of_output(name, quorate, monkeypatch, request):
     some = {name: registry.manifest_of(name) for name in LISTED}
     monkeypatch.setattr(listing, "registered", lambda: (project_of(Path()).manifests | some, []))
     for file, text in FILES.items():
-        write(file, text)
+        specs.write(Path(), file, text)
     told, script = [], (GOLDEN / f"{name}.txt").read_text(encoding="utf-8")
     for line in re.findall(r"^(?:\$ quorate |edit \S+: ).*", script, re.MULTILINE):
         told.append(f"{line}\n")
         if line.startswith("edit"):
             file, change = line.removeprefix("edit ").replace("\\n", "\n").split(": ", 1)
             old, new = change.split(" => ")
-            write(file, edited(Path(file).read_text(encoding="utf-8"), (old, new)))
+            write(file, specs.edited(Path(file).read_text(encoding="utf-8"), (old, new)))
         else:
             words = shlex.split(line)[2:]
             ran = quorate(*words)
