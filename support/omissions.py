@@ -266,7 +266,7 @@ class OmissionKind(Enum):
     UNFOLLOWED_WRITE = (
         _DOUBT,
         "crashes lost nothing of some files: {}",
-        "write with `open` or `os`, in a folder that the run makes",
+        "write with `open` or `os`, in a folder that the run makes and the restart reads",
     )
     REFUSED_CONNECTION = _DOUBT, "{}", "start that server within the program"
     UNREAD_EXCEPTION = _DOUBT, "even without delays, {}", "await it, or read its exception"

@@ -159,7 +159,7 @@ class CrashTester(CaseRunner):
             kind, text = (ending.kind, ending.text) if ending else (None, "")
             half = ending.data.half if ending and ending.data else None
             files = begun[-1].driver.files if begun else None
-            unfollowed = files.omissions(is_recognised=bool(self._probe.places)) if files else ()
+            unfollowed = files.omissions() if files else ()
             if is_judged or ending:
                 yield _FaultRun(case.moment, callees, kind, text, half, loss, tuple(unfollowed))
             if files is None or loss >= files.ways or (ending and half is None):

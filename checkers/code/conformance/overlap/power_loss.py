@@ -1,14 +1,15 @@
 """The files of a node that crashes: which they are, and the ways to lose what they have not synced.
 
-Only the adapter knows whose a file is. Those that a node opens as it recovers are taken to be its.
+Only the adapter knows whose a file is. Those that a node opens as it recovers are taken to be its,
+and those that a step changes while no other code runs.
 """
 
 from __future__ import annotations
 
 import asyncio
 import sys
-from collections.abc import Callable, Collection, Iterator, Sequence
-from typing import Self
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple, Self
 
 from .....harness.event_loop.disk import Change, Place, Write
 from .....harness.event_loop.frames import program_frames
@@ -23,6 +24,13 @@ _MOST = 40  # such moments in a step
 _LATEST = 8  # changes that are also lost one by one
 
 
+class OwnedFiles(NamedTuple):
+    """The names of a node's files, and of those that its step changes but another may own."""
+
+    certain: frozenset[Place] = frozenset()
+    doubtful: frozenset[Place] = frozenset()
+
+
 class NodeFiles:
     """Follows the files that a session's code writes. Those of the adapter itself always last."""
 
@@ -32,6 +40,7 @@ class NodeFiles:
         self.operations = self._fatal = self.ways = 0
         """The operations on files of the step, and the ways to lose something in the crash."""
         self.struck_at = ""
+        self._spared: list[Change] = []
         self._strike: Callable[[], None] = lambda: None
 
     def _host(self) -> TaskGroup | None:
@@ -59,11 +68,13 @@ class NodeFiles:
         """Let all changes last, as after a crash that has lost nothing."""
         self._files.disk.settle(lambda _: True)
 
-    def lose(self, places: Collection[Place], way: int) -> str:
+    def lose(self, owned: OwnedFiles, way: int) -> str:
         """Empty Python's buffers of some files, and lose changes in one of `ways`, or with 0 as
         the schedule says. Describe what was buffered.
         """
         files, scheduler, self._fatal = self._files, self._loop.scheduler, 0
+        places, doubtful = owned
+        self._spared = [x for x in files.disk.unsynced if not x.inode.places.isdisjoint(doubtful)]
         buffered = files.empty_buffers(lambda inode: not inode.places.isdisjoint(places))
         exposed = files.exposed(lambda one: not one.inode.places.isdisjoint(places))
         self.ways = len(ways := [*_ways(exposed)])
@@ -71,12 +82,10 @@ class NodeFiles:
         files.forget(exposed, chosen or scheduler.chooser)
         return buffered
 
-    def omissions(self, *, is_recognised: bool) -> list[str]:
+    def omissions(self) -> list[str]:
         """Describe the writes that a crash could not lose."""
-        found = self._files.omissions()
-        if not is_recognised and self._files.disk.unsynced:
-            found.append(f"no recovery opens a file, so {self._files.disk.unsynced[0].text} lasts")
-        return found
+        why = "is not synced, but may be another's, since the restart opens no file in its folder"
+        return [*self._files.omissions(), *(f"{one.text} {why}" for one in self._spared[:1])]
 
 
 class FileUse:
@@ -98,16 +107,21 @@ class FileUse:
             self._operations, self._opened = nodes.operations, frozenset(files.opened)
             self._changed = frozenset(place for one in files.changed for place in one.places)
 
-    def of_node(self, recovery: Self, *, is_alone: bool = True) -> tuple[range, frozenset[Place]]:
-        """The moments before this step's operations, and the names of the node's files.
+    def of_node(
+        self, recovery: Self, *, has_peers: bool = False, has_survivors: bool = True
+    ) -> tuple[range, OwnedFiles]:
+        """The moments before this step's operations, and the node's files.
 
-        Its changes are all the node's if no peer has run, and they are where the recovery reads.
+        Its changes are all the node's if no object has run that survives the crash. They also are
+        if they are where the recovery reads, and none of those objects is a peer.
         """
         folders = {folder for folder, _ in recovery._opened}
-        if is_alone and folders and all(folder in folders for folder, _ in self._changed):
+        is_near = bool(folders) and all(folder in folders for folder, _ in self._changed)
+        if not has_peers and (is_near or not has_survivors):
             moments = range(_FIRST, _FIRST + min(self._operations, _MOST))
-            return moments, recovery._opened | self._changed
-        return range(0), recovery._opened
+            return moments, OwnedFiles(recovery._opened | self._changed)
+        elsewhere = frozenset() if has_peers and folders else self._changed - recovery._opened
+        return range(0), OwnedFiles(recovery._opened, elsewhere)
 
 
 def _ways(changes: Sequence[Change]) -> Iterator[list[ScheduleDecision]]:

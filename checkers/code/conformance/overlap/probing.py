@@ -21,7 +21,6 @@ from typing import Any, NamedTuple, cast
 
 from .....harness.adapter import StepRefused
 from .....harness.event_loop import threads
-from .....harness.event_loop.disk import Place
 from .....harness.event_loop.frames import innermost_line
 from .....harness.event_loop.schedule import CRASH
 from .....harness.event_loop.sessions import SessionDriver
@@ -34,7 +33,7 @@ from .....traces.display.events import SYSTEM
 from .....traces.formatting import show
 from .....traces.partial_states import Named
 from .cases import OverlapCase, OverlappingStep, client
-from .power_loss import FileUse
+from .power_loss import FileUse, OwnedFiles
 from .runner import LoneStep
 
 _VISITS, _MOST = 4, 60  # moments at one await, as of a loop, and in all
@@ -70,8 +69,7 @@ class StepProbe:
     given: frozenset[str] = frozenset()
     answers: frozenset[str] = frozenset()
     ends: float = 0.0
-    places: frozenset[Place] = frozenset()
-    """The names of the node's files."""
+    files: OwnedFiles = field(default_factory=OwnedFiles)
 
 
 @dataclass
@@ -133,8 +131,8 @@ class StepProber:
             await self._lone.run()
         mine, alive, ends = set(own.ran), set[int](), driver.loop.scheduler.now
         if case.is_of_restart:
-            within, places = step_use.of_node(step_use)
-            return StepProbe((*self._moments, *map(_at_operation, within)), places=places)
+            within, files = step_use.of_node(step_use)
+            return StepProbe((*self._moments, *map(_at_operation, within)), files=files)
         recovery_use = FileUse(driver)
         if case.fault == CRASH:
             before = _held_by(driver.session)
@@ -162,9 +160,11 @@ class StepProber:
             if not callees & classes and not is_others:
                 moments.append(moment._replace(callees=_names(callees)))
         has_peers = any(type(one) in classes and key not in mine for key, one in own.ran.items())
-        within, places = step_use.of_node(recovery_use, is_alone=not has_peers)
+        others_ran = own.ran.keys() - mine
+        survivors = bool(_held_by(driver.session, lambda one: id(one) in others_ran))
+        within, files = step_use.of_node(recovery_use, has_peers=has_peers, has_survivors=survivors)
         moments += map(_at_operation, () if case.lanes[1:] else within)
-        return StepProbe(tuple(moments), _names(classes), *await own.outside(mine), ends, places)
+        return StepProbe(tuple(moments), _names(classes), *await own.outside(mine), ends, files)
 
 
 def _at_operation(number: int) -> StepMoment:
@@ -368,8 +368,10 @@ def _has_methods(kind: Any, *, plain: bool) -> bool:
     )
 
 
-def _held_by(session: object) -> dict[int, tuple[int, object]]:
-    """The objects with coroutines that a session refers to, each with its distance."""
+def _held_by(
+    session: object, is_wanted: Callable[[object], bool] = _can_be_node
+) -> dict[int, tuple[int, object]]:
+    """Some of the objects that a session refers to, each with its distance."""
     found: dict[int, tuple[int, object]] = {}
     level, seen = [session], {id(session)}
     for depth in range(_DEPTH):
@@ -381,7 +383,7 @@ def _held_by(session: object) -> dict[int, tuple[int, object]]:
                     parts += gc.get_referents(one)
                 elif _is_programs(type(one)) and not isinstance(one, type):
                     level.append(one)
-        found |= {id(one): (depth, one) for one in level if _can_be_node(one)}
+        found |= {id(one): (depth, one) for one in level if is_wanted(one)}
     return found
 
 

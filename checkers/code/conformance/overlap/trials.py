@@ -174,7 +174,7 @@ class FaultTrial(ABC):
         if self.driver.files is not None and not self._has_lost:  # now that its jobs have ended
             taken, self._has_lost = self.driver.loop.scheduler.taken, True
             known = len(taken)
-            self._text += self.driver.files.lose(self.probe.places, self.case.loss)
+            self._text += self.driver.files.lose(self.probe.files, self.case.loss)
             self._text += "".join(f" ({text})" for _, text in taken[known:])
         for step in steps:
             try:

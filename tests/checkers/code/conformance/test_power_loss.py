@@ -133,3 +133,48 @@ def test_a_threaded_service_loses_what_it_has_not_synced(quorate, monkeypatch):
     Path("counter.py").write_text(COUNTER.replace("MISTAKE", repr("folder, threaded")))
     ran = conformed(quorate, "Adapter")
     assert (ran.status, "the folder was not synced" in " ".join(ran.out.split())) == (1, True), ran
+
+
+LAZY = """
+class Store:
+    save = Node.save
+
+    def __init__(self, folder, mistake):
+        self.path, self.mistake = Path(folder, "count"), mistake
+
+class LazyNode:
+    def __init__(self, store):
+        self.store = store
+
+    async def add(self):
+        path = self.store.path
+        self.store.save(min(2, int(path.read_text()) + 1) if path.exists() else 1)
+
+class LazySession(Session):
+    store = None
+
+    async def begin(self, initial):
+        if self.store is None or "kept" not in self.mistake:
+            self.store = Store(self.folder.name, self.mistake)
+        self.node = LazyNode(self.store)
+
+    def project(self):
+        return {"count": int(self.store.path.read_text() or 0) if self.store.path.exists() else 0}
+
+Session = LazySession
+"""
+
+
+@pytest.mark.parametrize(
+    ("mistake", "status", "words"),
+    [
+        ("no sync", 1, "the file was not synced"),
+        ("no sync, kept", 0, "is not synced, but may be another's"),
+        ("", 0, ""),
+        ("kept", 0, ""),
+    ],
+)
+def test_a_restart_need_not_open_the_files_that_it_loses(quorate, mistake, status, words):
+    Path("counter.py").write_text((COUNTER + LAZY).replace("MISTAKE", repr(mistake)))
+    said = " ".join((ran := conformed(quorate, "Adapter")).out.split())
+    assert (ran.status, words in said, "doubt" in said) == (status, True, "another" in words), said
