@@ -28,7 +28,7 @@ from ..traces.trace import Setting
 
 
 class Control(Enum):
-    """How much of the code the adapter controls. The more it controls, the more a test can show.
+    """The adapter's degree of control over the code. With more control, a test can show more.
 
     With IN_PROCESS, the adapter calls the code directly, one step at a time. With SCHEDULED, the
     code runs on Quorate's event loop, so Quorate can also crash a step halfway and overlap steps.
@@ -105,7 +105,7 @@ class ListsEffects(Protocol):
 
 @dataclass(frozen=True)
 class TornStep:
-    """What a crash in the middle of a step would leave behind.
+    """The state that a crash in the middle of a step would leave behind.
 
     `site` names the node that crashes. `sent` has the messages that the node has already sent, and
     `unwritten` names a write that it has not made yet. `shown` is what `project` would return after

@@ -131,7 +131,7 @@ class OmissionKind(Enum):
     )
     UNGUARDED_OVERLAP = (
         _DOUBT,
-        "some overlaps were skipped: the spec forbids {}, but the code does not refuse that step",
+        "some overlaps were skipped: the spec can forbid {}, but the code does not refuse it",
         "let the code ignore it, or let the adapter raise `StepRefused` or list it in `trusted`",
     )
     SEQUENTIAL_FAILURE = (

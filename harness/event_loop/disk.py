@@ -325,7 +325,8 @@ def _builds_on(change: Change, earlier: Change, size: int) -> bool:
 def _told(chain: list[Change], kept: int) -> str:
     change, *later = chain
     fate = f"is torn after {counted(kept, 'byte')}" if kept else "is lost"
-    shown = [one.text for one in later[:2]] + [f"{len(later) - 2:,} more"] * bool(later[2:])
+    texts = (one.text.replace("the ", "a later ", one.text == change.text) for one in later[:2])
+    shown = [*texts, *[f"{len(later) - 2:,} more"] * bool(later[2:])]
     more = f", and with it {' and '.join(shown)}" * bool(later)
     unsynced = "file" if isinstance(change, Write) else "folder"
     return f"{change.text} {fate}{more}: the {unsynced} was not synced"
