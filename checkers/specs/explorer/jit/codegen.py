@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import functools
+import itertools
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
@@ -15,6 +17,9 @@ FAST = 2
 of fast code.
 """
 
+_LIBRARIES_A_JIT = 64  # it keeps some kilobytes of each library that is gone
+_libraries = itertools.count()  # a JIT takes the name of a library only once
+
 
 def prepare() -> None:
     """Make LLVM ready for this machine: nothing can be compiled or linked before."""
@@ -22,13 +27,21 @@ def prepare() -> None:
     llvm.initialize_native_asmprinter()
 
 
+@functools.cache
+def host_processor() -> tuple[str, str]:
+    """The name and the features of the processor that we run on."""
+    return llvm.get_host_cpu_name(), llvm.get_host_cpu_features().flatten()
+
+
+@functools.cache
 def target_machine(level: int) -> llvm.TargetMachine:
     """The machine that we run on, as a target of a level."""
     prepare()
+    name, features = host_processor()
     target = llvm.Target.from_default_triple()
     return target.create_target_machine(
-        cpu=llvm.get_host_cpu_name(),
-        features=llvm.get_host_cpu_features().flatten(),
+        cpu=name,
+        features=features,
         opt=level,
         reloc="pic",
         codemodel="jitdefault",
@@ -54,16 +67,23 @@ class LinkedCode:
 
 def linked(code: bytes, names: Sequence[str], library: str) -> LinkedCode | None:
     """Object code in memory; None where it is none, or lacks one of the named functions."""
-    prepare()
+    number = next(_libraries)
     try:
-        jit = llvm.create_lljit_compiler()
+        jit = _jit(number // _LIBRARIES_A_JIT)
         builder = llvm.JITLibraryBuilder().add_object_img(code).add_current_process()
         for name in names:
             builder.export_symbol(name)
-        made = builder.link(jit, library)
+        made = builder.link(jit, f"{library}_{number}")
         return LinkedCode({name: made[name] for name in names}, (jit, made))
     except (RuntimeError, KeyError):
         return None
+
+
+@functools.lru_cache(maxsize=1)
+def _jit(generation: int) -> llvm.LLJIT:
+    """A JIT for several libraries, since making one takes longer than linking."""
+    prepare()
+    return llvm.create_lljit_compiler()
 
 
 def start_object_code(text: str) -> SubprocessCall:

@@ -20,7 +20,7 @@ from ..control import PREFIX
 from . import bitcode as carried
 from .background import SubprocessCall
 from .cache import cache_directory, read, write
-from .codegen import FAST, QUICK, LinkedCode, linked, target_machine
+from .codegen import FAST, QUICK, LinkedCode, host_processor, linked, target_machine
 
 Kernel = Callable[..., int]
 """A kernel: it takes addresses and numbers, and runs without the interpreter's lock."""
@@ -183,8 +183,7 @@ def _digest(family: str, *facts: str) -> str:
         carried.sources(family),
         llvmlite.__version__,
         llvm.get_default_triple(),
-        llvm.get_host_cpu_name(),
-        llvm.get_host_cpu_features().flatten(),
+        *host_processor(),
         *facts,
     ):
         digest.update(item.encode() + b"\0")

@@ -57,7 +57,7 @@ from ..states.codec import StateCodec
 from ..states.layout import StateLayout
 from .background import SubprocessCall
 from .cache import cache_directory, read, write
-from .codegen import FAST, QUICK, LinkedCode, linked, object_code, start_object_code
+from .codegen import FAST, QUICK, LinkedCode, host_processor, linked, object_code, start_object_code
 from .fingerprint import fingerprint
 
 MOST_PROPERTIES = 64
@@ -397,8 +397,7 @@ def _facts(ir: SpecIR, subsets: tuple[tuple[str, ...], ...], layout: StateLayout
         llvmlite.__version__,
         ".".join(map(str, llvm.llvm_version_info)),
         llvm.get_default_triple(),
-        llvm.get_host_cpu_name(),
-        llvm.get_host_cpu_features().flatten(),
+        *host_processor(),
         repr(subsets),
         "" if layout is None else repr([(p.word, p.shift) for p in layout.parts.values()]),
         fingerprint(ir),
