@@ -75,8 +75,12 @@ class TraceConfirmer:
             raise InternalDisagreement(
                 f"{self.engine} starts {self.instance.name} in a state that the reference does not"
             )
-        states, labels = [first], []
-        for matches in wanted[1:]:
+        return self.extended(ReferenceRun((first,)), wanted[1:])
+
+    def extended(self, run: ReferenceRun, wanted: Sequence[Matches]) -> ReferenceRun:
+        """A run with one more step for each predicate, to a state that matches it."""
+        states, labels = list(run.states), list(run.labels)
+        for matches in wanted:
             label, state = self.step_to(states[-1], matches)
             states.append(state)
             labels.append(label)

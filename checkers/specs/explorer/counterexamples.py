@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from itertools import takewhile
+from operator import eq, itemgetter
 
 from ....language.evaluation.evaluator import IREvaluator
 from ....language.ir.nodes import Property
@@ -31,6 +33,7 @@ class TraceBuilder:
         self._confirmed = TraceConfirmer(
             compiled.instance, engine, compiled.properties, compiled.refinements
         )
+        self._followed: list[tuple[tuple[Words, ...], ReferenceRun]] = []
 
     def state(self, path: Sequence[Words], item: Property, *, holds: bool) -> Trace:
         """A run to a state in which a predicate fails, or holds."""
@@ -134,8 +137,20 @@ class TraceBuilder:
         raise confirmed.disagreement(f"a step decides {name}", run.last)
 
     def _follow(self, path: Sequence[Words]) -> ReferenceRun:
-        """The run of the reference that a run of packed states stands for."""
-        return self._confirmed.follow([self._stands_for(words) for words in path])
+        """The run of the reference that a run of packed states stands for.
+
+        Shortest runs often begin alike, and steps that were confirmed are not taken again.
+        """
+        shared = ((_shared_length(path, other), run) for other, run in self._followed)
+        length, known = max(shared, key=itemgetter(0), default=(0, ReferenceRun(())))
+        wanted = [self._stands_for(words) for words in path[length:]]
+        if length:
+            begun = ReferenceRun(known.states[:length], known.labels[: length - 1])
+            run = self._confirmed.extended(begun, wanted)
+        else:
+            run = self._confirmed.follow(wanted)
+        self._followed.append((tuple(path), run))
+        return run
 
     def _stands_for(self, words: Words) -> Matches:
         compiled = self._compiled
@@ -145,3 +160,8 @@ class TraceBuilder:
     def _abstract(self, name: str) -> IREvaluator:
         item = next(r for r in self._compiled.refinements if r.name == name)
         return IREvaluator(item.abstract, self._confirmed.instance.universe)
+
+
+def _shared_length(path: Sequence[Words], other: Sequence[Words]) -> int:
+    """The number of states with which both paths begin."""
+    return sum(takewhile(bool, map(eq, path, other)))
