@@ -160,23 +160,57 @@ def _covering(
     opposite = {literal.negated: place for place, (literal, _) in enumerate(known)}
     opposites = [opposite.get(literal) for literal, _ in known]
     found: set[tuple[int, ...]] = set()
+    covers = _CoverSearch([other for _, other in known])
 
     def extend(chosen: tuple[int, ...], false: int, missing: int) -> Iterator[tuple[int, ...]]:
         deadline.check()
-        for place in range(chosen[-1] + 1 if chosen else 0, len(known)):
+        first = chosen[-1] + 1 if chosen else 0
+        for place in range(first, len(known)) if missing > 1 else covers.alone(false, first):
             if opposites[place] in chosen:
                 continue  # one or the other is true of anything
-            both = false & known[place][1]
-            if missing > 1 and both:
-                yield from extend((*chosen, place), both, missing - 1)
-            elif missing == 1 and not both:
+            if missing == 1:
                 yield (*chosen, place)
+            elif both := false & known[place][1]:
+                yield from extend((*chosen, place), both, missing - 1)
 
     for size in sizes:
         fresh = [chosen for chosen in extend((), false, size) if not _has_less(chosen, found)]
         found.update(fresh)
         for chosen in fresh:
             yield tuple(known[place][0] for place in chosen)
+
+
+class _CoverSearch:
+    """Finds single literals that are true at given bits. `falses` has where each is false.
+
+    The masks are long, so few are tried: a bit that refutes one literal rules out all the others
+    that are false there.
+    """
+
+    def __init__(self, falses: Sequence[int]) -> None:
+        self._falses = falses
+        size = max(map(int.bit_length, falses), default=0) // 8 + 1
+        self._bytes = [false.to_bytes(size, "little") for false in falses]
+        self._false_at: dict[int, int] = {}
+
+    def alone(self, wanted: int, first: int) -> Iterator[int]:
+        """The places, from `first` on, of the literals that are true at all wanted bits."""
+        left = (1 << len(self._falses)) - (1 << first)
+        while left:
+            place = (left & -left).bit_length() - 1
+            if both := wanted & self._falses[place]:
+                left &= ~self._refuted_by(both.bit_length() - 1)
+            else:
+                left ^= 1 << place
+                yield place
+
+    def _refuted_by(self, bit: int) -> int:
+        """The places of the literals that are false at a bit, as a mask."""
+        if bit not in self._false_at:
+            byte, shift = divmod(bit, 8)
+            digits = (false[byte] >> shift & 1 for false in self._bytes)
+            self._false_at[bit] = sum(digit << place for place, digit in enumerate(digits))
+        return self._false_at[bit]
 
 
 def _has_less(chosen: tuple[int, ...], found: set[tuple[int, ...]]) -> bool:

@@ -39,6 +39,7 @@ class TruthTable:
         self._names = [variable.name for variable in grammar.instance.ir.variables]
         self._seen = states
         self._known: dict[tuple[int, Filling], int] = {}
+        self._grouped: dict[tuple[int, ...], dict[tuple[Value, ...], int]] = {}
 
     def size(self, variables: Sequence[str]) -> int:
         """The number of bits in a truth table: states times bindings."""
@@ -61,15 +62,22 @@ class TruthTable:
 
     def _over(self, pattern: AtomTemplate, filling: Filling) -> int:
         """Evaluate a statement once for each distinct value of the variables that it reads."""
-        read = sorted(map(self._names.index, state_read(pattern.expr)))
+        read = tuple(sorted(map(self._names.index, state_read(pattern.expr))))
+        names = [self._names[place] for place in read]
         bound = {hole(number): value for number, value in enumerate(filling)}
-        known: dict[tuple[Value, ...], bool] = {}
-        digits = []
-        for state in self._seen:
-            seen = tuple(state[place] for place in read)
-            if seen not in known:
-                variables = dict(zip((self._names[p] for p in read), seen, strict=True))
-                frame = EvaluationFrame(variables, None, bound)
-                known[seen] = bool(self._expressions.value(pattern.expr, frame))
-            digits.append("1" if known[seen] else "0")
-        return int("".join(reversed(digits)), 2) if digits else 0
+        found = 0
+        for values, states in self._groups(read).items():
+            frame = EvaluationFrame(dict(zip(names, values, strict=True)), None, bound)
+            if self._expressions.value(pattern.expr, frame):
+                found |= states
+        return found
+
+    def _groups(self, read: tuple[int, ...]) -> dict[tuple[Value, ...], int]:
+        """The values that some variables have together, each with the states in which they do."""
+        if read not in self._grouped:
+            groups: dict[tuple[Value, ...], int] = {}
+            for number, state in enumerate(self._seen):
+                values = tuple(state[place] for place in read)
+                groups[values] = groups.get(values, 0) | 1 << number
+            self._grouped[read] = groups
+        return self._grouped[read]
