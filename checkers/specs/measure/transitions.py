@@ -140,12 +140,18 @@ class RateAssigner:
     def _of_copies(self, rows: Rows, source: Ints, step: Ints, targets: Rows) -> Floats:
         """For each step, the number of equal messages that it stands for."""
         stepper, copies, found = self.stepper, self.stepper.copies, np.ones(len(step))
+        rows, places = np.unique(rows, axis=0, return_inverse=True)  # simulated runs often meet
+        source = places.reshape(-1)[source]
         before = [stepper.state(row) for row in rows]
+        known: dict[tuple[int, int, bytes], float] = {}
         several = np.array([copies.has_copies(one) for one in before])
         for at in np.flatnonzero(several[source]).tolist():
             label = stepper.steps.items[step[at]].label
             if label.action in copies.actions:
-                found[at] = copies.count(label, before[source[at]], stepper.state(targets[at]))
+                key = source[at], step[at], targets[at].tobytes()
+                if key not in known:
+                    known[key] = copies.count(label, before[source[at]], stepper.state(targets[at]))
+                found[at] = known[key]
         return found
 
     def _rule(self, rules: Sequence[RateRule], label: Label) -> int:
