@@ -81,6 +81,13 @@ def judged(voters: int, generated: int | None = None) -> dict[tuple[str, str], M
     return {(one.mistake, one.place.source): one for one in judge_mutants([expected])}
 
 
+def only_mutants_at(monkeypatch: pytest.MonkeyPatch, source: str) -> None:
+    def chosen(ir):
+        return [one for one in mutations(ir) if place_of(one.span).source == source]
+
+    monkeypatch.setattr(judging, "mutations", chosen)
+
+
 def test_each_mistake_is_noticed_by_the_one_who_looks() -> None:
     found = judged(4)
     guard = "require(not self.passed and is_quorum(self.said_yes, self.voters))"
@@ -89,19 +96,24 @@ def test_each_mistake_is_noticed_by_the_one_who_looks() -> None:
     assert found["an update is left out", "self.said_yes.add(voter)"].noticed == ("witness passes",)
 
 
-def test_half_of_three_is_no_mistake_and_survives() -> None:
-    found = judged(3)
-    (one,) = (one for (mistake, _), one in found.items() if mistake.startswith("half"))
+@pytest.fixture(scope="module")
+def of_three() -> dict[tuple[str, str], MutantVerdict]:
+    return judged(3)
+
+
+def test_half_of_three_is_no_mistake_and_survives(of_three) -> None:
+    (one,) = (one for (mistake, _), one in of_three.items() if mistake.startswith("half"))
     assert one.noticed == ()
     assert one.hint == NOTHING
 
 
-def test_a_count_that_is_held_on_to_notices_what_nobody_else_does() -> None:
+def test_a_count_that_is_held_on_to_notices_what_nobody_else_does(of_three, monkeypatch) -> None:
     again = "a guard is missing", "require(voter not in self.said_yes)"
-    assert judged(3)[again].noticed == ()
-    assert "other steps, and as many states" in judged(3)[again].hint
+    assert of_three[again].noticed == ()
+    assert "other steps, and as many states" in of_three[again].hint
     instance = instantiate(Ballot, {"voters": 3})
     generated = explore(instance).generated_states or 0
+    only_mutants_at(monkeypatch, again[1])
     assert judged(3, generated=generated)[again].noticed == ("count of generated states",)
 
 
@@ -165,6 +177,7 @@ def test_a_mutant_without_a_verdict_survives_and_the_next_is_judged(monkeypatch)
 
 def test_a_mutant_with_very_many_steps_is_counted_first(monkeypatch) -> None:
     monkeypatch.setattr(judging, "WIDE", 1)
+    only_mutants_at(monkeypatch, "self.passed = True")
     never = "an update is left out", "self.passed = True"
     assert judged(2, generated=0)[never].noticed == ("count of generated states",)
     assert judged(2)[never].noticed == ("witness passes",)

@@ -157,6 +157,10 @@ class Agreement:
         sorts = [sort for sort in self.spec.sorts if not sort.ordered]
         form = calls.canonical(state)
         orbit = set()
+        signatures = [
+            [calls.signature(state, number, node) for node in range(sort.size)]
+            for number, sort in enumerate(sorts)
+        ]
         for numbers in product(*(permutations(range(sort.size)) for sort in sorts)):
             names = self._renaming(numbers)
             image = calls.permuted(state, [i for group in numbers for i in group])
@@ -165,7 +169,7 @@ class Agreement:
             orbit.add(image)
             for sort, group in enumerate(numbers):
                 for node, new in enumerate(group):
-                    assert calls.signature(state, sort, node) == calls.signature(image, sort, new)
+                    assert signatures[sort][node] == calls.signature(image, sort, new)
         assert form in orbit
 
     def _renaming(self, numbers: tuple[tuple[int, ...], ...]) -> dict[Node, Node]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from dataclasses import replace
 
 import pytest
@@ -26,11 +25,10 @@ STATES = 40
 GENERATED = 25
 
 
-def instances() -> Iterator[Instance]:
-    for spec, parameters in (*SPECS, *ODD_SPECS):
-        yield instantiate(spec, parameters)
-    for seed in range(GENERATED):
-        yield Instance.from_ir(random_spec(seed))
+@pytest.fixture(scope="module")
+def instances() -> list[Instance]:
+    written = [instantiate(spec, parameters) for spec, parameters in (*SPECS, *ODD_SPECS)]
+    return [*written, *(Instance.from_ir(random_spec(seed)) for seed in range(GENERATED))]
 
 
 class Watching(IREvaluator):
@@ -81,8 +79,8 @@ def compare(instance: Instance) -> int:
     return steps
 
 
-def test_its_steps_are_those_of_the_evaluator() -> None:
-    assert sum(compare(instance) for instance in instances()) > 1000
+def test_its_steps_are_those_of_the_evaluator(instances: list[Instance]) -> None:
+    assert sum(compare(instance) for instance in instances) > 1000
 
 
 def test_its_branches_are_those_that_the_evaluator_takes() -> None:
@@ -102,7 +100,7 @@ def test_its_branches_are_those_that_the_evaluator_takes() -> None:
         assert watching.arms or spec is Ring
 
 
-def test_a_spec_that_notes_its_steps_is_a_spec() -> None:
-    for instance in instances():
+def test_a_spec_that_notes_its_steps_is_a_spec(instances: list[Instance]) -> None:
+    for instance in instances:
         ir = noted(instance.ir).ir
         assert verify(replace(ir, refinements=(projection(instance.ir),))) == []

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from quorate.checkers.specs.explorer.jit.native import compile_quickly
 from quorate.checkers.specs.explorer.states.layout import LayoutError
 from quorate.language.evaluation.evaluator import IREvaluator
+from quorate.language.ir.nodes import SpecIR
 from quorate.language.values.labels import Trap
 from quorate.language.values.universe import Universe
 from quorate.tests.checkers.specs.explorer.agreement import Agreement, narrow_layouts
@@ -45,13 +48,18 @@ def test_optimised_code_means_the_same() -> None:
             Agreement(random_spec(seed), optimise=2).check(limit=15)
 
 
+def steps_only(seed: int) -> SpecIR:
+    """A generated spec without its claims, for tests that call none of them."""
+    return replace(random_spec(seed), properties=(), refinements=())
+
+
 @pytest.mark.parametrize("small", [64, 6])
 def test_symmetry_agrees_with_all_renamings(small: int) -> None:
     compared = 0
     with narrow_layouts(small, 4):
         for seed in range(300, 320):
             try:
-                compared += Agreement(random_spec(seed)).check_symmetry()
+                compared += Agreement(steps_only(seed)).check_symmetry()
             except LayoutError:
                 continue
     assert compared > 40
@@ -60,7 +68,7 @@ def test_symmetry_agrees_with_all_renamings(small: int) -> None:
 def test_an_abstract_spec_goes_on_behind_a_step_without_an_outcome() -> None:
     passed = 0
     for seed in range(400, 440):
-        spec = random_spec(seed)
+        spec = steps_only(seed)
         universe = Universe.of(spec)
         evaluator = IREvaluator(spec, universe)
         native = compile_quickly(spec, universe=universe, once=True, abstract=True)

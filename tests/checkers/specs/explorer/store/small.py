@@ -95,6 +95,12 @@ def checker(name):
     )
 
 
+@functools.cache
+def plain_result(name):
+    """The result of `checker` with the usual store. Ask for it before anything is patched."""
+    return checker(name)()
+
+
 def move_store(monkeypatch, depth, new_store):
     """Let another store adopt the closed levels of each search, once these are so many."""
     advance, moved = search.BreadthFirstSearch._advance, []

@@ -23,6 +23,7 @@ from quorate.tests.checkers.specs.explorer.store.small import (
     facts,
     fast_instances,
     instance,
+    plain_result,
     squeeze,
     widened,
 )
@@ -34,7 +35,7 @@ KEPT = Path(__file__).parents[4] / "compatibility" / "checkpoints-version-1.tar.
 
 @pytest.mark.parametrize("name", ["batch/chain", *when_deep(*fast_instances(0))])
 def test_built_in_instances_in_three_goes(name, monkeypatch, tmp_path):
-    plain = checker(name)()
+    plain = plain_result(name)
     checker(name)(checkpoint=tmp_path, max_depth=max(1, plain.depth // 3))
     squeeze(monkeypatch, most=max(64, plain.distinct_states // 20))
     checker(name)(resume=tmp_path, max_states=1 + plain.distinct_states // 2, workers=2)
@@ -80,7 +81,7 @@ def test_a_signal_saves_the_closed_levels(number, monkeypatch, tmp_path):
 
 def test_every_moment_of_a_save_leaves_a_checkpoint(monkeypatch, tmp_path):
     """A copy of the folder at a call of the system is what `kill -9` would leave there."""
-    plain, folder, copies = checker("zab/two-servers")(), tmp_path / "live", []
+    plain, folder, copies = plain_result("zab/two-servers"), tmp_path / "live", []
     calls, every = itertools.count(), by_depth(13, 1)
 
     def copying(call):

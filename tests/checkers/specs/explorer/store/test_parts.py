@@ -23,6 +23,7 @@ from quorate.tests.checkers.specs.explorer.store.small import (
     fast_instances,
     instance,
     move_store,
+    plain_result,
     squeeze,
     widened,
 )
@@ -71,7 +72,7 @@ def _without_ray(monkeypatch):
 
 @pytest.mark.parametrize("name", ["raft-membership/two-servers", *when_deep(*fast_instances(1))])
 def test_built_in_instances(name, monkeypatch):
-    plain = checker(name)()
+    plain = plain_result(name)
     for actors in (1, 2, 4):
         assert facts(checker(name)(cluster="local", actors=actors)) == facts(plain)
     squeeze(monkeypatch, most=max(64, plain.distinct_states // 20))
@@ -116,7 +117,7 @@ def test_parts_that_keep_dying_end_the_search(monkeypatch):
 
 
 def test_a_checkpoint_keeps_its_parts(tmp_path, monkeypatch):
-    plain = checker("zab/two-servers")()
+    plain = plain_result("zab/two-servers")
     squeeze(monkeypatch)
     checker("zab/two-servers")(cluster="local", actors=3, checkpoint=tmp_path, max_states=150)
     with pytest.raises(UsageError, match="of 3 actors: resume it with --cluster"):

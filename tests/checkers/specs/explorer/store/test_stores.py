@@ -31,6 +31,7 @@ from quorate.tests.checkers.specs.explorer.store.small import (
     facts,
     fast_instances,
     move_store,
+    plain_result,
     squeeze,
     widened,
 )
@@ -62,7 +63,7 @@ FEW = "batch/chain", "paxos/acceptors-4-symmetric", "transaction-commit/rms-5"
 
 @pytest.mark.parametrize("name", [*FEW, *when_deep(*fast_instances(2))])
 def test_built_in_instances(name, monkeypatch):
-    plain = checker(name)()
+    plain = plain_result(name)
     squeeze(monkeypatch, most=max(64, plain.distinct_states // 20))
     assert facts(checker(name)(workers=2)) == facts(plain)
 
@@ -184,7 +185,7 @@ def test_a_full_disk_ends_the_search_by_name(monkeypatch, tmp_path):
 
 
 def test_a_new_shape_that_finds_no_room_is_given_up(monkeypatch):
-    plain = checker("zab/two-servers")()
+    plain = plain_result("zab/two-servers")
     squeeze(monkeypatch)
     monkeypatch.setattr(flat, "WIDEST", 0)
     recode, calls = levels.FinishedBfsLevels._recode, []
@@ -277,7 +278,7 @@ def test_states_are_flat_while_they_take_a_small_part_of_the_memory(monkeypatch)
 @pytest.mark.parametrize("workers", [1, 3])
 @pytest.mark.parametrize("most", [1, 40, 150])
 def test_flat_states_move_to_a_tree_within_a_level(most, workers, monkeypatch):
-    plain, seen = checker("zab/two-servers")(), compressions(monkeypatch)
+    plain, seen = plain_result("zab/two-servers"), compressions(monkeypatch)
     monkeypatch.setattr(local, "flat_capacity", lambda *_: most)
     assert facts(checker("zab/two-servers")(workers=workers)) == facts(plain)
     [(closed, waiting)] = seen
@@ -289,7 +290,7 @@ def test_flat_states_that_find_no_room_in_a_tree_stay_readable(monkeypatch, tmp_
     def failing(*_):
         raise MemoryError
 
-    plain = checker("zab/two-servers")()
+    plain = plain_result("zab/two-servers")
     monkeypatch.setattr(levels.FinishedBfsLevels, "_recode", failing)
     monkeypatch.setattr(local, "MOST_LEVELS", 1)
     result = checker("zab/two-servers")(checkpoint=tmp_path, checkpoint_every=1e-9)

@@ -215,7 +215,7 @@ def test_no_clause_is_forgotten() -> None:
     assert len(true) > len(tautologies)
 
 
-def test_a_time_limit_leaves_what_was_found() -> None:
+def test_a_time_limit_leaves_what_was_found(manual_clock) -> None:
     make = maker("lock-service")
     goal = {"goal": from_manifest(manifests()["lock-service"]).outside["OneWriterPerToken"]}
 
@@ -223,7 +223,14 @@ def test_a_time_limit_leaves_what_was_found() -> None:
         return make(sizes, {**goal, **lemmas})
 
     template = ClauseTemplate(variables=4, literals=6)  # more than can be looked through
-    found = infer(with_goal({}, {}), with_goal, goals=("goal",), template=template, time_limit=2.0)
+
+    def progress(text: str) -> None:
+        if text.startswith("making candidates"):
+            manual_clock.tick = 0.001
+
+    asked = {"template": template, "time_limit": 2.0, "progress": progress}
+    found = infer(with_goal({}, {}), with_goal, goals=("goal",), **asked)
+    assert manual_clock.tick
     assert found.result.verdict is Verdict.INCONCLUSIVE
     assert "2 seconds" in found.result.reason
 

@@ -61,6 +61,7 @@ class Finite:
         self.world = self.theory.world()
         self._values: dict[str, list[z3.ExprRef]] = {}
         self._grounded = {}
+        self._solvers: dict[tuple[str, ...], z3.Solver] = {}
 
     def resized(self, sizes: Mapping[str, Any]) -> Instance:
         return build(self.model, {**self.sizes, **sizes}, ())
@@ -181,13 +182,23 @@ class Finite:
     def possible(self, *parts: Bit) -> bool:
         """True if some structure of this size satisfies all the parts."""
         together = bits.term(bits.every(parts))
-        solver = z3.Solver()
-        solver.add(*self.structure())
-        for fact in (*(axiom.formula for axiom in self.theory.logic.axioms()), together):
-            solver.add(self.grounded(fact))
+        solver = self._solver()
+        solver.push()
+        solver.add(self.grounded(together))
         answer = solver.check()
+        solver.pop()
         assert answer != z3.unknown
         return bool(answer == z3.sat)
+
+    def _solver(self) -> z3.Solver:
+        """A solver that knows the structure and the axioms, which grow with the symbols in use."""
+        axioms = self.theory.logic.axioms
+        key = tuple(axiom.formula.sexpr() for axiom in axioms())
+        if key not in self._solvers:
+            solver = self._solvers[key] = z3.Solver()
+            solver.add(*self.structure())
+            solver.add(*(self.grounded(axiom.formula) for axiom in axioms()))
+        return self._solvers[key]
 
     def grounded(self, formula: z3.ExprRef) -> z3.BoolRef:
         """A formula with its quantifiers written out over the values of this size."""
