@@ -32,6 +32,7 @@ from multiprocessing.process import BaseProcess
 from typing import Any
 
 INTERRUPTS = (signal.SIGINT, signal.SIGTERM)
+_ALL_SIGNALS = signal.valid_signals()
 
 _held: weakref.WeakSet[Connection[Any, Any]] = weakref.WeakSet()
 _forking = threading.local()
@@ -118,7 +119,7 @@ def _watch(watched: Connection[Any, Any]) -> None:
         os.read(watched.fileno(), 1)
         os.kill(-os.getpid() if os.getpgrp() == os.getpid() else os.getpid(), signal.SIGKILL)
 
-    with blocked(signal.valid_signals()):  # signals must go to the main thread
+    with blocked(_ALL_SIGNALS):  # signals must go to the main thread
         _thread.start_new_thread(wait, ())
 
 

@@ -67,6 +67,15 @@ def intercepting() -> Iterator[None]:
             _undo.close()
 
 
+def number_newer_classes() -> None:
+    """Extend an interception that is under way to the classes that were made since it began.
+
+    Call it before a fork, where looking at each class would copy its page.
+    """
+    if _users:
+        hash_by_number(_set)
+
+
 def _routed(real: Any, virtual: Callable[..., Any]) -> Any:
     """A function that passes the scheduler to `virtual` within a run, and is `real` elsewhere."""
 
@@ -193,14 +202,18 @@ def _put(holder: dict[Any, Any], key: Any, value: Any) -> None:
     holder[key] = value
 
 
-def _replace(new: dict[int, Any], old: Collection[Any], *spared: object) -> None:
-    """Replace objects in all variables, attributes, closures and default arguments."""
+def _replace(new: dict[int, Any], old: Collection[Any], *spared: object) -> bool:
+    """Replace objects in all variables, attributes, closures and default arguments.
+
+    Return True if any of these held one.
+    """
     ours = {id(globals()), id(vars(threads)), *map(id, spared)}
     ours |= {id(cell) for one in new.values() for cell in getattr(one, "__closure__", None) or ()}
     ours |= {id(x._virtual.args) for x in new.values() if type(vars(x).get("_virtual")) is partial}
     ours |= {id(part) for one in new.values() for part in (one, vars(one), *vars(one).values())}
     holders = [one for one in _referrers(old) if id(one) not in ours and one is not old]
     tuples = [one for one in holders if type(one) is tuple]
+    was_held = False
     for holder in (*holders, *_referrers(tuples)):
         replaced = []
         for value, put in [*_contents(holder)]:
@@ -213,6 +226,8 @@ def _replace(new: dict[int, Any], old: Collection[Any], *spared: object) -> None
             replaced.append((now, partial(put, value)))
         if replaced:
             _undo.callback(_restore, holder, replaced)
+            was_held = True
+    return was_held
 
 
 def _referrers(objects: Collection[Any]) -> list[Any]:
@@ -311,8 +326,8 @@ def wrap_all_locks() -> None:
     new |= {id(one): getattr(new[id(one.__self__)], one.__name__) for one in methods}
     new[id(_lock)] = threads.SimulatedLock  # as a `default_factory`
     spared = vars(_thread), locks, methods, *wrappers, *map(vars, wrappers)
-    _replace(new, [*locks, *methods, _lock], *spared)
-    _forget_methods()
+    if _replace(new, [*locks, *methods, _lock], *spared):
+        _forget_methods()
 
 
 def _dictionary(owner: Any) -> dict[str, Any]:

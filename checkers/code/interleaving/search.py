@@ -20,11 +20,10 @@ from functools import partial
 from itertools import count
 from typing import Any, TypeVar
 
-from ....harness.event_loop.intercepting import intercepting, wrap_all_locks
+from ....harness.event_loop.intercepting import intercepting, number_newer_classes, wrap_all_locks
 from ....harness.event_loop.plain_hosts import host_plain_functions
 from ....harness.event_loop.schedule import CANCEL, DEATHS, FAULTS, PARTITION, Schedule, duration
 from ....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser
-from ....harness.event_loop.set_order import hash_by_number
 from ....harness.event_loop.threads import as_program
 from ....support.errors import UsageError
 from ....support.limits import Deadline, LimitReached
@@ -104,7 +103,6 @@ def interleave(
 
     def searching(_: None) -> Interleaving:
         with intercepting():
-            hash_by_number()  # also for classes that are newer than an outer interception
             if preemptive:
                 wrap_all_locks()
             host_plain_functions(saved.schedule.faults if saved else faults)
@@ -121,6 +119,7 @@ def interleave(
     def stop() -> None:
         shared[1] = 1
 
+    number_newer_classes()
     pool = ProcessPool(on_wait=lambda: progress(counted(shared[0], "run")), on_interrupt=stop)
     (finished,) = pool.run(searching, [None])
     return finished.result()

@@ -21,13 +21,12 @@ from .....harness.adapter import (
     is_threaded,
 )
 from .....harness.event_loop.frames import IN_PYTHON
-from .....harness.event_loop.intercepting import intercepting, wrap_all_locks
+from .....harness.event_loop.intercepting import intercepting, number_newer_classes, wrap_all_locks
 from .....harness.event_loop.loop import SimulatedLoop
 from .....harness.event_loop.moments import StepMoments
 from .....harness.event_loop.schedule import CRASH, Schedule
 from .....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser, PendingEvent
 from .....harness.event_loop.sessions import LATE, SessionDriver, StepBlocked
-from .....harness.event_loop.set_order import hash_by_number
 from .....language.instance import Instance
 from .....language.ir.nodes import Kind
 from .....language.values.core import State
@@ -82,6 +81,7 @@ class CaseRunner(ABC):
         adapter, self._deadline = self.adapter, NO_DEADLINE
         self._concurrent = isinstance(adapter, ConcurrentAdapter) and bool(adapter.concurrent)
         self._threaded = is_threaded(adapter)
+        self._keeps_power = isinstance(adapter, PowerLossAdapter) and not adapter.power_loss
 
     @abstractmethod
     async def _test(self, case: OverlapCase, driver: SessionDriver) -> object:
@@ -108,8 +108,8 @@ class CaseRunner(ABC):
         """Start a session, take it to the state of a case, and work there."""
         driver = SessionDriver(loop := _loop())
         loop.scheduler.fault_free, loop.hidden = True, asyncio.current_task()
-        is_spared = isinstance(self.adapter, PowerLossAdapter) and not self.adapter.power_loss
-        files = driver.files = NodeFiles(driver) if case.fault == CRASH and not is_spared else None
+        loses_writes = case.fault == CRASH and not self._keeps_power
+        files = driver.files = NodeFiles(driver) if loses_writes else None
         try:
             await driver.start(self.adapter, stored(self.instance.parameters), self.flaws)
             await driver.begin(self._paths.named(case.states[0]))
@@ -155,7 +155,6 @@ class CaseRunner(ABC):
         def share(first: int) -> list[R]:
             self._deadline = deadline
             with intercepting():
-                hash_by_number()  # also for classes that are newer than an outer interception
                 if self._threaded:
                     wrap_all_locks()
                 gc.disable()  # `_ran` collects at fixed points
@@ -163,6 +162,7 @@ class CaseRunner(ABC):
                 rest = takewhile(lambda _: not deadline.is_over, items[first + workers :: workers])
                 return [work(items[first]), *map(work, rest)]
 
+        number_newer_classes()
         pool = ProcessPool(
             workers, ordered=True, deadline=Deadline(max(deadline.remaining, 0) + 12 * _RUN)
         )

@@ -91,8 +91,11 @@ class OverlapTester(CaseRunner):
     """Looks for races between the steps of an instance."""
 
     def __post_init__(self) -> None:
+        from ...histories.native import load  # LLVM takes a tenth of a second to load
+
         super().__post_init__()
         self._oracle = SpecOracle(self.instance)
+        load()  # once, and not in each fork that asks the oracle
 
     def searched(
         self, spec: SpecGraph | SampledStates, schedules: int, seconds: float, **options: Any
