@@ -109,6 +109,13 @@ def test_a_box_can_be_closed():
 """
 
 
+@pytest.fixture
+def pytest_without_plugins(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The installed plugins take most of the time of a new pytest."""
+    monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
+
+
+@pytest.mark.usefixtures("pytest_without_plugins")
 def test_the_codes_own_tests_notice_a_mistake(code: MutationTarget, tmp_path: Path) -> None:
     file = tmp_path / "test_box.py"
     file.write_text(TESTS)
@@ -124,6 +131,7 @@ def test_the_codes_own_tests_notice_a_mistake(code: MutationTarget, tmp_path: Pa
     assert tests.notice("ballot_box", wrong["self.yes.clear()"]) == ""
 
 
+@pytest.mark.usefixtures("pytest_without_plugins")
 def test_tests_that_fail_by_themselves_are_refused(tmp_path: Path) -> None:
     (tmp_path / "test_box.py").write_text("def test_nothing():\n    assert False\n")
     with pytest.raises(ValueError, match="tests fail on the unmutated code: 1 failed"):

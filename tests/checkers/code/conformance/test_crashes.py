@@ -55,6 +55,7 @@ def test_right_code_survives_a_crash_at_each_await(tested, server, disk):
     coverage, group = tested(server, disk)
     assert group is None, group.first.reason
     assert (coverage.crashes >= 10, coverage.omissions) == (True, ())
+    assert coverage.cancellations == 0  # The adapter is not `cancellable`.
 
 
 @pytest.mark.parametrize(
@@ -141,7 +142,6 @@ def test_the_result_does_not_depend_on_the_workers(tested):
     ],
 )
 def test_a_cancelled_request_does_all_or_nothing(tested, server, reason):
-    assert tested(server)[0].cancellations == 0
     coverage, group = tested(server, cancellable=True)
     assert coverage.cancellations > 0
     assert reason in group.first.reason if reason else group is None
@@ -284,6 +284,7 @@ class AnswersInVain(DataFirst):
         ),
     ],
 )
+@pytest.mark.usefixtures("replay_names_no_cause")
 def test_half_a_step_and_a_node_that_is_starting(quorate, name, stage, status, words):
     Path("slot.py").write_text(SLOT)
     options = "--against", f"slot.py:{name}", "--stages", stage, "--schedules", 40

@@ -8,11 +8,14 @@ import pytest
 
 from quorate.benchmarks.mistakes.planting import PROJECTS
 from quorate.checkers.code.conformance.overlap import running
-from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
+from quorate.tests.checkers.code.interleaving.conftest import (
+    first_failure_is_enough,
+    intercepted_once,
+)
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import by_depth, when_deep
 
-__all__ = ["intercepted_once", "own_imports", "quorate"]
+__all__ = ["first_failure_is_enough", "intercepted_once", "own_imports", "quorate"]
 
 EARLIER_TRACES = Path(__file__).parent / "earlier_traces"
 RUNS = by_depth(40, 400)
@@ -279,6 +282,7 @@ def test_the_doubt_about_skipped_overlaps_names_the_forbidden_step(conform):
         ),
     ],
 )
+@pytest.mark.usefixtures("replay_names_no_cause")
 def test_wrong_code_diverges_and_its_trace_shows_it_again(conform, quorate, name, reason):
     ran = conform(name, runs=by_depth(60, 400))
     group = ran.json["groups"][0]
@@ -430,6 +434,7 @@ def test_a_damaged_overlap_is_refused(conform, quorate):
 
 
 @pytest.mark.parametrize(("name", "status"), [("Right", 1), ("Blind", 0), ("OneCallDown", 0)])
+@pytest.mark.usefixtures("first_failure_is_enough")
 def test_a_counterexample_with_processes_is_steered(conform, quorate, name, status):
     assert quorate("check", "counter.py", "--set", "workers=2", "--flaw", "blind").status == 1
     ran = quorate("replay", "quorate-traces", "--against", f"workers.py:{name}")
@@ -447,6 +452,7 @@ def test_a_counterexample_with_processes_is_steered(conform, quorate, name, stat
         *when_deep(("Right", None), ("Patient", None)),
     ],
 )
+@pytest.mark.usefixtures("first_failure_is_enough")
 def test_processes_must_do_all_that_the_spec_does_and_no_more(conform, name, reason):
     ran = conform(name, "counter.py", "workers.py", "workers=2")
     assert ran.status == (reason is not None), ran.out
@@ -558,6 +564,7 @@ class BacksOff(Crossed):
 
 
 @pytest.mark.parametrize(("name", "status"), [("Crossed", 0), ("BacksOff", 1)])
+@pytest.mark.usefixtures("first_failure_is_enough")
 def test_a_deadlock_is_looked_for_in_the_code_beside_a_heartbeat(quorate, name, status):
     Path("locks.py").write_text(TWO_LOCKS)
     assert quorate("check", "locks.py:TwoLocks", "--property", "deadlock").status == 1

@@ -164,6 +164,7 @@ def test_right_code_passes_in_all_sizes(conform, server, monkeypatch):
 @pytest.mark.parametrize(
     ("server", "step"), [("AnswersEarly", "size"), *when_deep(("ReportsEarly", "report"))]
 )
+@pytest.mark.usefixtures("replay_names_no_cause")
 def test_a_step_may_not_rely_on_one_that_a_crash_undoes(quorate, conform, server, step):
     found = conform(server, "crashes")
     assert f"when {step}() has overtaken it, and the first step is lost" in json.dumps(found)
@@ -180,6 +181,7 @@ def test_a_step_may_not_rely_on_one_that_a_crash_undoes(quorate, conform, server
     ],
     ids=["compiled", "not compiled"],
 )
+@pytest.mark.usefixtures("replay_names_no_cause")
 def test_an_await_that_only_a_larger_instance_reaches_is_tried(
     quorate, conform, server, stage, spec, monkeypatch
 ):

@@ -22,6 +22,12 @@ def first_failure_is_enough(monkeypatch):
 
 
 @pytest.fixture
+def few_last_turns(monkeypatch):
+    """A run that seems endless gets its last hour in larger strides."""
+    monkeypatch.setattr("quorate.checkers.code.interleaving.running._LAST_TURNS", 4000)
+
+
+@pytest.fixture
 def folders_in_memory(monkeypatch):
     """A real disk takes milliseconds for each rename."""
     if os.access("/dev/shm", os.W_OK):

@@ -91,7 +91,8 @@ PUBLIC = [
     ("program", "racy", "repaired"), by_depth([(*PUBLIC[2][:2], None)], PUBLIC)
 )
 @pytest.mark.usefixtures("package_index")
-def test_a_public_race(program, racy, repaired, tmp_path):
+def test_a_public_race(program, racy, repaired, tmp_path, monkeypatch):
+    monkeypatch.setenv("PYTHONHASHSEED", "0")  # The command would start again with it.
     command = [sys.executable, "-c", "from quorate.cli.main import main; main()", "interleave"]
     command += [HERE / "libraries" / program, "--time-limit=100"]
     for release, status in ((racy, 1), (repaired, 3))[: 1 + bool(repaired)]:

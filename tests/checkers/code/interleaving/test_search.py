@@ -21,12 +21,6 @@ def searched(name, **options):
     return interleave(getattr(programs, name), **options)
 
 
-@pytest.fixture
-def few_last_turns(monkeypatch):
-    """A run that seems endless gets its last hour in larger strides."""
-    monkeypatch.setattr(running, "_LAST_TURNS", 4000)
-
-
 @pytest.mark.parametrize(
     ("name", "faults", "reason", "decisions"),
     [

@@ -35,7 +35,7 @@ def test_spinning_after_a_delay_is_a_failure_that_repeats(monkeypatch, then):
             await then()
 
     monkeypatch.setattr(alarm, "_RING", 0.02)
-    monkeypatch.setattr(alarm, "_UNCHANGED", 0.2)
+    monkeypatch.setattr(alarm, "_UNCHANGED", 0.05)
     monkeypatch.setattr(search, "_SPIN", 0.05)
     monkeypatch.setattr(search, "shrunk", lambda schedule, _: schedule)
     found = searched(program)

@@ -83,6 +83,7 @@ def test_a_plain_function_ends_with_its_last_thread():
     assert "ZeroDivisionError" in search(threaded.unjoined).reason
 
 
+@pytest.mark.usefixtures("few_last_turns")
 def test_a_plain_function_that_polls_for_ever_fails():
     assert "has not ended" in search(threaded.polls_in_vain).reason
 

@@ -21,6 +21,8 @@ from quorate.tests.depth import sample, when_deep
 from quorate.tests.implementations.raft.logged import event_log
 
 EVENTS = 1500
+BEYOND = 50
+"""The events that are kept after a mistake. Validation stops there, but all are read first."""
 MODEL = find("raft")
 LOG_MAP, PARAMETERS = MODEL.log_map("raft")
 
@@ -91,7 +93,7 @@ def test_a_flaw_is_found_where_it_first_shows(
 ) -> None:
     correct, flawed = log(seed), log(seed, flaw)
     first = next(n for n, pair in enumerate(zip(correct, flawed, strict=True)) if len({*pair}) > 1)
-    found = validated(flawed)
+    found = validated(flawed[: first + BEYOND])
     assert (found.verdict, found.passed) == (Verdict.INVALID, first)
     (reason,) = found.reasons
     assert reason.step.startswith(f"{action}(")
@@ -107,7 +109,7 @@ def test_a_request_that_is_missing_leaves_nothing_to_send() -> None:
     lines = list(log(1))
     place = places("ClientRequest")[0]
     del lines[place]
-    found = validated(lines)
+    found = validated(lines[: place + BEYOND])
     assert (found.verdict, found.passed) == (Verdict.INVALID, place)
     (reason,) = found.reasons
     (guard,) = reason.guards
@@ -119,7 +121,7 @@ def test_what_is_sent_before_it_was_asked_for_is_found() -> None:
     lines = list(log(1))
     place = places("ClientRequest")[0]
     lines[place], lines[place + 1] = lines[place + 1], lines[place]
-    assert validated(lines).passed == place
+    assert validated(lines[: place + BEYOND]).passed == place
 
 
 @pytest.mark.parametrize(
@@ -133,7 +135,7 @@ def test_what_is_sent_before_it_was_asked_for_is_found() -> None:
     ],
 )
 def test_a_changed_field_is_named(event: str, change: dict[str, Any]) -> None:
-    lines = list(log(2))
+    lines = list(log(2)[: EVENTS // 3])
     place = [n for n, line in enumerate(lines) if json.loads(line)["event"] == event][-1]
     line = json.loads(lines[place])
     line["state"] |= change
