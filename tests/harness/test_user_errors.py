@@ -7,10 +7,11 @@ import pytest
 
 from quorate.harness import Control, coroutines, event_loop, lockstep
 from quorate.harness.user_errors import is_users, raised_by_code
+from quorate.tests.checkers.code.conformance.conftest import replay_names_no_cause
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
 
-__all__ = ["intercepted_once", "own_imports", "quorate"]
+__all__ = ["intercepted_once", "own_imports", "quorate", "replay_names_no_cause"]
 
 SPEC = """
 from quorate.language import Spec, request, require
@@ -157,6 +158,7 @@ def conformed(quorate, control, fails, *options):
 
 @pytest.mark.parametrize("control", ["IN_PROCESS", "SCHEDULED"])
 @pytest.mark.parametrize("fails", ["start", "begin", "apply", "project", "close", "apply close"])
+@pytest.mark.usefixtures("replay_names_no_cause")
 def test_an_exception_in_the_code_is_a_divergence_that_replays(quorate, control, fails):
     ran = conformed(quorate, control, fails)
     (group,) = ran.json["groups"]

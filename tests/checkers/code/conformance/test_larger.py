@@ -3,6 +3,7 @@
 import subprocess
 import sys
 import threading
+from functools import cache
 from typing import Annotated
 
 import pytest
@@ -120,9 +121,16 @@ class Right:
         pass
 
 
+@cache
+def made(make, spec, **parameters):
+    """A search works on copies, so the tests can share their instances."""
+    return make(spec, parameters)
+
+
 def larger(code, spec=Ballot, small=None, make=instantiate, **options):
     options = {"runs": 24} | options
-    return run_larger(lambda one: make(spec, one), [small or {"clients": 2}], code, (), **options)
+    small = small or {"clients": 2}
+    return run_larger(lambda one: made(make, spec, **one), [small], code, (), **options)
 
 
 class KeepsTwo(Right):

@@ -108,6 +108,16 @@ def test_chance_and_addresses_repeat_and_do_not_depend_on_the_workers():
     assert searched("by_chance", seed=1).reason != one.reason
 
 
+def test_a_class_that_is_newer_than_the_interception_is_hashed_by_number():
+    class Connection:
+        pass
+
+    async def program():
+        assert hash(Connection()) < 1000
+
+    assert interleave(program, schedules=1, workers=1)
+
+
 @pytest.mark.usefixtures("first_failure_is_enough")
 def test_a_time_out_after_long_delays_fails_only_on_request():
     found = searched("has_a_time_out", schedules=60)
