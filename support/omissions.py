@@ -166,6 +166,11 @@ class OmissionKind(Enum):
         "a crash can leave half a step done, though a retry completes it and no property fails: {}",
         "make the writes atomic, or give the spec an action for that half",
     )
+    EXCUSED_WRITE = (
+        _DOUBT,
+        "a fault can leave half a step done, which is a bug if the node stores this variable: {}",
+        "make the writes atomic, or record the variable in a plain method of the session",
+    )
     UNPLACED_CRASH = (
         _DOUBT,
         "these crashes were never tried inside a step, as the node's code was not recognised: {}",

@@ -15,7 +15,7 @@ from operator import methodcaller
 
 from .....language.cpython.views import as_viewed
 from .....language.instance import Instance
-from .....language.ir.nodes import Assign, For, If, Mutate, PropertyKind, SpecIR
+from .....language.ir.nodes import Assign, For, If, Kind, Mutate, PropertyKind, Require, SpecIR
 from .....language.ir.walk import state_read, statements_of
 from .....language.retries import AutoCapacityEvaluator
 from .....language.values.core import FrozenBag, State, Value
@@ -73,16 +73,25 @@ class AtomicityJudge:
         self._taken = message_of(step) or (step.parameters[-1][1] if step.parameters else None)
 
     def differences(
-        self, expected: Named, shown: Named, free: Collection[str] = ()
+        self, expected: Named, shown: Named, free: Collection[str] = (), exact: Collection[str] = ()
     ) -> tuple[FieldDiff, ...]:
-        """The differences, but for lost messages and for the `free` variables."""
+        """The differences, but for lost messages and `free` variables, unless those are `exact`."""
         lost = (
             n
             for n in self._messages
             if n in expected and self._lacks(expected[n], shown.get(n, IGNORE))
         )
-        left_out = {*free, *lost}
+        left_out = {*free, *lost}.difference(exact)
         return state_differences({n: v for n, v in expected.items() if n not in left_out}, shown)
+
+    def networks(self) -> set[str]:
+        """The variables that deliveries take messages from. Others may be tables, as an outbox."""
+        instance, messages = self._instance, {*self._messages}
+        if len(messages) < 2 or not instance.compiled:
+            return messages
+        bodies = (one.body for one in instance.ir.actions if one.kind is Kind.DELIVER)
+        guards = (one for body in bodies for one in statements_of(body) if isinstance(one, Require))
+        return messages & state_read(tuple(guards)) or messages
 
     def unrecorded(self, done: Named, undone: Named, shown: Named) -> set[str]:
         """The history variables that miss the step, if the invariants hold without it too."""

@@ -41,6 +41,7 @@ class _FaultRun(NamedTuple):
     half: State | None
     loss: int = 0
     unfollowed: tuple[str, ...] = ()
+    excused: tuple[str, ...] = ()
 
 
 @dataclass
@@ -161,7 +162,8 @@ class CrashTester(CaseRunner):
             files = begun[-1].driver.files if begun else None
             unfollowed = files.omissions() if files else ()
             if is_judged or ending:
-                yield _FaultRun(case.moment, callees, kind, text, half, loss, tuple(unfollowed))
+                doubts = tuple(unfollowed), begun[-1].excused if begun else ()
+                yield _FaultRun(case.moment, callees, kind, text, half, loss, *doubts)
             if files is None or loss >= files.ways or (ending and half is None):
                 return
 
@@ -214,6 +216,8 @@ def _omissions(
     yield from (OmissionKind.UNJUDGED_FAULT.of(*one) for one in unjudged.items())
     unfollowed = dict.fromkeys(text for _, run in runs for text in run.unfollowed)
     yield from OmissionKind.UNFOLLOWED_WRITE.each(unfollowed)
+    excused = {f"`{name}` in {case.steps[0].action}" for case, run in runs for name in run.excused}
+    yield from OmissionKind.EXCUSED_WRITE.each(sorted(excused))
     hit = {case.steps[0].action for case, _ in runs if case.fault == CRASH}
     own = (
         one.steps[0].action for one in cases if one.is_of_crashing_node and not one.is_of_restart

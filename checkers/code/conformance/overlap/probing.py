@@ -70,6 +70,8 @@ class StepProbe:
     answers: frozenset[str] = frozenset()
     ends: float = 0.0
     files: OwnedFiles = field(default_factory=OwnedFiles)
+    recorded: frozenset[str] = frozenset()
+    """The variables that only the session's own methods change, or a client's."""
 
 
 @dataclass
@@ -164,7 +166,8 @@ class StepProber:
         survivors = bool(_held_by(driver.session, lambda one: id(one) in others_ran))
         within, files = step_use.of_node(recovery_use, has_peers=has_peers, has_survivors=survivors)
         moments += map(_at_operation, () if case.lanes[1:] else within)
-        return StepProbe(tuple(moments), _names(classes), *await own.outside(mine), ends, files)
+        outside, recorded = await own.outside(mine), await own.recorded(mine)
+        return StepProbe(tuple(moments), _names(classes), *outside, ends, files, recorded)
 
 
 def _at_operation(number: int) -> StepMoment:
@@ -232,6 +235,17 @@ def _names(classes: Iterable[type]) -> frozenset[str]:
     return frozenset(f"{one.__module__}.{one.__qualname__}" for one in classes)
 
 
+class _Position(NamedTuple):
+    """The objects that `apply` is `within` while it runs, outermost first.
+
+    It `is_session` if the session's own code runs, but for a coroutine that the code awaits: that
+    may be a disk.
+    """
+
+    within: tuple[int, ...] | None = None
+    is_session: bool = False
+
+
 class _CallWatcher:
     """A profile function. It notes the objects whose methods run, and what changes meanwhile."""
 
@@ -240,8 +254,8 @@ class _CallWatcher:
         self.ran: dict[int, object] = {}
         self.called: set[int] = set()
         """The objects with coroutines that the session calls itself."""
-        self._stretches: list[tuple[frozenset[int] | None, set[str]]] = []
-        self._within: frozenset[int] | None = None  # the objects that `apply` is in, while it runs
+        self._stretches: list[tuple[_Position, set[str]]] = []
+        self._position = _Position()
         self._can_project = bool(_projected(self._session))
         self._first = self._shown = self._look()
 
@@ -265,7 +279,13 @@ class _CallWatcher:
                 thread = threads.local.thread
                 running = asyncio.current_task() if thread is None else thread.task or thread
                 is_applying = bool(frames) and running is task()
-                self._enter(frozenset(map(id, owners)) if is_applying else None)
+                within = tuple(dict.fromkeys(map(id, owners))) if is_applying else None
+                is_session = any(
+                    one.f_locals.get("self") is self._session
+                    and not (owners and one.f_code.co_flags & inspect.CO_COROUTINE)
+                    for one in frames[-1:]
+                )
+                self._enter(_Position(within, is_session))
 
         outer, self._shown = sys.getprofile(), self._look() or self._shown
         service = self._driver.loop.threads.service or threads.ThreadedService(self._driver.loop)
@@ -277,29 +297,41 @@ class _CallWatcher:
             service.profile = None
             # Under cProfile, Python 3.11 gives the profiler itself, which cannot be called.
             getattr(outer, "enable", partial(sys.setprofile, outer))()
-        self._enter(frozenset() if self._stretches else None)
+        self._enter(_Position(() if self._stretches else None))
 
-    def _enter(self, within: frozenset[int] | None) -> None:
-        if within != self._within:
+    def _enter(self, position: _Position) -> None:
+        if position != self._position:
             shown = self._look() or self._shown
             changed = {name for name, value in shown.items() if value != self._shown.get(name)}
-            self._stretches.append((self._within, changed))
-            self._within, self._shown = within, shown
+            self._stretches.append((self._position, changed))
+            self._position, self._shown = position, shown
 
     async def outside(self, mine: set[int]) -> tuple[frozenset[str], frozenset[str]]:
         """The variables that changed only before these objects were called, and only after."""
         before, inside, after, has_entered = set[str](), set[str](), set[str](), False
-        calls = (at for at, (within, _) in enumerate(self._stretches) if mine & (within or set()))
-        first_call = next(calls, 0)
-        for at, (within, changed) in enumerate(self._stretches):
+        calls = [at for at, (one, _) in enumerate(self._stretches) if mine & {*(one.within or ())}]
+        first_call = next(iter(calls), 0)
+        for at, ((within, _), changed) in enumerate(self._stretches):
             if at < first_call and not changed:  # such as the turn of a thread that polls
                 continue
-            is_inside = bool(at) if within is None else bool(within & mine)
+            is_inside = bool(at) if within is None else at in calls
             has_entered |= is_inside
             (inside if is_inside else after if has_entered else before).update(changed)
-        if not (inside if self._can_project else has_entered):  # the session does the work itself
-            return frozenset(), frozenset()
+        if not (inside if self._can_project else has_entered):
+            if not calls:  # the session does the work itself
+                return frozenset(), frozenset()
+            # Either others do the node's work, or there is none, as for a repeated request.
+            inside = set().union(*(names for one, names in self._stretches if not one.is_session))
         return await self._variables(before - inside), await self._variables(after - inside)
+
+    async def recorded(self, mine: set[int]) -> frozenset[str]:
+        """The variables that only the session changes, or a client: an object outside the node."""
+        theirs, others = set[str](), set[str]()
+        for (within, is_session), changed in self._stretches:
+            is_object = bool(within) and not isinstance(self.ran[(within or ())[0]], CodeType)
+            is_client = is_object and mine.isdisjoint(within or ())
+            (theirs if is_session or is_client else others).update(changed)
+        return await self._variables(theirs - others)
 
     async def _variables(self, names: set[str]) -> frozenset[str]:
         """The variables behind names of `_look`: those that change with the attributes."""

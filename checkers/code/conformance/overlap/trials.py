@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import errno
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property, partial
@@ -72,6 +72,8 @@ class FaultTrial(ABC):
         self._is_after = self._is_answered = self._has_lost = False
         self.is_void = False
         """True if the fault is none that a real system could have, so no failure counts."""
+        self.excused: tuple[str, ...] = ()
+        """The variables that must be left out for the run to pass, although the code sets them."""
         self._order, self._text = (*self.case.steps, *self.case.recovery), ""
 
     @cached_property
@@ -237,22 +239,33 @@ class FaultTrial(ABC):
         done, undone = self._ends(self._step.label, *recovery), self._ends(*recovery)
         if self._is_after:
             return min((state_differences(one, shown) for one in done), key=len)
-        found = [
-            judge.differences(
-                one, shown, {*probe.answers, *judge.unrecorded(one, undone[0], shown)}
-            )
-            for one in done
-        ]
-        if not self._is_answered:
-            found += [judge.differences(one, shown, probe.given) for one in undone]
-        if all(found) and not self._is_answered:
-            # The spec may have a step of its own for that half, such as a job that runs in vain.
-            labels = (x for x in self._paths.labels(self._start) if x.kind not in BY_ENVIRONMENT)
-            others = (one for one in labels if may_replace(one, self._step.label))
-            ends = (end for one in others for end in self._ends(one, *recovery))
-            if any(not judge.differences(one, shown, probe.given) for one in ends):
-                return ()
-        return min(found, key=len)
+        ends = [(one, {*probe.answers, *judge.unrecorded(one, undone[0], shown)}) for one in done]
+        ends += [] if self._is_answered else [(one, {*probe.given}) for one in undone]
+
+        def nearest(exact: Collection[str]) -> Differences:
+            found = min((judge.differences(one, shown, free, exact) for one, free in ends), key=len)
+            others = self._other_ends if found and not self._is_answered else ()
+            fits = any(not judge.differences(one, shown, probe.given, exact) for one in others)
+            return () if fits else found
+
+        unsure = undone[0].keys() - probe.recorded - judge.networks()
+        if not nearest(unsure):
+            return ()
+        if found := nearest(()):
+            return found
+        excused = {*unsure}
+        for name in sorted(unsure):
+            if not nearest((unsure - excused) | {name}):
+                excused.remove(name)
+        self.excused = tuple(sorted(excused))
+        return ()
+
+    @cached_property
+    def _other_ends(self) -> list[Named]:
+        """The spec may have a step of its own for a half, such as a job that runs in vain."""
+        labels = (x for x in self._paths.labels(self._start) if x.kind not in BY_ENVIRONMENT)
+        others = (one for one in labels if may_replace(one, self._step.label))
+        return [end for one in others for end in self._ends(one, *self.case.recovery)]
 
 
 class CrashInStep(FaultTrial):

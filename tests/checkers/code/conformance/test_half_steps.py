@@ -1,5 +1,6 @@
 """A step of the spec may stand for half of another, but a request that nobody has made cannot."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -97,3 +98,98 @@ def test_only_a_step_that_needs_no_client_excuses_half_a_step(
     assert (ran.status, words in " ".join(ran.out.split())) == (status, bool(status)), ran.out
     if status:
         assert quorate("replay", "quorate-traces", *against).status == 1
+
+
+SHOP = """
+import asyncio
+
+from quorate.harness import Control
+from quorate.language import Spec, crash, deliver, invariant, request, require, within
+
+class Shop(Spec):
+    asked: int = 0
+    told: int = 0
+    paid: bool = False
+    audited: bool = False
+    outbox: set[bool] = set()
+    network: set[bool] = set()
+
+    @request
+    def buy(self) -> None:
+        within(self.asked < 2, "more requests")
+        self.asked += 1
+        if not self.paid:
+            self.paid = self.audited = True
+            self.outbox.add(True)
+            self.network.add(True)
+        self.told += 1
+
+    @deliver
+    def ship(self, order: bool) -> None:
+        require(order in self.network)
+        self.network.remove(order)
+
+    @crash
+    def reboot(self) -> None:
+        pass
+
+    @invariant
+    def audits_are_true(self) -> bool:
+        return self.paid or not self.audited
+
+WRITES = {"paid": True, "audited": True, "outbox": {True}, "network": {True}}
+LATE, BY_HANDLER = LAST
+
+class Service:
+    def __init__(self, rows):
+        self.rows = rows
+
+    async def buy(self):
+        await asyncio.sleep(0.001)
+        if is_new := not self.rows["paid"]:
+            self.rows.update({key: one for key, one in WRITES.items() if key != LATE})
+            await asyncio.sleep(0.001)
+            self.rows.update({} if BY_HANDLER else WRITES)
+        return is_new
+
+async def handle(rows, service):
+    if await service.buy():
+        rows.update(WRITES)
+
+class Counts:
+    control = Control.SCHEDULED
+
+    def __init__(self):
+        self.rows = {"paid": False, "audited": False, "outbox": set(), "network": set()}
+        self.service, self.asked, self.told = Service(self.rows), 0, 0
+
+    def start(self, parameters, flaws):
+        return Counts()
+
+    async def apply(self, label, before, after):
+        if label.action == "buy":
+            self.asked += 1
+            await handle(self.rows, self.service)
+            self.told += 1
+        elif label.action == "ship":
+            self.rows["network"] = set()
+        else:
+            self.service = Service(self.rows)
+
+    def project(self):
+        return {**self.rows, "asked": self.asked, "told": self.told}
+
+    def close(self): ...
+"""
+
+
+@pytest.mark.parametrize(
+    ("late", "by_handler"),
+    [("network", False), ("audited", False), ("outbox", False), ("paid", True)],
+)
+def test_a_lost_write_is_named_but_no_lost_message_and_no_count(quorate, late, by_handler):
+    Path("shop.py").write_text(SHOP.replace("LAST", repr((late, by_handler))))
+    options = "--against", "shop.py:Counts", "--stages", "crashes", "--workers", 1
+    ran = quorate("conform", "shop.py", *options)
+    named = re.findall(r"`(\w+)`\s+in\s+buy", ran.out)
+    assert (ran.status, named) == (0, [late] * (late != "network")), ran.out
