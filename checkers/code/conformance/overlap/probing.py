@@ -36,7 +36,7 @@ from .cases import OverlapCase, OverlappingStep, client
 from .power_loss import FileUse, OwnedFiles
 from .runner import LoneStep
 
-_VISITS, _MOST = 4, 60  # moments at one await, as of a loop, and in all
+_VISITS, _MOST = 4, 60  # first or last moments at one await, as of a loop, and in all
 _DEPTH = 4  # objects between a session and its nodes
 _CONTAINERS = dict, list, tuple, set, frozenset, deque
 
@@ -88,6 +88,7 @@ class StepProber:
     _waiting: list[list[list[object]]] = field(default_factory=list)
     _servers: list[list[list[object]]] = field(default_factory=list)
     _holdings: list[dict[int, tuple[int, object]]] = field(default_factory=list)
+    _keeps_last: bool = False
 
     def __post_init__(self) -> None:
         self._lone = LoneStep(self.driver, self.step, self._note)
@@ -96,7 +97,7 @@ class StepProber:
         moments = self._lone.moments
         stacks, last = moments.stacks(), self._moments[-1:]
         awaits = tuple(innermost_line(one[: at + 1]) for one in stacks for at in range(len(one)))
-        if len(self._moments) < _MOST and [x.awaits for x in self._moments].count(awaits) < _VISITS:
+        if self._makes_room(awaits):
             is_same = [(x.number + 1, x.awaits) for x in last] == [(number, awaits)]
             is_timer = " timer " in self.driver.loop.scheduler.last
             is_repeat = is_same and is_timer and not moments.has_run
@@ -114,6 +115,14 @@ class StepProber:
                 )
                 self._moments[-1] = self._moments[-1]._replace(is_shown=is_shown)
 
+    def _makes_room(self, awaits: tuple[str, ...]) -> bool:
+        """True if a moment is kept. Faults strike the last rounds of a loop, and the first."""
+        visits = [at for at, one in enumerate(self._moments) if one.awaits == awaits]
+        if self._keeps_last and len(visits) == 2 * _VISITS:
+            at = visits[_VISITS]
+            del self._moments[at], self._waiting[at], self._servers[at], self._holdings[at : at + 1]
+        return len(self._moments) < _MOST and (self._keeps_last or len(visits) < _VISITS)
+
     async def for_overlap(self) -> StepProbe:
         """The moments at which another step can begin: not while it would reach a dead node."""
         if self.step.label.kind not in BY_ENVIRONMENT:
@@ -129,6 +138,7 @@ class StepProber:
     async def for_fault(self, case: OverlapCase, then: list[OverlappingStep]) -> StepProbe | None:
         """The moments at which the fault can strike. None if the step is not the node's."""
         driver, own, recovery = self.driver, _CallWatcher(self.driver), _CallWatcher(self.driver)
+        self._keeps_last = True
         with own.watching(lambda: self._lone.task), FileUse(driver) as step_use:
             await self._lone.run()
         mine, alive, ends = set(own.ran), set[int](), driver.loop.scheduler.now

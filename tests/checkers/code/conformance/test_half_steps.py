@@ -193,3 +193,19 @@ def test_a_lost_write_is_named_but_no_lost_message_and_no_count(quorate, late, b
     ran = quorate("conform", "shop.py", *options)
     named = re.findall(r"`(\w+)`\s+in\s+buy", ran.out)
     assert (ran.status, named) == (0, [late] * (late != "network")), ran.out
+
+
+STATEMENTS = """
+class Service(Service):
+    async def promote(self):
+        for writes in [{}, {}, {}, {}, {}, {"waits": False}, {"sits": True}]:
+            await asyncio.sleep(0.001)
+            self.rows.update(writes)
+"""
+
+
+def test_a_crash_also_strikes_the_last_rounds_of_a_loop(quorate):
+    Path("seat.py").write_text(SEAT.replace("KIND", "request") + STATEMENTS)
+    options = "--against", "seat.py:Awaits", "--stages", "crashes", "--workers", 1
+    ran = quorate("conform", "seat.py", *options)
+    assert (ran.status, "`sits` is still False" in " ".join(ran.out.split())) == (1, True), ran.out
