@@ -13,6 +13,7 @@ from dataclasses import replace
 from itertools import islice
 from operator import methodcaller
 
+from .....harness.lockstep.torn_steps import holds_message
 from .....language.cpython.views import as_viewed
 from .....language.instance import Instance
 from .....language.ir.nodes import Assign, For, If, Kind, Mutate, PropertyKind, Require, SpecIR
@@ -66,11 +67,20 @@ class HarmSearch:
 
 
 class AtomicityJudge:
-    """Compares the state after a fault in a `step` with the spec's. `messages` are the network."""
+    """Compares the state after a fault in a `step` with the spec's. `messages` are the network.
 
-    def __init__(self, instance: Instance, step: Label, messages: Collection[str]) -> None:
+    The message that the step takes may stay there. It is an argument that was there `before`.
+    """
+
+    def __init__(
+        self, instance: Instance, step: Label, messages: Collection[str], before: Named
+    ) -> None:
         self._instance, self._messages = instance, messages
-        self._taken = message_of(step) or (step.parameters[-1][1] if step.parameters else None)
+        taken = message_of(step) or (step.parameters[-1][1] if step.parameters else None)
+        is_message = step.kind is Kind.DELIVER or any(
+            holds_message(before[name], taken) for name in self.networks()
+        )
+        self._taken = [taken] if is_message else []
 
     def differences(
         self, expected: Named, shown: Named, free: Collection[str] = (), exact: Collection[str] = ()
@@ -129,7 +139,7 @@ class AtomicityJudge:
         return is_collection and isinstance(ours, frozenset | tuple) and self._is_part(ours, theirs)
 
     def _is_part(self, ours: Iterable[Value], theirs: Iterable[Value]) -> bool:
-        left = [*ours, self._taken]
+        left = [*ours, *self._taken]
         for one in map(as_viewed, theirs):
             like = (at for at, other in enumerate(left) if not any(differences(other, one, "")))
             if (at := next(like, None)) is None:

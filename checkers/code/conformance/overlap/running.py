@@ -521,7 +521,8 @@ class OverlapTester(CaseRunner):
         is_silent = call.result is None and not is_answer(driver, case.steps[-1], None)
         if not case.is_of_restart or not (is_silent or call.result is REFUSED):
             return False
-        judge = AtomicityJudge(self.instance, case.steps[-1], case.messages)
+        before = self._paths.named(case.states[-1])
+        judge = AtomicityJudge(self.instance, case.steps[-1], case.messages, before)
         started = self._paths.ends(case.states[-1], case.steps[:1])
         return any(not judge.differences(one, shown) for one in started)
 

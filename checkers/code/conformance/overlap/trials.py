@@ -67,7 +67,8 @@ class FaultTrial(ABC):
     def __post_init__(self) -> None:
         self._paths, self._start = self.subjects.paths, self.case.states[-1]
         self._step, *self._then = self._lane(self.case.steps[0], *self.case.then)
-        self._judge = AtomicityJudge(self.subjects.instance, self._step.label, self.case.messages)
+        label, before, _ = self._step
+        self._judge = AtomicityJudge(self.subjects.instance, label, self.case.messages, before)
         self._struck = self.driver.loop.create_future()
         self._is_after = self._is_answered = self._has_lost = False
         self.is_void = False

@@ -209,3 +209,26 @@ def test_a_crash_also_strikes_the_last_rounds_of_a_loop(quorate):
     options = "--against", "seat.py:Awaits", "--stages", "crashes", "--workers", 1
     ran = quorate("conform", "seat.py", *options)
     assert (ran.status, "`sits` is still False" in " ".join(ran.out.split())) == (1, True), ran.out
+
+
+BY_ARGUMENT = """
+class Shop(Shop):
+    @request
+    def buy(self, order: bool) -> None:
+        require(order and not self.paid)
+        self.paid = True
+        self.network.add(order)
+
+WRITES = {"paid": True, "network": {True}}
+
+class Counts(Counts):
+    def project(self):
+        return {**self.rows, "asked": 0, "told": 0}
+"""
+
+
+def test_the_argument_of_a_request_is_no_message_that_was_in_flight(quorate):
+    Path("shop.py").write_text(SHOP.replace("LAST", "'paid', False") + BY_ARGUMENT)
+    options = "--against", "shop.py:Counts", "--stages", "crashes", "--workers", 1
+    ran = quorate("conform", "shop.py:Shop", *options)
+    assert (ran.status, "`paid` is still False" in " ".join(ran.out.split())) == (1, True), ran.out
