@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from quorate.tests.cli.conftest import own_imports, quorate
+from quorate.tests.depth import when_deep
 
 __all__ = ["own_imports", "quorate"]
 
@@ -185,7 +186,7 @@ class Counts:
 
 @pytest.mark.parametrize(
     ("late", "by_handler"),
-    [("network", False), ("audited", False), ("outbox", False), ("paid", True)],
+    [("audited", False), *when_deep(("network", False), ("outbox", False), ("paid", True))],
 )
 def test_a_lost_write_is_named_but_no_lost_message_and_no_count(quorate, late, by_handler):
     Path("shop.py").write_text(SHOP.replace("LAST", repr((late, by_handler))))
@@ -204,13 +205,6 @@ class Service(Service):
 """
 
 
-def test_a_crash_also_strikes_the_last_rounds_of_a_loop(quorate):
-    Path("seat.py").write_text(SEAT.replace("KIND", "request") + STATEMENTS)
-    options = "--against", "seat.py:Awaits", "--stages", "crashes", "--workers", 1
-    ran = quorate("conform", "seat.py", *options)
-    assert (ran.status, "`sits` is still False" in " ".join(ran.out.split())) == (1, True), ran.out
-
-
 BY_ARGUMENT = """
 class Shop(Shop):
     @request
@@ -227,8 +221,20 @@ class Counts(Counts):
 """
 
 
-def test_the_argument_of_a_request_is_no_message_that_was_in_flight(quorate):
-    Path("shop.py").write_text(SHOP.replace("LAST", "'paid', False") + BY_ARGUMENT)
-    options = "--against", "shop.py:Counts", "--stages", "crashes", "--workers", 1
-    ran = quorate("conform", "shop.py:Shop", *options)
-    assert (ran.status, "`paid` is still False" in " ".join(ran.out.split())) == (1, True), ran.out
+LOOP = SEAT.replace("KIND", "request") + STATEMENTS, "Seat", "Awaits", "sits"
+SENDS_ITS_ARGUMENT = SHOP.replace("LAST", "'paid', False") + BY_ARGUMENT, "Shop", "Counts", "paid"
+
+
+@pytest.mark.parametrize(
+    ("text", "spec", "code", "lost"),
+    [
+        pytest.param(*LOOP, id="in the last round of a loop"),
+        *when_deep(pytest.param(*SENDS_ITS_ARGUMENT, id="after a request has sent its argument")),
+    ],
+)
+def test_a_late_write_is_found(quorate, text, spec, code, lost):
+    Path("late.py").write_text(text)
+    options = "--against", f"late.py:{code}", "--stages", "crashes", "--workers", 1
+    ran = quorate("conform", f"late.py:{spec}", *options)
+    is_named = f"`{lost}` is still False" in " ".join(ran.out.split())
+    assert (ran.status, is_named) == (1, True), ran.out
