@@ -7,6 +7,7 @@ line and without a traceback.
 from __future__ import annotations
 
 import ast
+import functools
 import importlib
 import importlib.util
 import linecache
@@ -123,7 +124,7 @@ def _search_in(folder: Path) -> None:
 def _parse(path: Path) -> None:
     """Raise SpecErrors if the file is not Python."""
     try:
-        ast.parse(read_python(path), filename=str(path))
+        _require_syntax(str(path), read_python(path))
     except SyntaxError as error:
         line, column = error.lineno or 1, error.offset or 1
         end_line, end_column = error.end_lineno or line, error.end_offset or column + 1
@@ -137,6 +138,11 @@ def _parse(path: Path) -> None:
         raise UsageError(f"{path}: its expressions are nested too deeply") from None
     except ValueError as error:  # a null byte
         raise UsageError(f"{path}: not a Python file ({error})") from None
+
+
+@functools.lru_cache(maxsize=64)  # a file is asked for once for each name that is taken from it
+def _require_syntax(file: str, text: str) -> None:
+    ast.parse(text, filename=file)
 
 
 def _import_exactly(name: str, full: Path, shown: Path) -> ModuleType | None:

@@ -17,6 +17,7 @@ from ...language.declare.parts import written_in
 from ...support.annotations import annotations_of
 from ...support.files import from_here
 from ...support.omissions import Omission, SourceLine
+from ...traces.display.glossary import class_source
 from .registry import Model
 
 _NAME = re.compile(r"""\s*name\s*=\s*["']([^"']*)["']""")
@@ -77,7 +78,7 @@ def _declaration(spec: type, variable: str) -> SourceLine | None:
     """The line that annotates a variable in a spec's class, or in one of its bases."""
     for owner in (one for one in spec.__mro__ if variable in annotations_of(one)):
         with contextlib.suppress(OSError, TypeError, StopIteration):  # a class without source
-            lines, first = inspect.getsourcelines(owner)
+            lines, first = class_source(owner)
             at = next(n for n, line in enumerate(lines) if line.lstrip().startswith(f"{variable}:"))
             return SourceLine(relative(inspect.getfile(owner)), first + at)
     return None

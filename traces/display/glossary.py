@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import builtins
+import functools
 import inspect
 import io
 import re
@@ -11,7 +12,7 @@ import sys
 import textwrap
 import tokenize
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Annotated, Any, get_args, get_origin
 
 from ...language.base.kinds import Kind
@@ -146,9 +147,15 @@ def attribute_meanings(spec: type) -> dict[str, str]:
     return found
 
 
+@functools.lru_cache(maxsize=256)  # to find a class, `inspect` parses its whole file
+def class_source(owner: type) -> tuple[Sequence[str], int]:
+    """The lines of a class, and the number of the first. Raises OSError or TypeError without."""
+    return inspect.getsourcelines(owner)
+
+
 def _meanings(owner: type) -> Iterator[tuple[str, str]]:
     try:
-        source = textwrap.dedent(inspect.getsource(owner))
+        source = textwrap.dedent("".join(class_source(owner)[0]))
         body = next(n for n in ast.walk(ast.parse(source)) if isinstance(n, ast.ClassDef)).body
     except (OSError, TypeError, SyntaxError, StopIteration):  # a class without source
         return
