@@ -13,7 +13,7 @@ pytest process. Inside a body:
 - a new process is in the namespace too, and can join at `cluster.address`;
 - `private_folder()` is a new folder that the two nodes cannot see;
 - `another_node()` adds a node for a while, at the price of about two processor seconds;
-- functions and classes at the top of the test's module can be sent to workers.
+- functions and classes at the top of a module, such as `tasks.py`, can be sent to workers.
 
 Arguments are pickled, so parameters and `tmp_path` work, and `monkeypatch` or `capsys` do not.
 Autouse fixtures have no effect on the body. A body leaves no actor behind.
@@ -39,7 +39,6 @@ import struct
 import subprocess
 import sys
 import tempfile
-import time
 import traceback
 from pathlib import Path
 
@@ -48,6 +47,7 @@ from _pytest.assertion.rewrite import rewrite_asserts
 
 from quorate.support.ray import local
 from quorate.support.ray.connection import connect
+from quorate.tests.support.ray.tasks import until
 
 ROOT = Path(__file__).parents[3]
 PATIENCE = 600  # seconds after which a body is taken to hang
@@ -114,12 +114,6 @@ def another_node(**environment):
                     child.kill()
     with connect("local") as cluster:
         until(lambda: node_id not in [one.node_id for one in cluster.machines()])
-
-
-def until(condition):
-    """Wait for a condition. `PATIENCE` ends the test if it never holds."""
-    while not condition():
-        time.sleep(0.02)
 
 
 def attempts_to_leave():

@@ -21,6 +21,7 @@ from quorate.tests.support.ray.isolated import (
     on_two_nodes,
     private_folder,
 )
+from quorate.tests.support.ray.tasks import seen
 
 
 @pytest.mark.parametrize(
@@ -128,12 +129,6 @@ def test_nested_use_shares_the_connection_and_lists_the_machines():
     assert len({one.node_id for one in machines}) == 2
     assert signal.getsignal(signal.SIGTERM) is signal.SIG_DFL
     assert attempts_to_leave() == 0
-
-
-def seen(path):
-    import ray
-
-    return ray.get_runtime_context().get_node_id(), path.exists()
 
 
 @on_two_nodes

@@ -17,7 +17,8 @@ import pytest
 from quorate.support.ray.connection import connect
 from quorate.tests.cli.specs import ADAPTER, LOCK, write
 from quorate.tests.depth import when_deep
-from quorate.tests.support.ray.isolated import alone, attempts_to_leave, until
+from quorate.tests.support.ray.isolated import alone, attempts_to_leave
+from quorate.tests.support.ray.tasks import until
 
 REPORTING = """
 import os, pathlib

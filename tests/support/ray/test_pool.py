@@ -2,7 +2,6 @@
 
 import itertools
 import os
-import signal
 import subprocess
 from contextlib import ExitStack, chdir, closing
 from dataclasses import replace
@@ -16,18 +15,8 @@ from quorate.support.processes import ProcessDied, ProcessPool
 from quorate.support.ray.connection import connect
 from quorate.support.ray.pool import RETRIES, pool_on
 from quorate.tests.depth import when_deep
-from quorate.tests.support.ray.isolated import another_node, on_two_nodes, private_folder, until
-
-
-def act(task):
-    if task == "raise":
-        raise KeyError(task)
-    if task == "exit":
-        os.write(2, b"last words\n")
-        os._exit(7)
-    if task == "hang":
-        signal.pause()
-    return task
+from quorate.tests.support.ray.isolated import another_node, on_two_nodes, private_folder
+from quorate.tests.support.ray.tasks import act, hang_in, listed, lose, until, wait_in
 
 
 @on_two_nodes
@@ -44,13 +33,6 @@ def test_results_and_failures_are_those_of_a_local_pool():
         assert found[2] == (None, "ProcessDied('exit status 7')", "last words")
         late = replace(pool, deadline=Deadline(0.2)).run(act, ["hang"] * 4)
         assert [type(one.error) for one in late] == [LimitReached] * 4
-
-
-def wait_in(task):
-    folder = Path(os.fsdecode(task))
-    (folder / str(os.getpid())).touch()
-    until((folder / "go").exists)
-    return os.getpid()
 
 
 @pytest.mark.parametrize("lost_nodes", [0, *when_deep(1)])
@@ -71,11 +53,6 @@ def test_all_cores_work_and_endless_tasks_go_on(tmp_path, lost_nodes):
     assert len(processes) < 25  # they are used again
 
 
-def hang_in(task):
-    Path(os.fsdecode(task), str(os.getpid())).touch()
-    signal.pause()
-
-
 @on_two_nodes
 def test_tasks_end_with_their_run_and_those_in_the_queue_never_begin(tmp_path):
     def give_up():
@@ -90,17 +67,6 @@ def test_tasks_end_with_their_run_and_those_in_the_queue_never_begin(tmp_path):
     assert len(list(tmp_path.iterdir())) == 3
 
 
-def lose(task):
-    """Kill Ray's worker or only this process, the first so many times."""
-    file, whom, times = task
-    with open(file, "ab") as attempts:
-        attempts.write(b".")
-    if os.path.getsize(file) <= times:
-        os.kill(os.getppid() if whom == "worker" else os.getpid(), signal.SIGKILL)
-        signal.pause()
-    return os.path.getsize(file)
-
-
 @on_two_nodes
 def test_the_task_of_a_lost_worker_is_done_again_but_not_for_ever(tmp_path):
     cases = [("worker", 1), ("process", 1), ("process", 99)]
@@ -111,11 +77,6 @@ def test_the_task_of_a_lost_worker_is_done_again_but_not_for_ever(tmp_path):
     assert isinstance(hopeless.error, ProcessDied)
     assert "SIGKILL" in str(hopeless.error)
     assert (tmp_path / "2").stat().st_size == 1 + RETRIES
-
-
-def listed(folder):
-    names = sorted(str(one.relative_to(folder)) for one in folder.rglob("*") if one.is_file())
-    return names, f"in {Path.cwd()}/", os.getcwdb()
 
 
 @on_two_nodes

@@ -12,7 +12,7 @@ from quorate.cli.commands.table import app
 from quorate.support.ray.connection import connect
 from quorate.tests.checkers.specs.explorer.queries.test_shortest_runs import SHORTEST, ends_of_runs
 from quorate.tests.checkers.specs.explorer.store.small import checker, facts, fast_instances
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.support.ray.isolated import on_two_nodes, private_folder
 
 SPEC = """
@@ -54,6 +54,7 @@ def _instances(names, actors, *, killed):
                 before = list(shared.handles)
                 divided = checker(name)(cluster="local", workers=None)
                 assert facts(divided) == facts(checker(name)()), name
+                assert not killed or len(rounds) >= 3 or name != names[0]
                 assert not killed or len(rounds) < 3 or shared.handles[-1] is not before[-1]
             assert killed or ends_of_runs(cluster="local") == SHORTEST
             assert len({place.node_id for place in shared._places}) == min(2, actors)
@@ -74,7 +75,8 @@ def test_fast_instances(actors):
 
 
 def test_an_actor_is_killed_on_the_way():
-    _compare(names=["zab/two-servers", *when_deep(*fast_instances(3)[::12])], actors=2, killed=True)
+    first = by_depth("two-phase-commit/rms-5-symmetric", "zab/two-servers")
+    _compare(names=[first, *when_deep(*fast_instances(3)[::12])], actors=2, killed=True)
 
 
 @on_two_nodes
