@@ -164,7 +164,7 @@ SCENARIOS = {
     "validate": ("log --model shelf.py", {*SHARED, ("unlogged_state", "saved")}, a_log),
     "histories": ("history --model register --drop-cut-line", {("cut_line", "3")}, a_cut_history),
     "interleave": (
-        "program.py:main --fault reset --schedules 3 --time-limit 600",
+        "program.py:main --fault reset --schedules 3 --time-limit 600 --workers 1",
         {("unstruck_fault", "reset")},
         a_program,
     ),
@@ -303,9 +303,10 @@ def test_pytest_shows_every_doubt(fixture, pytester, monkeypatch):
 
 def test_the_marker_interleave_shows_every_doubt(pytester, monkeypatch):
     monkeypatch.delenv("PYTEST_XDIST_WORKER", raising=False)
-    marked = '@pytest.mark.interleave(schedules=3, time_limit=600, faults=["reset"])'
+    marked = '@pytest.mark.interleave(schedules=3, workers=1, time_limit=600, faults=["reset"])'
     pytester.makepyfile(f"import pytest\n{marked}\nasync def test_it(): ...")
-    ran = pytester.runpytest_subprocess("-q", "-W", "error")
+    monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
+    ran = pytester.runpytest_subprocess("-q", "-W", "error", "-p", "quorate.cli.plugin")
     ran.assert_outcomes(passed=1)
     assert unshown(SCENARIOS["interleave"][1], "\n".join(ran.outlines)) == set()
 

@@ -134,7 +134,8 @@ def test_code_does_what_its_spec_does(project: pytest.Pytester) -> None:
     )
 
 
-def test_workers_share_the_instances(project: pytest.Pytester) -> None:
+def test_workers_share_the_instances(project: pytest.Pytester, monkeypatch) -> None:
+    monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")  # each worker would load them all
     project.makepyfile(
         """
         import pytest
@@ -144,7 +145,9 @@ def test_workers_share_the_instances(project: pytest.Pytester) -> None:
             check_instance()
         """
     )
-    project.runpytest_inprocess("-n", "2").assert_outcomes(passed=2)
+    project.runpytest_inprocess(
+        "-p", "quorate.cli.plugin", "-p", "xdist.plugin", "-n", "2"
+    ).assert_outcomes(passed=2)
 
 
 def test_wrong_use_is_told_without_a_traceback(project: pytest.Pytester) -> None:

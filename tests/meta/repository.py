@@ -525,8 +525,9 @@ def one_of_each(root: Path) -> list[str]:
     return [
         f"{path.relative_to(root)}:{number}: use support/{home}.py"
         for path in python_files(root)
+        if not (name := module_name(root, path)).startswith((*NOT_SHIPPED,))
         for pattern, home, *excepted in ONE_OF_EACH
-        if not module_name(root, path).startswith((f"support.{home}", *excepted, *NOT_SHIPPED))
+        if not name.startswith((f"support.{home}", *excepted))
         for number, _ in _matching(pattern, path)
     ]
 

@@ -27,6 +27,12 @@ from quorate.support.programs import SupervisedProcess
 from quorate.traces import Outcome
 
 
+@pytest.fixture(autouse=True)
+def outside_the_checkout(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """In the checkout, each new process would read all our manifests as those of its project."""
+    monkeypatch.chdir(tmp_path)
+
+
 def answers(*calls: tuple[str, tuple[Any, ...]]) -> list[tuple[Any, Exception | None]]:
     """The replies of the served `raft` adapter."""
     asked, told = io.BytesIO(b"".join(map(pickle.dumps, calls))), io.BytesIO()

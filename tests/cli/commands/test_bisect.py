@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import json
+import os
 import zipfile
 from pathlib import Path
 
@@ -71,6 +72,7 @@ SKIPS = (
 COUNTS = "class Tally:\n    value = 0\n    def count(self): self.value += 1\n"
 BREAKS = "class Tally:\n    pass\n"
 VERSIONS = functools.cache(packages.versions)  # the index never changes, and pip is slow
+PIP = packages._pip
 RELEASES = {"0.9": BREAKS, "1.0": COUNTS, "1.1": SKIPS, "1.2": SKIPS, "1.10": COUNTS}
 
 
@@ -98,6 +100,17 @@ def cache(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
+def pip(*words: str) -> str:
+    """Leave one release to pip, and unpack the others as it would: it takes a second for each."""
+    version = words[-1].removeprefix("tally==")
+    if words[0] != "install" or version not in RELEASES.keys() - {"1.1"}:
+        return PIP(*words)
+    file = Path(os.environ["PIP_FIND_LINKS"], f"tally-{version}-py3-none-any.whl")
+    with zipfile.ZipFile(file) as wheel:
+        wheel.extractall(words[words.index("--target") + 1])
+    return ""
+
+
 @pytest.fixture
 def trace(cache: Path, monkeypatch: pytest.MonkeyPatch, quorate: Quorate) -> Path:
     """A counterexample, in a place where the releases are all that pip can find."""
@@ -105,6 +118,7 @@ def trace(cache: Path, monkeypatch: pytest.MonkeyPatch, quorate: Quorate) -> Pat
     monkeypatch.setenv("PIP_NO_INDEX", "1")
     monkeypatch.setenv("PIP_FIND_LINKS", str(cache / "wheels"))
     monkeypatch.setattr("quorate.cli.commands.bisect.versions", VERSIONS)
+    monkeypatch.setattr(packages, "_pip", pip)
     files = {"tally_spec.py": SPEC, "tally_adapter.py": ADAPTER, "manifest.toml": MANIFEST}
     for name, text in files.items():
         write(Path(), name, text)
