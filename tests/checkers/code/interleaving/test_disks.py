@@ -236,7 +236,7 @@ def test_a_file_loses_a_tail_but_an_overwrite_can_overtake_it():
 
     left, found = after_a_crash(work, Forgetful(lambda number, _: 1 if number == 1 else None))
     assert left == {"old": b"H123abc"}
-    assert "is torn after 1 byte, and with it the write of 2 bytes" in found.told[1]
+    assert "is torn after 1 byte, and with it a later write of 2 bytes" in found.told[1]
 
 
 def test_writes_that_cannot_be_followed_are_named_and_stay(tmp_path):
