@@ -114,6 +114,14 @@ class OmissionKind(Enum):
     )
     NO_OVERLAP = _LIMIT, "races: steps never overlapped", "use an adapter with `Control.SCHEDULED`"
     NO_CRASH = _LIMIT, "crashes inside steps, as no instance allows one", "raise its bound"
+    OTHER_MOMENTS = (
+        _LIMIT,
+        (
+            "crashes in the middle rounds of a long loop, or where the code does not await,"
+            " change a file or commit to SQLite"
+        ),
+        "let a fake store await in each write",
+    )
     UNSENT_MESSAGE = (
         _LIMIT,
         f"nothing checks that the design survives a message left unsent by a crash; {_LOSSY}",
@@ -171,6 +179,11 @@ class OmissionKind(Enum):
         "a fault can leave half a step done, which is a bug if the node stores this variable: {}",
         "make the writes atomic, or record the variable in a plain method of the session",
     )
+    UNSPLIT_CALL = (
+        _DOUBT,
+        "these methods commit twice, and no crash was tried between the commits: {}",
+        "use one transaction or, if the object is a part of the node, replace it in the restart",
+    )
     UNPLACED_CRASH = (
         _DOUBT,
         "these crashes were never tried inside a step, as the node's code was not recognised: {}",
@@ -179,7 +192,11 @@ class OmissionKind(Enum):
     UNDRIVEN_ACTION = _DOUBT, "actions never taken by the code: {}", "enable them in the instance"
     UNREFUSED_ACTION = _DOUBT, "actions never refused: {}", "use an instance that forbids them"
     PARTIAL_REFUSAL = _DOUBT, "refused after a change of state: {}", "refuse before any change"
-    HIDDEN_STATE = _DOUBT, "never shown by the adapter: {}", _PROJECT
+    HIDDEN_STATE = (
+        _DOUBT,
+        "variables that were not compared: {}",
+        f"if the code has them, {_PROJECT}",
+    )
     HIDDEN_INPUT = _DOUBT, "{} also reads what the adapter does not show", "show it in `project`"
     HIDDEN_PROGRESS = _DOUBT, "progress in what the adapter hides would be missed: {}", _PROJECT
     UNCOMPARED_EFFECT = _DOUBT, "effects that were not compared: {}", "map them in the adapter"

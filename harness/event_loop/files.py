@@ -16,10 +16,11 @@ from typing import Any, NamedTuple
 
 from ...support.plurals import counted
 from .disk import Change, Disk, Entry, Inode, Naming, Place, Write
-from .frames import await_stack, caller, innermost_line, program_frames
+from .frames import Line, await_stack, caller, innermost_line, program_frames
 from .schedule import mortal_functions
 from .scheduler import DelayChooser, HostDied, Scheduler, TaskGroup, here, unscheduled
-from .threads import actor, current_group
+from .sqlite_commits import CommitWatcher
+from .threads import actor, current_group, local
 
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT
 _TMPFILE = getattr(os, "O_TMPFILE", -1)
@@ -56,6 +57,8 @@ class FileWatcher:
         """The files that hosts have opened and changed."""
         self.connections: dict[int, TaskGroup | None] = {}
         """The host of each connection to SQLite, by its `id`."""
+        self.commits: CommitWatcher | None = None
+        """Is told of the commits to SQLite, while a crash may come before one."""
         self._open: dict[int, _Descriptor] = {}
         self._dead: dict[int, _Descriptor] = {}
         self._abandoned: list[Any] = []  # if they were freed, Python would warn
@@ -67,15 +70,17 @@ class FileWatcher:
         found = [f"{name} {behind}" for name in self.disk.unfollowed]
         return found + [f"{outside} ({line})" for line in self.outside]
 
-    # -- bookkeeping -------------------------------------------------------------------------------
+    def awaiting(self) -> list[Line]:
+        """The lines of the task that waits for the running job, or none outside a job."""
+        tasks = (one for one in self._loop.tasks if local.thread and one.label == actor())
+        return next((await_stack(one.get_coro()) for one in tasks), [])
 
-    def _line(self) -> str:
+    def line(self) -> str:
         """The program's line. For a library's job in a thread, that of the task which awaits it."""
-        if not any(program_frames(sys._getframe())):
-            for task in self._loop.tasks:
-                if task.label == actor():
-                    return innermost_line(await_stack(task.get_coro()))
-        return caller()
+        awaiting = [] if any(program_frames(sys._getframe())) else self.awaiting()
+        return innermost_line(awaiting) if awaiting else caller()
+
+    # -- bookkeeping -------------------------------------------------------------------------------
 
     def _before(self, what: str) -> str:
         """Offer a crash before an operation, and return the words for that."""
@@ -83,7 +88,7 @@ class FileWatcher:
             return ""
         if host.dead:
             raise HostDied
-        self.reach(f"before {(text := f'{what} ({self._line()})')}")
+        self.reach(f"before {(text := f'{what} ({self.line()})')}")
         return text
 
     def _record(self, change: Change) -> None:
@@ -109,7 +114,7 @@ class FileWatcher:
             if is_folder or above == os.path.realpath(tempfile.tempdir or "/tmp"):
                 return self.disk.root(above), name
             if self.host() is not None and above != "/dev":
-                self.outside[self._line()] = None
+                self.outside[self.line()] = None
         return (parent, name) if parent is not None and name in parent.entries else None
 
     def _named(self, entry: Entry | None) -> Inode | None:
@@ -147,7 +152,7 @@ class FileWatcher:
             self._record(Write(inode, text))
         if inode is not None and host is not None:
             self._dead.pop(fd, None)
-            self._open[fd] = _Descriptor(host, status, inode, self._line())
+            self._open[fd] = _Descriptor(host, status, inode, self.line())
             if inode.parent is not None and not stat.S_ISDIR(inode.mode):
                 self.opened.add((inode.parent.number, inode.name))
         return fd

@@ -38,6 +38,7 @@ from .program_loops import make_loop, run_loop
 from .scheduler import Scheduler, here
 from .set_order import hash_by_number
 from .sockets import FIRST_FD, SimulatedSocket, SocketEndpoint, is_local
+from .sqlite_commits import sqlite_methods
 from .sqlite_locks import sleeping_virtually, sqlite_functions
 
 __tracebackhide__ = True  # for pytest
@@ -156,6 +157,8 @@ def _install() -> None:
     _replace(new, [*functions, queue.SimpleQueue])
     _replace_locks()
     _replace_now()
+    for owner, name, method in sqlite_methods():
+        _put(_dictionary(owner), name, method)
     _undo.enter_context(sleeping_virtually())
     hash_by_number(_set)
     _undo.callback(_forget_methods)

@@ -32,7 +32,8 @@ class _FileSystem(ctypes.Structure):
     )
 
 
-def _module() -> Any:
+def sqlite_module() -> Any:
+    """The module in C behind `sqlite3`, or None."""
     with suppress(ImportError):  # Python can be built without it
         return __import__("_sqlite3")
     return None
@@ -42,7 +43,7 @@ def _module() -> Any:
 def _file_system() -> tuple[Any, Any] | None:
     """SQLite's default layer and a new `xSleep`. None if this Python hides the library."""
     try:
-        find = ctypes.CDLL(getattr(_module(), "__file__", None)).sqlite3_vfs_find
+        find = ctypes.CDLL(getattr(sqlite_module(), "__file__", None)).sqlite3_vfs_find
     except (OSError, AttributeError):
         return None
     find.restype = ctypes.POINTER(_FileSystem)
@@ -80,7 +81,8 @@ def sleeping_virtually() -> Iterator[None]:
 
 def sqlite_functions() -> dict[Any, Callable[..., Any]]:
     """The functions to intercept, each with one that takes the scheduler and then the arguments."""
-    return {_module().connect: partial(_connect, _module().connect)} if _module() else {}
+    sqlite = sqlite_module()
+    return {sqlite.connect: partial(_connect, sqlite.connect)} if sqlite else {}
 
 
 def _connect(real: Any, scheduler: Scheduler, /, database: Any, *args: Any, **options: Any) -> Any:
@@ -99,7 +101,7 @@ def close_connections(scheduler: Scheduler, host: TaskGroup) -> None:
     if not mine:
         return
     # They are looked for, since a reference would keep a dropped one open.
-    sqlite, objects = _module(), gc.get_objects()
+    sqlite, objects = sqlite_module(), gc.get_objects()
     cursors = [one for one in objects if issubclass(type(one), sqlite.Cursor)]
     for one in objects:
         if id(one) in mine and issubclass(type(one), sqlite.Connection):

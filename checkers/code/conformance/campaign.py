@@ -365,6 +365,7 @@ class _Campaign:
                 self.reasons.append(str(one))
             elif not (one.kind is OmissionKind.UNPLACED_CRASH and one.subject in self.striking):
                 self.omissions.append(one)
+        self.omissions += [OmissionKind.OTHER_MOMENTS.of()] * bool(self.striking)
         is_tried = self.striking or self.crash_notes or any(map(_crashes_in, self.testers))
         can_crash = any(one.kind is Kind.CRASH for one in self.testers[0].instance.ir.actions)
         if CampaignStage.CRASHES in self.ran and can_crash and not is_tried:

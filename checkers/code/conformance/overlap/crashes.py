@@ -42,6 +42,7 @@ class _FaultRun(NamedTuple):
     loss: int = 0
     unfollowed: tuple[str, ...] = ()
     excused: tuple[str, ...] = ()
+    unsplit: tuple[str, ...] = ()
 
 
 @dataclass
@@ -162,7 +163,7 @@ class CrashTester(CaseRunner):
             files = begun[-1].driver.files if begun else None
             unfollowed = files.omissions() if files else ()
             if is_judged or ending:
-                doubts = tuple(unfollowed), begun[-1].excused if begun else ()
+                doubts = tuple(unfollowed), begun[-1].excused if begun else (), self._probe.unsplit
                 yield _FaultRun(case.moment, callees, kind, text, half, loss, *doubts)
             if files is None or loss >= files.ways or (ending and half is None):
                 return
@@ -218,6 +219,7 @@ def _omissions(
     yield from OmissionKind.UNFOLLOWED_WRITE.each(unfollowed)
     excused = {f"`{name}` in {case.steps[0].action}" for case, run in runs for name in run.excused}
     yield from OmissionKind.EXCUSED_WRITE.each(sorted(excused))
+    yield from OmissionKind.UNSPLIT_CALL.each(sorted({x for _, run in runs for x in run.unsplit}))
     hit = {case.steps[0].action for case, _ in runs if case.fault == CRASH}
     own = (
         one.steps[0].action for one in cases if one.is_of_crashing_node and not one.is_of_restart

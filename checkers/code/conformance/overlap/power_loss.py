@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import asyncio
 import sys
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import count
+from types import FrameType
 from typing import NamedTuple, Self
 
 from .....harness.event_loop.disk import Change, Place, Write
@@ -16,11 +18,14 @@ from .....harness.event_loop.frames import program_frames
 from .....harness.event_loop.schedule import FORGET, Schedule, ScheduleDecision
 from .....harness.event_loop.scheduler import DelayChooser, HostDied, TaskGroup
 from .....harness.event_loop.sessions import SessionDriver
+from .....harness.event_loop.sqlite_commits import CommitWatcher
 from .....harness.user_errors import is_adapters_frame
 
 _FIRST = 10_001
 """The number of the moment before a step's first operation on a file. Awaits have lower ones."""
-_MOST = 40  # such moments in a step
+FIRST_COMMIT = 20_001
+"""The number of the moment before its first commit to SQLite."""
+MOST_OPERATIONS = 40  # moments of either kind in a step
 _LATEST = 8  # changes that are also lost one by one
 
 
@@ -32,9 +37,13 @@ class OwnedFiles(NamedTuple):
 
 
 class NodeFiles:
-    """Follows the files that a session's code writes. Those of the adapter itself always last."""
+    """Follows the files that a session's code writes. Those of the adapter itself always last.
 
-    def __init__(self, driver: SessionDriver) -> None:
+    If the machine `keeps_power`, a crash loses only what is in Python's buffers.
+    """
+
+    def __init__(self, driver: SessionDriver, keeps_power: bool) -> None:
+        self._keeps_power = keeps_power
         self._loop, self._files, self._code = driver.loop, driver.loop.files, TaskGroup("file")
         self._files.is_on, self._files.host, self._files.reach = True, self._host, self._reach
         self.operations = self._fatal = self.ways = 0
@@ -45,24 +54,42 @@ class NodeFiles:
 
     def _host(self) -> TaskGroup | None:
         frames = [*program_frames(sys._getframe())]
-        if any(frame.f_code.co_name == "project" for frame in frames):  # it reads all nodes
-            return None
-        return None if frames and is_adapters_frame(frames[0]) else self._code
+        is_adapter = _is_projecting(frames) or (frames and is_adapters_frame(frames[0]))
+        return None if is_adapter else self._code
 
     def _reach(self, moment: str) -> None:
         self.operations += 1
         if self.operations == self._fatal:
-            self._code.dead, self.struck_at = True, moment
-            self._loop._ready.appendleft(asyncio.Handle(self._unwound, (), self._loop))
-            raise HostDied
+            self._die(moment)
+
+    def _die(self, moment: str) -> None:
+        self._code.dead, self.struck_at = True, moment
+        self._loop._ready.appendleft(asyncio.Handle(self._unwound, (), self._loop))
+        raise HostDied
 
     def _unwound(self) -> None:
-        self._code.dead = False
+        self._code.dead, self._files.commits = False, None
         self._strike()
 
     def die_at(self, moment: int, strike: Callable[[], None]) -> None:
         """Unwind the next step at a moment, if that is one before an operation. Then `strike`."""
         self.operations, self._fatal, self._strike = 0, moment - _FIRST + 1, strike
+
+        def reach(number: int) -> None:
+            if number == moment:
+                self._die(f"before a commit to SQLite ({self._files.line()})")
+
+        self.watch_commits(reach if moment >= FIRST_COMMIT else None)
+
+    def watch_commits(self, tell: Callable[[int], None] | None) -> None:
+        """Tell of the moment before each commit from now on, or with None of no more."""
+        numbers = count(FIRST_COMMIT)
+
+        def reach() -> None:
+            if tell is not None and not _is_projecting(program_frames(sys._getframe())):
+                tell(next(numbers))
+
+        self._files.commits = CommitWatcher(reach) if tell else None
 
     def settle(self) -> None:
         """Let all changes last, as after a crash that has lost nothing."""
@@ -74,8 +101,11 @@ class NodeFiles:
         """
         files, scheduler, self._fatal = self._files, self._loop.scheduler, 0
         places, doubtful = owned
+        self.watch_commits(None)
         self._spared = [x for x in files.disk.unsynced if not x.inode.places.isdisjoint(doubtful)]
         buffered = files.empty_buffers(lambda inode: not inode.places.isdisjoint(places))
+        if self._keeps_power:
+            return buffered
         exposed = files.exposed(lambda one: not one.inode.places.isdisjoint(places))
         self.ways = len(ways := [*_ways(exposed)])
         chosen = DelayChooser(Schedule((*ways[way - 1],))) if 0 < way <= len(ways) else None
@@ -85,25 +115,33 @@ class NodeFiles:
     def omissions(self) -> list[str]:
         """Describe the writes that a crash could not lose."""
         why = "is not synced, but may be another's, since the restart opens no file in its folder"
-        return [*self._files.omissions(), *(f"{one.text} {why}" for one in self._spared[:1])]
+        found = [*self._files.omissions(), *(f"{one.text} {why}" for one in self._spared[:1])]
+        return [] if self._keeps_power else found
 
 
 class FileUse:
-    """A context that notes the names of the files which the code opens and changes in it."""
+    """A context that notes the names of the files which the code opens and changes in it.
 
-    def __init__(self, driver: SessionDriver) -> None:
-        self._driver, self._operations = driver, 0
+    `at_commit` is told of the moment before each commit to SQLite.
+    """
+
+    def __init__(
+        self, driver: SessionDriver, at_commit: Callable[[int], None] | None = None
+    ) -> None:
+        self._driver, self._at_commit, self._operations = driver, at_commit, 0
         self._opened = self._changed = frozenset[Place]()
 
     def __enter__(self) -> Self:
         if (nodes := self._driver.files) is not None:
             files = self._driver.loop.files
             nodes.operations, files.opened, files.changed = 0, set(), set()
+            nodes.watch_commits(self._at_commit)
         return self
 
     def __exit__(self, *_: object) -> None:
         if (nodes := self._driver.files) is not None:
             files = self._driver.loop.files
+            nodes.watch_commits(None)
             self._operations, self._opened = nodes.operations, frozenset(files.opened)
             self._changed = frozenset(place for one in files.changed for place in one.places)
 
@@ -118,10 +156,15 @@ class FileUse:
         folders = {folder for folder, _ in recovery._opened}
         is_near = bool(folders) and all(folder in folders for folder, _ in self._changed)
         if not has_peers and (is_near or not has_survivors):
-            moments = range(_FIRST, _FIRST + min(self._operations, _MOST))
+            moments = range(_FIRST, _FIRST + min(self._operations, MOST_OPERATIONS))
             return moments, OwnedFiles(recovery._opened | self._changed)
         elsewhere = frozenset() if has_peers and folders else self._changed - recovery._opened
         return range(0), OwnedFiles(recovery._opened, elsewhere)
+
+
+def _is_projecting(frames: Iterable[FrameType]) -> bool:
+    """True within `project`, which reads all nodes."""
+    return any(frame.f_code.co_name == "project" for frame in frames)
 
 
 def _ways(changes: Sequence[Change]) -> Iterator[list[ScheduleDecision]]:

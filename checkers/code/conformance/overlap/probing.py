@@ -33,7 +33,7 @@ from .....traces.display.events import SYSTEM
 from .....traces.formatting import show
 from .....traces.partial_states import Named
 from .cases import OverlapCase, OverlappingStep, client
-from .power_loss import FileUse, OwnedFiles
+from .power_loss import FIRST_COMMIT, MOST_OPERATIONS, FileUse, OwnedFiles
 from .runner import LoneStep
 
 _VISITS, _MOST = 4, 60  # first or last moments at one await, as of a loop, and in all
@@ -72,6 +72,16 @@ class StepProbe:
     files: OwnedFiles = field(default_factory=OwnedFiles)
     recorded: frozenset[str] = frozenset()
     """The variables that only the session's own methods change, or a client's."""
+    unsplit: tuple[str, ...] = ()
+    """The methods that commit twice without a crash between, since their objects outlive it."""
+
+
+class _Commit(NamedTuple):
+    """The moment before a commit, the `calls` that led to it, and the number of the last await."""
+
+    number: int
+    calls: list[tuple[FrameType, object]]
+    after: int
 
 
 @dataclass
@@ -88,13 +98,15 @@ class StepProber:
     _waiting: list[list[list[object]]] = field(default_factory=list)
     _servers: list[list[list[object]]] = field(default_factory=list)
     _holdings: list[dict[int, tuple[int, object]]] = field(default_factory=list)
+    _commits: list[_Commit] = field(default_factory=list)
+    _latest: int = 0
     _keeps_last: bool = False
 
     def __post_init__(self) -> None:
         self._lone = LoneStep(self.driver, self.step, self._note)
 
     def _note(self, number: int) -> None:
-        moments = self._lone.moments
+        moments, self._latest = self._lone.moments, number
         stacks, last = moments.stacks(), self._moments[-1:]
         awaits = tuple(innermost_line(one[: at + 1]) for one in stacks for at in range(len(one)))
         if self._makes_room(awaits):
@@ -114,6 +126,42 @@ class StepProber:
                     for name in self.restored
                 )
                 self._moments[-1] = self._moments[-1]._replace(is_shown=is_shown)
+
+    def _note_commit(self, number: int) -> None:
+        if number < FIRST_COMMIT + MOST_OPERATIONS:
+            loop, session = self.driver.loop, self.driver.session
+            frames = [frame for frame, _ in loop.files.awaiting()] + _callers(sys._getframe())
+            frames = [one for one in frames if is_foreign(one.f_code.co_filename)]
+            calls = [(frame, one) for frame in frames for one in _owners([frame], session)]
+            self._commits.append(
+                _Commit(number, calls, 0 if loop.threads.service else self._latest)
+            )
+
+    def _before_commits(
+        self, mine: set[int], classes: Collection[type]
+    ) -> tuple[list[StepMoment], tuple[str, ...]]:
+        """The moments before the node's commits, and the methods that have none between theirs.
+
+        An object that outlives the crash may stand for another service, so a call of it is one
+        operation for as long as it does not wait.
+        """
+        called = {id(one) for commit in self._commits for _, one in commit.calls}
+        lasting = _held_by(self.driver.session, lambda one: id(one) in called) if called else {}
+        moments, unsplit, seen = [], [], set[tuple[FrameType | None, int]]()
+        for number, calls, after in self._commits:
+            owners = [one for _, one in calls]
+            first = next((at for at, one in enumerate(owners) if id(one) in mine), None)
+            callees = set(map(type, _below(owners, mine)))
+            if first is None or not callees.isdisjoint(classes):
+                continue
+            others = lasting.keys() - {id(owners[first])}
+            outer = next((frame for frame, one in calls[first:] if id(one) in others), None)
+            if outer is not None and (outer, after) in seen:
+                unsplit.append(outer.f_code.co_qualname)
+            else:
+                seen.add((outer, after))
+                moments.append(_at_operation(number)._replace(callees=_names(callees)))
+        return moments, tuple(unsplit)
 
     def _makes_room(self, awaits: tuple[str, ...]) -> bool:
         """True if a moment is kept. Faults strike the last rounds of a loop, and the first."""
@@ -139,12 +187,14 @@ class StepProber:
         """The moments at which the fault can strike. None if the step is not the node's."""
         driver, own, recovery = self.driver, _CallWatcher(self.driver), _CallWatcher(self.driver)
         self._keeps_last = True
-        with own.watching(lambda: self._lone.task), FileUse(driver) as step_use:
+        with own.watching(lambda: self._lone.task), FileUse(driver, self._note_commit) as step_use:
             await self._lone.run()
         mine, alive, ends = set(own.ran), set[int](), driver.loop.scheduler.now
         if case.is_of_restart:
             within, files = step_use.of_node(step_use)
-            return StepProbe((*self._moments, *map(_at_operation, within)), files=files)
+            commits, unsplit = self._before_commits(mine, ())
+            moments = [*self._moments, *map(_at_operation, within), *commits]
+            return StepProbe(tuple(moments), files=files, unsplit=unsplit)
         recovery_use = FileUse(driver)
         if case.fault == CRASH:
             before = _held_by(driver.session)
@@ -175,9 +225,10 @@ class StepProber:
         others_ran = own.ran.keys() - mine
         survivors = bool(_held_by(driver.session, lambda one: id(one) in others_ran))
         within, files = step_use.of_node(recovery_use, has_peers=has_peers, has_survivors=survivors)
-        moments += map(_at_operation, () if case.lanes[1:] else within)
+        commits, unsplit = self._before_commits(mine, classes)
+        moments += () if case.lanes[1:] else (*map(_at_operation, within), *commits)
         outside, recorded = await own.outside(mine), await own.recorded(mine)
-        return StepProbe(tuple(moments), _names(classes), *outside, ends, files, recorded)
+        return StepProbe(tuple(moments), _names(classes), *outside, ends, files, recorded, unsplit)
 
 
 def _at_operation(number: int) -> StepMoment:

@@ -108,8 +108,7 @@ class CaseRunner(ABC):
         """Start a session, take it to the state of a case, and work there."""
         driver = SessionDriver(loop := _loop())
         loop.scheduler.fault_free, loop.hidden = True, asyncio.current_task()
-        loses_writes = case.fault == CRASH and not self._keeps_power
-        files = driver.files = NodeFiles(driver) if loses_writes else None
+        files = driver.files = NodeFiles(driver, self._keeps_power) if case.fault == CRASH else None
         try:
             await driver.start(self.adapter, stored(self.instance.parameters), self.flaws)
             await driver.begin(self._paths.named(case.states[0]))

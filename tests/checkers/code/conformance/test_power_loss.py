@@ -123,9 +123,15 @@ def test_a_loss_is_found_told_and_replayed(quorate, mistake, words):
     ran = conformed(quorate, "Adapter")
     assert (ran.status, words in " ".join(ran.out.split())) == (1, True), ran.out
     assert quorate("replay", "quorate-traces", "--against", "counter.py:Adapter").status == 1
-    assert conformed(quorate, "OnlyKilled").status == 0
+    assert conformed(quorate, "OnlyKilled").status == ("in place" in mistake)
     ran = conformed(quorate, "Right")
     assert (ran.status, "doubt" in ran.out) == (0, False), ran.out
+
+
+def test_a_process_that_is_only_killed_dies_between_two_operations_too(quorate):
+    Path("counter.py").write_text(COUNTER.replace("MISTAKE", repr("in place")))
+    ran = conformed(quorate, "OnlyKilled")
+    assert (ran.status, "before the write" in " ".join(ran.out.split())) == (1, True), ran.out
 
 
 def test_a_threaded_service_loses_what_it_has_not_synced(quorate, monkeypatch):

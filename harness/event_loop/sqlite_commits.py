@@ -1,0 +1,129 @@
+"""Makes each commit to SQLite a moment at which the code can crash, also where it does not wait."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from functools import wraps
+from typing import Any
+
+from .scheduler import HostDied, here
+from .sqlite_locks import sqlite_module
+
+_FLAGS = re.IGNORECASE | re.DOTALL
+_COMMENTS = r"(?:\s|--[^\n]*+|/\*.*?\*/)*+"
+_WRITES = r"(?:INSERT|UPDATE|DELETE|REPLACE)\b"
+_WRITE = re.compile(_COMMENTS + _WRITES, _FLAGS)
+_WRITE_WITH = re.compile(rf"{_COMMENTS}WITH\b.*\)\s*{_WRITES}", _FLAGS)
+_BEGIN = re.compile(rf"{_COMMENTS}(?:BEGIN|SAVEPOINT)\b", _FLAGS)
+_COMMIT = re.compile(rf"{_COMMENTS}(?:COMMIT|END|RELEASE)\b", _FLAGS)
+_LEGACY = -1  # `Connection.autocommit`, from Python 3.12
+
+
+class CommitWatcher:
+    """Calls `tell` before each commit. If that raises HostDied, the code's transactions are lost.
+
+    Each other method takes the real method of SQLite, and then the object and the arguments.
+    """
+
+    def __init__(self, tell: Callable[[], None]) -> None:
+        self._tell, self._is_dead = tell, False
+        self._begun: list[Any] = []
+
+    def _reach(self, connection: Any, *, commits: bool) -> None:
+        try:
+            if self._is_dead:
+                raise HostDied
+            if commits:
+                self._tell()
+        except HostDied:
+            self._is_dead = True
+            for one in (*self._begun, *[connection] * commits):
+                with suppress(sqlite_module().ProgrammingError):  # closed, or another thread's
+                    one.rollback()
+            raise
+
+    def commit(self, real: Any, connection: Any, *failure: Any) -> Any:
+        """`commit` and `__exit__`."""
+        self._reach(connection, commits=connection.in_transaction and not any(failure[:1]))
+        return real(connection, *failure)
+
+    def execute(self, real: Any, cursor: Any, sql: str, *args: Any) -> Any:
+        """`execute`."""
+        self._before(cursor.connection, sql)
+        return real(cursor, sql, *args)
+
+    def _before(self, connection: Any, sql: str) -> None:
+        if connection.in_transaction:
+            return self._reach(connection, commits=bool(_COMMIT.match(sql)))
+        is_legacy = getattr(connection, "autocommit", _LEGACY) == _LEGACY
+        begins_itself = is_legacy and connection.isolation_level is not None
+        if _BEGIN.match(sql) or (begins_itself and _WRITE.match(sql)):
+            self._begun.append(connection)
+            return self._reach(connection, commits=False)
+        return self._reach(connection, commits=bool(_WRITE.match(sql) or _WRITE_WITH.match(sql)))
+
+    def executemany(self, real: Any, cursor: Any, sql: str, rows: Iterable[Any]) -> Any:
+        """`executemany`. Outside a transaction, each row is a commit."""
+
+        def watched() -> Iterator[Any]:
+            for row in rows:
+                self._before(cursor.connection, sql)
+                yield row
+
+        self._begun += [] if cursor.connection.in_transaction else [cursor.connection]
+        return real(cursor, sql, watched())
+
+    def executescript(self, real: Any, cursor: Any, script: str) -> Any:
+        """`executescript`, one transaction at a time."""
+        for part in _transactions(script):
+            writes = any(map(_WRITE.match, _statements(part)))
+            self._reach(cursor.connection, commits=writes or cursor.connection.in_transaction)
+            real(cursor, part)
+        return cursor
+
+
+def _statements(script: str) -> Iterator[str]:
+    begun = ""
+    for piece in re.split(r"(?<=;)", script):
+        if sqlite_module().complete_statement(begun := begun + piece):
+            yield begun
+            begun = ""
+    yield from [begun] * bool(begun.strip())
+
+
+def _transactions(script: str) -> Iterator[str]:
+    begun = ""
+    for statement in _statements(script):
+        begun += statement
+        is_whole = _COMMIT.match(statement) and "release" not in statement.lower()
+        if is_whole or not _BEGIN.match(begun):
+            yield begun
+            begun = ""
+    yield from [begun] * bool(begun)
+
+
+def sqlite_methods() -> Iterator[tuple[type, str, Callable[..., Any]]]:
+    """The methods to replace, each with its class and its name."""
+    if (sqlite := sqlite_module()) is None:
+        return
+    connection, cursor = sqlite.Connection, sqlite.Cursor
+    for name in ("commit", "__exit__"):
+        yield connection, name, _routed(vars(connection)[name], CommitWatcher.commit)
+    for name in ("execute", "executemany", "executescript"):
+        yield cursor, name, _routed(vars(cursor)[name], getattr(CommitWatcher, name))
+        yield connection, name, _routed(vars(connection)[name], _on_new_cursor)
+
+
+def _on_new_cursor(_: CommitWatcher, real: Any, connection: Any, *args: Any) -> Any:
+    return getattr(sqlite_module().Connection.cursor(connection), real.__name__)(*args)
+
+
+def _routed(real: Any, method: Callable[..., Any]) -> Callable[..., Any]:
+    @wraps(real)
+    def routed(*args: Any) -> Any:
+        watcher = here.scheduler and here.scheduler.files.commits
+        return method(watcher, real, *args) if watcher else real(*args)
+
+    return routed

@@ -1,0 +1,203 @@
+"""The crashes of `conform` come before each commit to SQLite, also where the code does not wait."""
+
+import sqlite3
+from contextlib import closing
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from quorate.harness.event_loop.intercepting import intercepting
+from quorate.harness.event_loop.scheduler import HostDied, here
+from quorate.harness.event_loop.sqlite_commits import CommitWatcher
+from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
+from quorate.tests.cli.conftest import own_imports, quorate
+from quorate.tests.depth import when_deep
+
+__all__ = ["intercepted_once", "own_imports", "quorate"]
+
+BOOKS = """
+import asyncio, sqlite3
+from quorate.language import Spec, crash, request, require
+from quorate.harness import Control
+
+class Books(Spec):
+    debit: int = 0
+    credit: int = 0
+
+    @request
+    def post(self) -> None:
+        require(self.debit < eval("2"))
+        self.debit += 1
+        self.credit += 1
+
+    @crash
+    def reboot(self) -> None:
+        pass
+
+class Store:
+    def __init__(self, db):
+        self.db = db
+
+    def add(self, side):
+        self.db.execute("insert into entries values (?)", (side,))
+
+    def add_both(self):
+        self.add("debit")
+        self.add("credit")
+
+    def add_at_once(self):
+        with self.db:
+            self.db.execute("begin")
+            self.add_both()
+
+class Node:
+    def __init__(self, db, kept):
+        self.own, self.kept = Store(db), kept
+
+    async def post(self):
+        CODE
+
+class RightNode(Node):
+    async def post(self):
+        self.own.add_at_once() if "own" in "CODE" else self.kept.add_at_once()
+
+class Session:
+    def __init__(self, kind):
+        self.db = sqlite3.connect(":memory:", isolation_level=None, check_same_thread=False)
+        self.db.execute("create table entries (side)")
+        self.kept = Store(self.db)
+        self.node = kind(self.db, self.kept)
+
+    async def apply(self, label, before, after):
+        if label.action == "post":
+            await self.node.post()
+        else:
+            self.node = type(self.node)(self.db, self.kept)
+
+    def project(self):
+        sides = [side for (side,) in self.db.execute("select side from entries")]
+        return {name: sides.count(name) for name in ("debit", "credit")}
+
+    def close(self):
+        self.db.close()
+
+class Adapter:
+    control, kind = Control.SCHEDULED, Node
+
+    def start(self, parameters, flaws):
+        return Session(self.kind)
+
+class Right(Adapter):
+    kind = RightNode
+"""
+
+
+def conformed(quorate, name):
+    options = "--against", f"books.py:{name}", "--stages", "crashes"
+    ran = quorate("conform", "books.py", *options, "--workers", 1)
+    return ran.status, " ".join(ran.out.split())
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "self.own.add_both()",
+        *when_deep("self.kept.add('debit'); self.kept.add('credit')"),
+        *when_deep("await asyncio.to_thread(self.own.add_both)"),
+    ],
+)
+def test_two_commits_without_an_await_are_not_atomic(quorate, code):
+    Path("books.py").write_text(BOOKS.replace("CODE", code))
+    status, said = conformed(quorate, "Adapter")
+    assert (status, "before a commit to SQLite (books.py:25)" in said) == (1, True), said
+    assert "`debit` is already 1, but `credit` is still 0" in said
+    assert quorate("replay", "quorate-traces", "--against", "books.py:Adapter").status == 1
+    status, said = conformed(quorate, "Right")
+    assert (status, "doubt" in said) == (0, False), said
+    assert quorate("replay", "quorate-traces", "--against", "books.py:Right").status == 0
+
+
+def test_what_outlives_the_crash_is_not_interrupted_but_named(quorate):
+    Path("books.py").write_text(BOOKS.replace("CODE", "self.kept.add_both()"))
+    status, said = conformed(quorate, "Adapter")
+    assert (status, "between the commits: Store.add_both" in said) == (0, True), said
+    status, said = conformed(quorate, "Right")
+    assert (status, "doubt" in said, "or commit to SQLite" in said) == (0, False, True), said
+
+
+ADD = "insert into t values (?)"
+
+
+def in_a_block(db):
+    with db:
+        db.execute(ADD, (1,))
+        db.cursor().execute(ADD, (2,))
+    with db:
+        db.execute(ADD, (3,))
+
+
+def with_cleanup(db):
+    try:
+        db.execute(ADD, (1,))
+        db.commit()
+    finally:
+        db.execute(ADD, (2,))
+        db.commit()
+
+
+def by_statements(db):
+    for text in ("/* a */ Begin", "insert into t values (1)", "select * from t", "-- b\nEND"):
+        db.execute(text)
+    db.execute("with two as (select 2) insert into t select * from two")
+
+
+def many(db):
+    db.executemany(ADD, [(1,), (2,), (3,)])
+    db.commit()
+
+
+def script(db):
+    db.executescript(
+        "insert into t values (';'); begin; insert into t values (2);"
+        " insert into t values (3); commit; select 1; delete from t"
+    )
+
+
+def left_by_crash(work, level, fatal):
+    """The rows after a crash before a commit, or None if there are fewer commits."""
+    commits = iter(range(100))
+
+    def tell():
+        if next(commits) == fatal:
+            raise HostDied
+
+    with intercepting(), closing(sqlite3.connect(":memory:", isolation_level=level)) as db:
+        db.execute("create table t (n)")
+        here.scheduler = SimpleNamespace(files=SimpleNamespace(commits=CommitWatcher(tell)))
+        try:
+            work(db)
+        except HostDied:
+            here.scheduler = None
+            return [n for (n,) in db.execute("select n from t")]
+        finally:
+            here.scheduler = None
+    return None
+
+
+@pytest.mark.parametrize(
+    ("work", "level", "states"),
+    [
+        (in_a_block, "", [[], [1, 2]]),
+        (in_a_block, None, [[], [1], [1, 2]]),
+        (with_cleanup, "", [[], [1]]),
+        (with_cleanup, None, [[], [1]]),
+        (by_statements, "", [[], [1]]),
+        (by_statements, None, [[], [1]]),
+        (many, "", [[]]),
+        (many, None, [[], [1], [1, 2]]),
+        (script, "", [[], [";"], [";", 2, 3]]),
+    ],
+)
+def test_a_crash_leaves_the_transactions_before_it(work, level, states):
+    assert [left_by_crash(work, level, at) for at in range(len(states) + 1)] == [*states, None]
