@@ -201,20 +201,21 @@ class Adapter(Protocol):
 
 @runtime_checkable
 class TrustingAdapter(Protocol):
-    """An adapter that lists steps which the code need not refuse when the spec forbids them."""
+    """An adapter of code that relies on its callers to follow some rules."""
 
     @property
     def trusted(self) -> Collection[str | Kind]:
-        """The actions, or kinds of action, that Quorate should try only where the spec allows them.
+        """The actions that Quorate should take only where the spec allows them.
 
-        Quorate sometimes tries a step that the spec forbids, to see whether the code refuses it. If
-        no client ever begins a transaction twice, write `trusted = ("begin",)` to skip that test.
+        Quorate sometimes takes a step that the spec forbids, such as beginning a transaction twice,
+        and expects the code to refuse it. If your clients never do that, write
+        `trusted = ("begin",)`. An entry can also be a kind of action, such as `Kind.TIMEOUT`.
         """
 
 
 @runtime_checkable
 class ConcurrentAdapter(Protocol):
-    """A scheduled adapter of nodes that handle several events at once, as most servers do."""
+    """An adapter of a server that handles several requests at once. Needs `Control.SCHEDULED`."""
 
     @property
     def concurrent(self) -> bool:
@@ -223,7 +224,7 @@ class ConcurrentAdapter(Protocol):
 
 @runtime_checkable
 class ThreadedAdapter(Protocol):
-    """A scheduled adapter of code that works with threads and locks."""
+    """An adapter of code that works with threads and locks. Needs `Control.SCHEDULED`."""
 
     @property
     def threaded(self) -> bool:
@@ -237,7 +238,7 @@ def is_threaded(adapter: object) -> bool:
 
 @runtime_checkable
 class CancellableAdapter(Protocol):
-    """A scheduled adapter of code whose requests may be cancelled, as when a client hangs up."""
+    """An adapter of code whose clients may hang up during a request. Needs `Control.SCHEDULED`."""
 
     @property
     def cancellable(self) -> bool:
@@ -246,11 +247,11 @@ class CancellableAdapter(Protocol):
 
 @runtime_checkable
 class PowerLossAdapter(Protocol):
-    """A scheduled adapter that says what the spec's crashes do to files."""
+    """An adapter that says what a crash does to files. Needs `Control.SCHEDULED`."""
 
     @property
     def power_loss(self) -> bool:
-        """By default, a crash loses writes that were not synced. With False, files keep them."""
+        """True by default: a crash loses unsynced writes. With False, only the process dies."""
 
 
 @runtime_checkable

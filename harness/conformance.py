@@ -53,9 +53,9 @@ def check_adapter(
     seed: int = 0,
     step_limit: float = 10.0,
 ) -> tuple[Trace, ReplayResult] | None:
-    """The first random walk of the spec that the implementation does not follow, None if all agree.
+    """Take the code through random runs of the spec, one after the other.
 
-    Sessions follow one another, so one that leaves something behind for the next is found too.
+    Return the first run that the code does not follow, or None if it follows all of them.
     """
     meta = TraceMeta(model=ir.name, parameters=dict(parameters or {}), flaws=flaws)
     for trace in _walks(semantics, ir, meta, steps, range(seed, seed + walks)):

@@ -226,7 +226,7 @@ class _SpecReplay:
         if traps:
             reason = f"the step fails: {traps[0].message}"
         elif same:
-            reason = "the step is possible but leads to another state"
+            reason = "the step now has a different effect"
             found = self._nearest(index, [one for one in same if not isinstance(one, Trap)])
         else:
             reason = "the step is not possible here"

@@ -225,7 +225,7 @@ class InstanceEntry:
     replay: str | None = None
     """The expected outcome of that replay, such as `reproduced`. Needs `implementation`."""
     control: str = ""
-    """The reason why the instance holds although a flaw is on, or a rule of the paper is off."""
+    """A note for readers, on an instance that has a flaw and still holds. It says why."""
     loop: int | None = None
     """For a lasso, the index of the state that its loop returns to; less than `length`."""
     partial_order: bool = False
@@ -504,7 +504,10 @@ class ManifestSpecEntry:
     """Properties to leave out of `invariants`. A class name leaves out all functions whose first
     parameter has that type."""
     own_bounds: bool = False
-    """If true, `--flaw` takes no parameters from the instances of base specs."""
+    """For a spec that extends another. `check --flaw` normally takes its parameters from an
+    instance that has the flaw, and looks in the other spec's manifest too. If true, it does not
+    look there.
+    """
 
 
 def _with_adapters(

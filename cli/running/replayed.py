@@ -148,6 +148,8 @@ def _one(replayed: FinishedReplay) -> Iterator[Line]:
         yield _ended(replayed)
     if result.outcome is not result.expected and result.expected is not Outcome.REPRODUCED:
         yield f"the trace expects: {result.expected.words}"
+    elif result.outcome is Outcome.DIVERGED_ON_SPEC and result.outcome is not result.expected:
+        yield "if you have changed the spec since this trace was saved, delete the trace"
     elif lacks_mistake and replayed.status is Status.VIOLATED:
         yield "exit status 1, because replay expects the mistake; with --fixed, this outcome passes"
     if replayed.against is None and (names := " or ".join(loaded.model.adapters)):

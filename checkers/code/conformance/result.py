@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 _NOTHING = "nothing was tried"
 _NAMED = 12  # functions in a remark
 REMARKED = (
+    OmissionKind.UNSELECTED_STAGE,
     OmissionKind.UNSCHEDULED,
     OmissionKind.UNSTARTED_INSTANCE,
     OmissionKind.FIXED_SIZE,

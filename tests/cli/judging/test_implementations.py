@@ -346,7 +346,7 @@ def test_ci_and_the_fixture_name_hidden_variables(quorate, tmp_path):
     more = LOCK.replace("    holds: Map", "    spare: bool = False\n    holds: Map", 1)
     write(Path(), "specs/lock.py", more)
     put(ADAPTER)
-    assert "doubt: real against lock: never shown by the adapter: spare" in quorate("ci").out
+    assert "doubt: real against lock: variables that were not compared: spare" in quorate("ci").out
     options = {"parameters": {}, "flaws": (), "time_limit": None, "trace_dir": tmp_path}
-    with pytest.warns(UserWarning, match="never shown by the adapter: spare"):
+    with pytest.warns(UserWarning, match="variables that were not compared: spare"):
         conformed("lock", against="real", instance="three", **options)

@@ -179,7 +179,7 @@ def test_the_fixture_runs_the_campaign_also_without_a_manifest(quorate, monkeypa
     options |= {"against": "adapter.py:Adapter", "trace_dir": tmp_path}
     with pytest.raises(UnexpectedResult, match="in a larger instance with max_items=2"):
         conformed("shelf.py", **options)
-    with pytest.warns(UserWarning, match="never shown"):
+    with pytest.warns(UserWarning, match="were not compared"):
         assert conformed("shelf.py", **options, stages=["transitions"]).tried == "4 transitions"
 
 
@@ -220,7 +220,7 @@ def test_every_form_says_what_was_tried(quorate):
         assert "10 transitions" in text
         assert "Store.repair" in text
         assert "overlaps need an adapter with" in text
-    assert ran.out.count("never shown by the adapter") == 1
+    assert ran.out.count("variables that were not compared") == 1
 
 
 def test_the_cache_knows_the_instances_the_stages_and_the_seed(quorate):

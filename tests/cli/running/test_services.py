@@ -91,7 +91,7 @@ def test_a_plain_bound_need_not_be_shown(quorate):
     spec = Path("journal.py")
     spec.write_text(spec.read_text("utf-8").replace("parameter(1)", "1"), "utf-8")
     ran = quorate("conform", spec, "--against", "journal.py:Adapter", "--stages", "transitions")
-    assert (ran.status, "never shown" in ran.out) == (0, False)
+    assert (ran.status, "were not compared" in ran.out) == (0, False)
 
 
 def test_ci_advises_no_smaller_instance_if_its_stages_try_nothing(quorate):

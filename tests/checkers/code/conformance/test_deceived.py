@@ -354,12 +354,12 @@ def showing(project):
 
 def test_every_tool_says_what_was_never_shown():
     half, blind = showing(lambda self: {"past": self.past}), showing(lambda self: {})
-    assert followed(half).notes == ("never shown by the adapter: owner",)
+    assert followed(half).notes == ("variables that were not compared: owner",)
     result = walked(half)
     assert [str(one) for one in result.omissions if one.is_doubt] == [
-        "never shown by the adapter: owner"
+        "variables that were not compared: owner"
     ]
-    assert "never shown" not in result.reason
+    assert "were not compared" not in result.reason
     assert followed(blind).outcome is Outcome.INCONCLUSIVE
     assert check_adapter(blind(), LOAN.reference(), ir=LOAN.ir) is not None
 
