@@ -154,6 +154,8 @@ class ProtocolReport:
     measurements: tuple[MarkovReport, ...] = ()
     review: ReviewResult | None = None
     helpers: Mapping[str, str] = field(default_factory=dict)
+    untested: tuple[JobResult, ...] = ()
+    """The code that has a doubt in place of a verdict."""
 
     @property
     def found(self) -> tuple[ReportedInstance, ...]:
@@ -317,7 +319,7 @@ class ReportContents:
     @property
     def omissions(self) -> tuple[Omission, ...]:
         """The limits and doubts of all its verdicts, figures and reviews."""
-        found = omissions_of(one for protocol in self.protocols for one in protocol.judged)
+        found = omissions_of(x for one in self.protocols for x in (*one.judged, *one.untested))
         for protocol in self.protocols:
             for one in protocol.measurements:
                 found += within(f"{protocol.name}, measure {one.name}", one.omissions)

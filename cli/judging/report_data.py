@@ -107,6 +107,7 @@ def protocol_of(
         assumptions=tuple(one.text for one in instance.assumptions),
         conformed=tuple(_conformed(one) for one in judged if one.engine == ENGINE),
         code=tuple(implementations(judged)),
+        untested=tuple(one for one in judged if one.is_untested),
         out_of_reach=tuple(
             UnreachedFlaw(one.name, one.about, one.source, one.reason, one.tried)
             for one in manifest.out_of_reach
@@ -193,6 +194,7 @@ def without_more(manifest: Manifest, judged: Sequence[JobResult], problem: str) 
         about=(f"Only verdicts are available: {problem}",),
         cases=tuple(ReportedInstance(one) for one in instances(judged)),
         code=tuple(implementations(judged)),
+        untested=tuple(one for one in judged if one.is_untested),
     )
 
 

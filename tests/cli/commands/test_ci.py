@@ -187,6 +187,13 @@ def test_code_without_values_for_its_parameters_has_a_doubt_and_is_not_said_to_p
     assert '<skipped message="no instance gives a value to lamps"' in Path("out.xml").read_text()
 
 
+def test_a_report_has_the_doubt_about_untested_code(quorate):
+    unlisted("    lamps: Nodes")
+    ran = quorate("report", "--out", "out.html", "--trials", 0)
+    for text in (" ".join(ran.out.split()), Path("out.html").read_text(encoding="utf-8")):
+        assert "the code was not tested, as no instance gives" in text
+
+
 def test_parts_are_all_together(quorate: Quorate) -> None:
     judged = []
     for part in ("1/3", "2/3", "3/3"):
