@@ -169,8 +169,7 @@ class RateTables:
         kinds = dict.fromkeys(one.kind.value for one in actions if one.kind.value not in names)
         for rule in self.rules:
             if rule.subject not in (*names, *_KINDS):
-                what = "action or kind of step"
-                raise rule.entry.error(unknown(what, rule.subject, [*names, *kinds]))
+                raise rule.entry.error(unknown("action or kind", rule.subject, [*names, *kinds]))
         for rules in filter(None, self.counters.values()):
             covered = (rule.covers(one.name, one.kind) for rule in rules for one in actions)
             if not any(covered) and not any(rule.subject in names for rule in rules):

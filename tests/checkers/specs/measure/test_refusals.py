@@ -155,7 +155,7 @@ WRONG = [
     (QUORUM, RATES, [], ["nothing is asked"]),
     (QUORUM, RATES, ["--by=1 s"], ["--by needs --reach"]),
     (QUORUM, RATES, ["--per=fail"], ["--per needs a counter"]),
-    (QUORUM, RATES, [*SHARE, "--sweep=reboot=1 s"], ["--sweep", "unknown action"]),
+    (QUORUM, RATES, [*SHARE, "--sweep=reboot=1 s"], ["--sweep", "or kind 'reboot'\n"]),
     (FORK, FORK_RATES + "[choices]\nenter = { 1 = 1.5 }", ["--share=lit"], [":5", "from 0 to 1"]),
     (FORK, FORK_RATES + "[choices.enter]\n1 = 0.7\n2 = 0.7", ["--share=lit"], [":4", "above 1"]),
     (FORK, FORK_RATES + "[choices.enter]\n1 = 0.2\n2 = 0.7", ["--share=lit"], [":4", "up to 0.9"]),
