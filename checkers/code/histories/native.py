@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 from llvmlite import binding as llvm
 
 from ...specs.explorer.jit.cache import cache_directory, read, write
-from ...specs.explorer.jit.codegen import FAST, linked, target_machine
+from ...specs.explorer.jit.codegen import FAST, host_processor, linked, target_machine
 
 _SOURCE = Path(__file__).with_name("kernel.py")
 _SIGNATURES = {"advance": "wwwwwwwwwb", "descend": "wibiii"}
@@ -40,8 +40,7 @@ def carried() -> Path:
 @cache
 def load() -> LinearizabilityKernel:
     """The kernel for this machine."""
-    facts = [carried().name, llvm.llvm_version_info, llvm.get_default_triple()]
-    facts += [llvm.get_host_cpu_name(), llvm.get_host_cpu_features().flatten()]
+    facts = [carried().name, llvm.llvm_version_info, llvm.get_default_triple(), *host_processor()]
     path = cache_directory() / f"{hashlib.sha256(repr(facts).encode()).hexdigest()[:40]}.obj"
     kept = read(path) or b""
     code = kept[32:]
