@@ -223,6 +223,13 @@ def test_every_form_says_what_was_tried(quorate):
     assert ran.out.count("variables that were not compared") == 1
 
 
+def test_ci_names_the_stages_that_were_not_selected(quorate):
+    put("many")
+    ran = quorate("ci", "--stages", "transitions,crashes")
+    assert ran.status == 0
+    assert "stages that were not selected: larger, overlaps\n" in ran.out
+
+
 def test_the_cache_knows_the_instances_the_stages_and_the_seed(quorate):
     def is_cached(*words):
         return quorate("ci", *words, "--json", "-").json["implementations"][0]["cached"]

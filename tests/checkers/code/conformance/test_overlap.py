@@ -106,6 +106,11 @@ class Unguarded(Right):
             await asyncio.sleep(30)
             self.owner = client
 
+class TrustsBefore(Right):
+    async def apply(self, label, before, after):
+        assert before["owner"] == self.owner
+        return await super().apply(label, before, after)
+
 class WrongAnswer(Right):
     async def book(self, client):
         return await super().book(client) or True
@@ -266,6 +271,12 @@ def test_the_doubt_about_skipped_overlaps_names_the_forbidden_step(conform):
     assert any(one.startswith("`grab` after") for one in skipped)
     # The code lets anybody leave, but a second `leave` changes nothing.
     assert all(one.startswith("`grab`") for one in skipped - {"`leave` after `book`"}), skipped
+
+
+def test_steps_that_fail_even_in_turn_are_a_doubt_and_no_race(conform):
+    found = conform("TrustsBefore", runs=10).json
+    failing = {one["subject"] for one in found["doubts"] if one["kind"] == "sequential_failure"}
+    assert (found["verdict"], failing) == ("conforms", {"book and book"})
 
 
 @pytest.mark.parametrize(
