@@ -9,7 +9,7 @@ from functools import wraps
 from typing import Any
 
 from .scheduler import HostDied, here
-from .sqlite_locks import sqlite_module
+from .sqlite_locks import close_by_id, sqlite_module
 
 _FLAGS = re.IGNORECASE | re.DOTALL
 _COMMENTS = r"(?:\s|--[^\n]*+|/\*.*?\*/)*+"
@@ -30,6 +30,32 @@ class CommitWatcher:
     def __init__(self, tell: Callable[[], None]) -> None:
         self._tell, self._is_dead = tell, False
         self._begun: list[Any] = []
+        self.opened: set[int] = set()
+        """The `id` of each connection that the code has opened meanwhile."""
+
+    def has_ended_all(self) -> bool:
+        """True if the code has begun transactions, and has ended all of them."""
+        return bool(self._begun) and not self._unfinished()
+
+    def _unfinished(self) -> list[Any]:
+        """The connections on which the code has begun a transaction, and has not ended it."""
+        found = []
+        for one in dict.fromkeys(self._begun):
+            with suppress(sqlite_module().ProgrammingError):  # closed
+                found += [one] * one.in_transaction
+        return found
+
+    def roll_back(self) -> None:
+        """End the unfinished transactions, as the death of their process does."""
+        for one in self._unfinished():
+            try:
+                sqlite_module().Connection.rollback(one)
+                if getattr(one, "autocommit", _LEGACY) is True:  # then `rollback` does nothing
+                    one.autocommit = _LEGACY
+                    sqlite_module().Connection.rollback(one)
+                    one.autocommit = True
+            except sqlite_module().ProgrammingError:  # another thread's
+                close_by_id({id(one)} & self.opened)
 
     def _reach(self, connection: Any, *, commits: bool) -> None:
         try:
@@ -39,9 +65,8 @@ class CommitWatcher:
                 self._tell()
         except HostDied:
             self._is_dead = True
-            for one in (*self._begun, *[connection] * commits):
-                with suppress(sqlite_module().ProgrammingError):  # closed, or another thread's
-                    one.rollback()
+            self._begun += [connection] * commits
+            self.roll_back()
             raise
 
     def commit(self, real: Any, connection: Any, *failure: Any) -> Any:
@@ -77,7 +102,7 @@ class CommitWatcher:
 
     def executescript(self, real: Any, cursor: Any, script: str) -> Any:
         """`executescript`, one transaction at a time."""
-        for part in _transactions(script):
+        for part in ("", *_transactions(script)):  # even an empty script commits what is open
             writes = any(map(_WRITE.match, _statements(part)))
             self._reach(cursor.connection, commits=writes or cursor.connection.in_transaction)
             real(cursor, part)

@@ -89,6 +89,8 @@ def _connect(real: Any, scheduler: Scheduler, /, database: Any, *args: Any, **op
     if scheduler.files.is_on and (host := threads.current_group()) is not None and host.dead:
         raise HostDied
     connection = real(database, *args, **options)
+    if scheduler.files.commits is not None:
+        scheduler.files.commits.opened.add(id(connection))
     if scheduler.files.is_on:
         is_file = not any(word in str(database) for word in (":memory:", "mode=memory"))
         scheduler.files.connections[id(connection)] = threads.current_group() if is_file else None
@@ -97,7 +99,11 @@ def _connect(real: Any, scheduler: Scheduler, /, database: Any, *args: Any, **op
 
 def close_connections(scheduler: Scheduler, host: TaskGroup) -> None:
     """Close the databases that a host has opened, and so roll back its transactions."""
-    mine = {key for key, one in scheduler.files.connections.items() if one is host}
+    close_by_id({key for key, one in scheduler.files.connections.items() if one is host})
+
+
+def close_by_id(mine: set[int]) -> None:
+    """Close some connections, whichever threads they belong to."""
     if not mine:
         return
     # They are looked for, since a reference would keep a dropped one open.

@@ -30,10 +30,15 @@ _LATEST = 8  # changes that are also lost one by one
 
 
 class OwnedFiles(NamedTuple):
-    """The names of a node's files, and of those that its step changes but another may own."""
+    """The names of a node's files, and of those that its step changes but another may own.
+
+    It `has_transactions` if the step ends those that it begins in SQLite. Code that never commits
+    uses the database as a fake store, where each write lasts.
+    """
 
     certain: frozenset[Place] = frozenset()
     doubtful: frozenset[Place] = frozenset()
+    has_transactions: bool = False
 
 
 class NodeFiles:
@@ -50,6 +55,7 @@ class NodeFiles:
         """The operations on files of the step, and the ways to lose something in the crash."""
         self.struck_at = ""
         self._spared: list[Change] = []
+        self._commits: CommitWatcher | None = None
         self._strike: Callable[[], None] = lambda: None
 
     def _host(self) -> TaskGroup | None:
@@ -79,7 +85,8 @@ class NodeFiles:
             if number == moment:
                 self._die(f"before a commit to SQLite ({self._files.line()})")
 
-        self.watch_commits(reach if moment >= FIRST_COMMIT else None)
+        self.watch_commits(reach)
+        self._commits = self._files.commits
 
     def watch_commits(self, tell: Callable[[int], None] | None) -> None:
         """Tell of the moment before each commit from now on, or with None of no more."""
@@ -100,8 +107,10 @@ class NodeFiles:
         the schedule says. Describe what was buffered.
         """
         files, scheduler, self._fatal = self._files, self._loop.scheduler, 0
-        places, doubtful = owned
+        places, doubtful, has_transactions = owned
         self.watch_commits(None)
+        if has_transactions and self._commits is not None:
+            self._commits.roll_back()
         self._spared = [x for x in files.disk.unsynced if not x.inode.places.isdisjoint(doubtful)]
         buffered = files.empty_buffers(lambda inode: not inode.places.isdisjoint(places))
         if self._keeps_power:
@@ -130,6 +139,7 @@ class FileUse:
     ) -> None:
         self._driver, self._at_commit, self._operations = driver, at_commit, 0
         self._opened = self._changed = frozenset[Place]()
+        self._has_ended = False
 
     def __enter__(self) -> Self:
         if (nodes := self._driver.files) is not None:
@@ -141,6 +151,7 @@ class FileUse:
     def __exit__(self, *_: object) -> None:
         if (nodes := self._driver.files) is not None:
             files = self._driver.loop.files
+            self._has_ended = files.commits is not None and files.commits.has_ended_all()
             nodes.watch_commits(None)
             self._operations, self._opened = nodes.operations, frozenset(files.opened)
             self._changed = frozenset(place for one in files.changed for place in one.places)
@@ -155,11 +166,13 @@ class FileUse:
         """
         folders = {folder for folder, _ in recovery._opened}
         is_near = bool(folders) and all(folder in folders for folder, _ in self._changed)
+        has_transactions = self._has_ended and not has_peers
         if not has_peers and (is_near or not has_survivors):
             moments = range(_FIRST, _FIRST + min(self._operations, MOST_OPERATIONS))
-            return moments, OwnedFiles(recovery._opened | self._changed)
+            mine = recovery._opened | self._changed
+            return moments, OwnedFiles(mine, has_transactions=has_transactions)
         elsewhere = frozenset() if has_peers and folders else self._changed - recovery._opened
-        return range(0), OwnedFiles(recovery._opened, elsewhere)
+        return range(0), OwnedFiles(recovery._opened, elsewhere, has_transactions)
 
 
 def _is_projecting(frames: Iterable[FrameType]) -> bool:

@@ -77,11 +77,15 @@ class StepProbe:
 
 
 class _Commit(NamedTuple):
-    """The moment before a commit, the `calls` that led to it, and the number of the last await."""
+    """The moment before a commit, the `calls` that led to it, and the number of the last await.
+
+    `function` is the outermost frame that is not the session's.
+    """
 
     number: int
     calls: list[tuple[FrameType, object]]
     after: int
+    function: FrameType | None
 
 
 @dataclass
@@ -133,9 +137,9 @@ class StepProber:
             frames = [frame for frame, _ in loop.files.awaiting()] + _callers(sys._getframe())
             frames = [one for one in frames if is_foreign(one.f_code.co_filename)]
             calls = [(frame, one) for frame in frames for one in _owners([frame], session)]
-            self._commits.append(
-                _Commit(number, calls, 0 if loop.threads.service else self._latest)
-            )
+            others = (one for one in frames if one.f_locals.get("self") is not session)
+            after = 0 if loop.threads.service else self._latest
+            self._commits.append(_Commit(number, calls, after, next(others, None)))
 
     def _before_commits(
         self, mine: set[int], classes: Collection[type]
@@ -143,15 +147,18 @@ class StepProber:
         """The moments before the node's commits, and the methods that have none between theirs.
 
         An object that outlives the crash may stand for another service, so a call of it is one
-        operation for as long as it does not wait.
+        operation for as long as it does not wait. So is a function that no object has called.
         """
         called = {id(one) for commit in self._commits for _, one in commit.calls}
         lasting = _held_by(self.driver.session, lambda one: id(one) in called) if called else {}
         moments, unsplit, seen = [], [], set[tuple[FrameType | None, int]]()
-        for number, calls, after in self._commits:
+        for number, calls, after, function in self._commits:
             owners = [one for _, one in calls]
             first = next((at for at, one in enumerate(owners) if id(one) in mine), None)
             callees = set(map(type, _below(owners, mine)))
+            if first is None and function and all(isinstance(x, CodeType) for x in owners):
+                unsplit += [function.f_code.co_qualname] * ((function, after) in seen)
+                seen.add((function, after))
             if first is None or not callees.isdisjoint(classes):
                 continue
             others = lasting.keys() - {id(owners[first])}
@@ -207,7 +214,8 @@ class StepProber:
                 mine = own.called - before.keys()
             alive = before.keys() - gone if gone else alive
             if not mine:
-                return StepProbe() if is_named and not own.ran.keys() & before.keys() else None
+                plain = StepProbe(unsplit=self._before_commits(mine, ())[1])
+                return plain if is_named and not own.ran.keys() & before.keys() else None
         classes = {type(own.ran[one]) for one in mine} - {CodeType}
         moments = []
         for moment, stacks, servers in zip(

@@ -1,7 +1,7 @@
 """The crashes of `conform` come before each commit to SQLite, also where the code does not wait."""
 
 import sqlite3
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -61,6 +61,10 @@ class Node:
 class RightNode(Node):
     async def post(self):
         self.own.add_at_once() if "own" in "CODE" else self.kept.add_at_once()
+
+def add_both(db):
+    for side in ("debit", "credit"):
+        db.execute("insert into entries values (?)", (side,))
 
 class Session:
     def __init__(self, kind):
@@ -126,6 +130,20 @@ def test_what_outlives_the_crash_is_not_interrupted_but_named(quorate):
     assert (status, "doubt" in said, "or commit to SQLite" in said) == (0, False, True), said
 
 
+def test_a_crash_at_an_await_rolls_the_transaction_back(quorate):
+    steps = "db.execute('begin')", "add('debit')", "add('credit')", "db.commit()"
+    code = "; await asyncio.sleep(0); ".join(f"self.own.{one}" for one in steps)
+    Path("books.py").write_text(BOOKS.replace("CODE", code))
+    status, said = conformed(quorate, "Adapter")
+    assert (status, "doubt" in said) == (0, False), said
+
+
+def test_a_plain_function_that_commits_twice_is_named(quorate):
+    Path("books.py").write_text(BOOKS.replace("await self.node.post()", "add_both(self.db)"))
+    status, said = conformed(quorate, "Adapter")
+    assert (status, "between the commits: add_both" in said) == (0, True), said
+
+
 ADD = "insert into t values (?)"
 
 
@@ -164,6 +182,17 @@ def script(db):
     )
 
 
+def script_in_a_transaction(db):
+    db.execute(ADD, (1,))
+    db.executescript("insert into t values (2)")
+
+
+def with_autocommit(db):
+    with suppress(AttributeError):  # before Python 3.12
+        db.autocommit = True
+    by_statements(db)
+
+
 def left_by_crash(work, level, fatal):
     """The rows after a crash before a commit, or None if there are fewer commits."""
     commits = iter(range(100))
@@ -194,6 +223,8 @@ def left_by_crash(work, level, fatal):
         (with_cleanup, None, [[], [1]]),
         (by_statements, "", [[], [1]]),
         (by_statements, None, [[], [1]]),
+        (with_autocommit, None, [[], [1]]),
+        (script_in_a_transaction, "", [[], [1]]),
         (many, "", [[]]),
         (many, None, [[], [1], [1, 2]]),
         (script, "", [[], [";"], [";", 2, 3]]),
