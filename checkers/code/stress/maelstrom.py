@@ -78,6 +78,7 @@ class MaelstromRouter(FaultyNetwork):
         super().__init__()
         self._nodes, self._random, self._complain = nodes, Random(seed), complain
         self._inputs: dict[str, asyncio.WriteTransport] = {}
+        self._readers: dict[str, asyncio.StreamReader] = {}  # asyncio holds them only weakly
         self._waiting: dict[tuple[str, int], asyncio.Future[Body]] = {}
         self._early = {node: deque[bytes](maxlen=1000) for node in nodes}
         self.ready: set[str] = set()
@@ -100,7 +101,7 @@ class MaelstromRouter(FaultyNetwork):
             stack.callback((await self.loop.connect_read_pipe(lambda: protocol, stdout))[0].close)
             pipe = (await self.loop.connect_write_pipe(asyncio.Protocol, stdin))[0]
             stack.callback(lambda: None if pipe.is_closing() else pipe.abort())
-            self._inputs[node] = pipe
+            self._inputs[node], self._readers[node] = pipe, lines
             self.ready.discard(node)
             stack.callback(asyncio.create_task(greet()).cancel)
             try:

@@ -2,16 +2,23 @@
 
 from __future__ import annotations
 
+import asyncio
+import gc
 import json
+import os
 import shlex
 import sys
+import threading
+from contextlib import closing
 from itertools import islice
 from pathlib import Path
 from random import Random
+from unittest.mock import Mock
 
 import pytest
 
 from quorate.checkers.code.histories import check_history
+from quorate.checkers.code.stress.maelstrom import MaelstromRouter
 from quorate.checkers.code.stress.maelstrom_services import MaelstromServices
 from quorate.checkers.code.stress.schedule import draw
 from quorate.cli.catalog.targets import find_target, with_settings
@@ -97,6 +104,27 @@ def counting(words, patience):
 def test_a_counter_in_seq_kv_must_write_before_it_reads():
     assert "was acknowledged" in counting("seq-kv", 0.5).complaints[0]
     assert not troubles(counting("seq-kv sync", 60))
+
+
+def test_the_collector_does_not_end_the_reading_of_a_node():
+    router = MaelstromRouter(["n0"], 0, complaints := Mock())
+    stdin, stdout = os.pipe(), os.pipe()
+    greeted = threading.Event()
+
+    async def greet():
+        greeted.set()
+
+    life = router.serve("n0", os.fdopen(stdin[1], "wb"), os.fdopen(stdout[0], "rb"), greet)
+    done = threading.Event()
+    asyncio.run_coroutine_threadsafe(life, router.loop).add_done_callback(lambda _: done.set())
+    del life
+    with closing(router), os.fdopen(stdin[0]), os.fdopen(stdout[1], "wb", 0) as node:
+        assert greeted.wait(60)
+        router.run(asyncio.sleep(0))
+        gc.collect()
+        node.write(b"no message\n")
+        assert done.wait(60)
+    complaints.assert_called_once()
 
 
 def test_the_doubt_reaches_the_verdict():
