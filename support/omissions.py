@@ -167,7 +167,12 @@ class OmissionKind(Enum):
     UNJUDGED_FAULT = (
         _DOUBT,
         "a fault within {} was not judged",
-        "let the adapter handle that fault at any await",
+        "let the adapter cope with a step that has stopped halfway",
+    )
+    UNSTRUCK_STEP = (
+        _DOUBT,
+        "no crash was tried inside these steps, as they do not call the node that they name: {}",
+        "if that node takes the step, let the adapter call the node's object",
     )
     HALF_STEP = (
         _DOUBT,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import count
@@ -17,6 +17,7 @@ from .....language.values.core import State
 from .....support.limits import NO_DEADLINE, Deadline
 from .....support.omissions import Omission, OmissionKind
 from .....traces.differences import state_differences
+from .....traces.display.glossary import roles_of
 from .....traces.formatting import step_text
 from .....traces.trace import Trace
 from ...interleaving import Interleaving
@@ -80,7 +81,8 @@ class CrashTester(CaseRunner):
             if run.half is None or case.steps[0].action not in harmless
         ]
         judged = Counter(case.fault for case, run in runs if run.ending not in _UNJUDGED)
-        omissions = [*_omissions(cases[: len(found)], runs)]
+        roles = roles_of(self.instance.spec) if self.instance.spec else {}
+        omissions = [*_omissions(cases[: len(found)], runs, roles)]
         omissions += OmissionKind.HALF_STEP.each(harmless)
         if len(found) < len(cases):
             late = f"faults within {len(cases) - len(found):,} more steps, for lack of time"
@@ -211,8 +213,11 @@ def _of_the_node(
 
 
 def _omissions(
-    cases: Sequence[OverlapCase], runs: Sequence[tuple[OverlapCase, _FaultRun]]
+    cases: Sequence[OverlapCase],
+    runs: Sequence[tuple[OverlapCase, _FaultRun]],
+    of_roles: Container[str],
 ) -> Iterator[Omission]:
+    """The doubts. An action `of_roles` is no node's, even if it names one."""
     unjudged = {case.steps[0].action: run.text for case, run in runs if run.ending in _UNJUDGED}
     yield from (OmissionKind.UNJUDGED_FAULT.of(*one) for one in unjudged.items())
     unfollowed = dict.fromkeys(text for _, run in runs for text in run.unfollowed)
@@ -224,10 +229,8 @@ def _omissions(
     own = (
         one.steps[0].action for one in cases if one.is_of_crashing_node and not one.is_of_restart
     )
-    for action in dict.fromkeys(one for one in own if hit and one not in hit):
-        yield OmissionKind.UNJUDGED_FAULT.of(
-            action, "none of its code was recognised as the node's"
-        )
+    missed = (one for one in own if hit and one not in hit and one not in of_roles)
+    yield from OmissionKind.UNSTRUCK_STEP.each(dict.fromkeys(missed))
     tried = dict.fromkeys(one.then[0].action for one in cases if one.fault == CRASH)
     yield from OmissionKind.UNPLACED_CRASH.each(one for one in tried if one not in _striking(runs))
 

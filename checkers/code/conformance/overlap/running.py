@@ -256,6 +256,7 @@ class OverlapTester(CaseRunner):
             for one, why in left_out
             if not any({step.kind, step.action} & trusted for step in (one.steps[-1], why.step))
             if self._begin_together(one) or one.steps[-1].kind is not Kind.DELIVER
+            if why.step.kind is not Kind.DELIVER or self._paths.taken(one.states[-1], [why.step])
         }
         doubts = sorted({*unguarded.values()}, key=str)
         names = tuple(sorted({one.actions for one in cases if one.is_blind}))

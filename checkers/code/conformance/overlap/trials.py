@@ -406,7 +406,7 @@ class CrashInOverlap(FaultTrial):
         self.is_void = not task.done()  # an older task that works for it would survive the crash
         if task.done() and not task.cancelled() and task.exception() is None:
             self._answer = ObservedCall(second.label, 3, 4, task.result())
-            self._text += f", when {step_text(second.label)} has overtaken it"
+            self._text += f". Meanwhile {step_text(second.label)} has run"
         self._note_fault()
         self._lone.moments.kill()
         await self._take(then)
@@ -459,7 +459,7 @@ class CrashInOverlap(FaultTrial):
         return after_first and not oracle.explains([answer], strict=True)
 
     def _complaint(self) -> str:
-        return "and the first step is lost, although the second has relied on it"
+        return "and has relied on a change that the crash undoes"
 
 
 class Cancellation(FaultTrial):

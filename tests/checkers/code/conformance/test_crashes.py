@@ -86,7 +86,13 @@ def test_crashes_can_be_profiled(tested):
 def test_an_action_that_no_crash_struck_is_named(tested):
     coverage, group = tested("Right", session="PaysByItself")
     assert (group, len(coverage.omissions)) == (None, 1)
-    assert "none of its code was recognised" in repr(coverage.omissions)
+    assert "no crash was tried inside these steps" in str(coverage.omissions[0])
+
+
+def test_a_step_that_a_role_takes_is_not_expected_of_the_node_that_it_names(tested, monkeypatch):
+    roles = "quorate.checkers.code.conformance.overlap.crashes.roles_of"
+    monkeypatch.setattr(roles, lambda _: {"pay": "till"})
+    assert tested("Right", session="PaysByItself")[0].omissions == ()
 
 
 @pytest.mark.parametrize("server", ["Right", *when_deep("Worker")])

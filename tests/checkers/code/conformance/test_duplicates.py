@@ -138,7 +138,7 @@ def test_a_crash_takes_nothing_that_a_duplicate_has_acknowledged(spec, server, i
     graph = SpecGraph(found := graph_of(instance), edge_coverage(found), beyond=False)
     coverage, group = CrashTester(instance, Adapter(server), ()).searched(graph, 60, 600)
     assert coverage.crashes
-    assert group is None if is_right else "the second has relied on it" in group.first.reason
+    assert group is None if is_right else "has relied on a change" in group.first.reason
 
 
 @pytest.mark.parametrize("lossy", ["false", "true"])

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from quorate.benchmarks.mistakes.planting import PROJECTS
-from quorate.checkers.code.conformance.overlap import running
+from quorate.checkers.code.conformance.overlap import running, sampling
 from quorate.tests.checkers.code.interleaving.conftest import (
     first_failure_is_enough,
     intercepted_once,
@@ -271,6 +271,64 @@ def test_the_doubt_about_skipped_overlaps_names_the_forbidden_step(conform):
     assert any(one.startswith("`grab` after") for one in skipped)
     # The code lets anybody leave, but a second `leave` changes nothing.
     assert all(one.startswith("`grab`") for one in skipped - {"`leave` after `book`"}), skipped
+
+
+POST = """
+import asyncio
+from quorate.harness import Control
+from quorate.language import Spec, deliver, request, require
+
+class Post(Spec):
+    version: int = 0
+    applied: int = 0
+    network: set[int] = set()
+
+    @request
+    def edit(self) -> None:
+        require(self.version < 2)
+        self.version += 1
+
+    @request
+    def push(self) -> None:
+        self.network.add(self.version)
+
+    @deliver
+    def install(self, version: int) -> None:
+        require(version in self.network)
+        self.network.remove(version)
+        self.applied = version + 1
+
+class Adapter:
+    control, concurrent = Control.SCHEDULED, True
+
+    def start(self, parameters, flaws):
+        self.version, self.applied, self.network = 0, 0, set()
+        return self
+
+    async def apply(self, label, before, after):
+        if label.action == "edit":
+            self.version = min(self.version + 1, 2)
+        elif label.action == "push":
+            self.network.add(self.version)
+        else:
+            self.network.discard(version := label.parameters[0][1])
+            self.applied = version + 1
+
+    def project(self):
+        return {"version": self.version, "applied": self.applied, "network": self.network}
+
+    def close(self): ...
+"""
+
+
+def test_a_message_that_another_order_never_sends_is_no_doubt(quorate, monkeypatch):
+    longer = sampling.OverlapSampler.longer
+    monkeypatch.setattr(sampling.OverlapSampler, "longer", lambda self, _: longer(self, 100))
+    Path("post.py").write_text(POST)
+    options = "--stages", "overlaps", "--schedules", 200, "--workers", 1, "--json", "-"
+    found = quorate("conform", "post.py", "--against", "post.py:Adapter", *options).json
+    subjects = {one["subject"] for one in found["doubts"]}
+    assert (found["verdict"], "`install` after `push`" in subjects) == ("conforms", False)
 
 
 def test_steps_that_fail_even_in_turn_are_a_doubt_and_no_race(conform):

@@ -167,7 +167,7 @@ def test_right_code_passes_in_all_sizes(conform, server, monkeypatch):
 @pytest.mark.usefixtures("replay_names_no_cause")
 def test_a_step_may_not_rely_on_one_that_a_crash_undoes(quorate, conform, server, step):
     found = conform(server, "crashes")
-    assert f"when {step}() has overtaken it, and the first step is lost" in json.dumps(found)
+    assert f"Meanwhile {step}() has run, and has relied on a change" in json.dumps(found)
     named = [one["text"] for one in found["places"][:2]]
     assert named == ["self.records += 1", "await self.store()"]
     assert replayed(quorate, found) == 1
