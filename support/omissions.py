@@ -117,8 +117,8 @@ class OmissionKind(Enum):
     OTHER_MOMENTS = (
         _LIMIT,
         (
-            "crashes in the middle rounds of a long loop, or where the code does not await,"
-            " change a file or commit to SQLite"
+            "a second crash during the recovery from half a step; crashes midway through a long"
+            " loop, or where the code does not await, change a file or commit to SQLite"
         ),
         "let a fake store await in each write",
     )
@@ -186,8 +186,13 @@ class OmissionKind(Enum):
     )
     UNSPLIT_CALL = (
         _DOUBT,
-        "these methods commit twice, and no crash was tried between the commits: {}",
-        "use one transaction or, if the object is a part of the node, replace it in the restart",
+        "these functions write twice, and no crash was tried between the writes: {}",
+        "if the function runs on the node, make it a method of an object that the restart replaces",
+    )
+    OPEN_TRANSACTION = (
+        _DOUBT,
+        "these steps write to SQLite and do not commit, so a real crash would undo them: {}",
+        "commit before the step ends",
     )
     UNPLACED_CRASH = (
         _DOUBT,

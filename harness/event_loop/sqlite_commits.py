@@ -8,46 +8,45 @@ from contextlib import suppress
 from functools import wraps
 from typing import Any
 
-from .scheduler import HostDied, here
+from .scheduler import here
 from .sqlite_locks import close_by_id, sqlite_module
 
 _FLAGS = re.IGNORECASE | re.DOTALL
 _COMMENTS = r"(?:\s|--[^\n]*+|/\*.*?\*/)*+"
 _WRITES = r"(?:INSERT|UPDATE|DELETE|REPLACE)\b"
 _WRITE = re.compile(_COMMENTS + _WRITES, _FLAGS)
-_WRITE_WITH = re.compile(rf"{_COMMENTS}WITH\b.*\)\s*{_WRITES}", _FLAGS)
+_SCHEMA = r"(?:ALTER|DROP|CREATE(?!(?:\s+\w+){1,2}\s+IF\s+NOT\b))\b"
+_ANY_WRITE = re.compile(rf"{_COMMENTS}(?:(?:WITH\b.*\)\s*)?{_WRITES}|{_SCHEMA})", _FLAGS)
 _BEGIN = re.compile(rf"{_COMMENTS}(?:BEGIN|SAVEPOINT)\b", _FLAGS)
 _COMMIT = re.compile(rf"{_COMMENTS}(?:COMMIT|END|RELEASE)\b", _FLAGS)
+_END = re.compile(rf"{_COMMENTS}(?:COMMIT|END|ROLLBACK(?!.*\bTO\b))\b", _FLAGS)
 _LEGACY = -1  # `Connection.autocommit`, from Python 3.12
 
 
 class CommitWatcher:
-    """Calls `tell` before each commit. If that raises HostDied, the code's transactions are lost.
+    """Calls `tell` before each statement, with True if that commits, and knows what is unfinished.
 
-    Each other method takes the real method of SQLite, and then the object and the arguments.
+    The methods that are named like SQLite's take the real one, the object and the arguments.
     """
 
-    def __init__(self, tell: Callable[[], None]) -> None:
-        self._tell, self._is_dead = tell, False
-        self._begun: list[Any] = []
+    def __init__(self, tell: Callable[[bool], None]) -> None:
+        self._tell = tell
+        self._begun: dict[Any, None] = {}
+        self.has_committed = False
         self.opened: set[int] = set()
         """The `id` of each connection that the code has opened meanwhile."""
 
-    def has_ended_all(self) -> bool:
-        """True if the code has begun transactions, and has ended all of them."""
-        return bool(self._begun) and not self._unfinished()
-
-    def _unfinished(self) -> list[Any]:
-        """The connections on which the code has begun a transaction, and has not ended it."""
+    def unfinished(self) -> list[Any]:
+        """The connections with a transaction that the code has worked in, and has not ended."""
         found = []
-        for one in dict.fromkeys(self._begun):
+        for one in self._begun:
             with suppress(sqlite_module().ProgrammingError):  # closed
                 found += [one] * one.in_transaction
         return found
 
     def roll_back(self) -> None:
         """End the unfinished transactions, as the death of their process does."""
-        for one in self._unfinished():
+        for one in self.unfinished():
             try:
                 sqlite_module().Connection.rollback(one)
                 if getattr(one, "autocommit", _LEGACY) is True:  # then `rollback` does nothing
@@ -57,21 +56,20 @@ class CommitWatcher:
             except sqlite_module().ProgrammingError:  # another thread's
                 close_by_id({id(one)} & self.opened)
 
-    def _reach(self, connection: Any, *, commits: bool) -> None:
-        try:
-            if self._is_dead:
-                raise HostDied
-            if commits:
-                self._tell()
-        except HostDied:
-            self._is_dead = True
-            self._begun += [connection] * commits
-            self.roll_back()
-            raise
+    def _reach(self, connection: Any, *, commits: bool, writes: bool = False) -> None:
+        if commits:
+            self._begun[connection] = None
+        self._tell(commits)
+        if commits:
+            self.has_committed = True
+            self._begun.pop(connection, None)
+        elif writes:
+            self._begun[connection] = None
 
     def commit(self, real: Any, connection: Any, *failure: Any) -> Any:
         """`commit` and `__exit__`."""
-        self._reach(connection, commits=connection.in_transaction and not any(failure[:1]))
+        if not any(failure[:1]):
+            self._reach(connection, commits=connection.in_transaction)
         return real(connection, *failure)
 
     def execute(self, real: Any, cursor: Any, sql: str, *args: Any) -> Any:
@@ -80,14 +78,14 @@ class CommitWatcher:
         return real(cursor, sql, *args)
 
     def _before(self, connection: Any, sql: str) -> None:
-        if connection.in_transaction:
-            return self._reach(connection, commits=bool(_COMMIT.match(sql)))
         is_legacy = getattr(connection, "autocommit", _LEGACY) == _LEGACY
-        begins_itself = is_legacy and connection.isolation_level is not None
-        if _BEGIN.match(sql) or (begins_itself and _WRITE.match(sql)):
-            self._begun.append(connection)
-            return self._reach(connection, commits=False)
-        return self._reach(connection, commits=bool(_WRITE.match(sql) or _WRITE_WITH.match(sql)))
+        begins_itself = is_legacy and connection.isolation_level is not None and _WRITE.match(sql)
+        writes = bool(_ANY_WRITE.match(sql))
+        if connection.in_transaction or begins_itself or _BEGIN.match(sql):
+            commits = bool(_COMMIT.match(sql))
+            self._reach(connection, commits=commits, writes=writes or bool(_BEGIN.match(sql)))
+        else:
+            self._reach(connection, commits=writes)
 
     def executemany(self, real: Any, cursor: Any, sql: str, rows: Iterable[Any]) -> Any:
         """`executemany`. Outside a transaction, each row is a commit."""
@@ -97,13 +95,12 @@ class CommitWatcher:
                 self._before(cursor.connection, sql)
                 yield row
 
-        self._begun += [] if cursor.connection.in_transaction else [cursor.connection]
         return real(cursor, sql, watched())
 
     def executescript(self, real: Any, cursor: Any, script: str) -> Any:
         """`executescript`, one transaction at a time."""
         for part in ("", *_transactions(script)):  # even an empty script commits what is open
-            writes = any(map(_WRITE.match, _statements(part)))
+            writes = any(map(_ANY_WRITE.match, _statements(part)))
             self._reach(cursor.connection, commits=writes or cursor.connection.in_transaction)
             real(cursor, part)
         return cursor
@@ -122,8 +119,7 @@ def _transactions(script: str) -> Iterator[str]:
     begun = ""
     for statement in _statements(script):
         begun += statement
-        is_whole = _COMMIT.match(statement) and "release" not in statement.lower()
-        if is_whole or not _BEGIN.match(begun):
+        if _END.match(statement) or not _BEGIN.match(begun):
             yield begun
             begun = ""
     yield from [begun] * bool(begun)

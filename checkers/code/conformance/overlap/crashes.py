@@ -44,6 +44,7 @@ class _FaultRun(NamedTuple):
     unfollowed: tuple[str, ...] = ()
     excused: tuple[str, ...] = ()
     unsplit: tuple[str, ...] = ()
+    leaves_open: bool = False
 
 
 @dataclass
@@ -165,7 +166,8 @@ class CrashTester(CaseRunner):
             files = begun[-1].driver.files if begun else None
             unfollowed = files.omissions() if files else ()
             if is_judged or ending:
-                doubts = tuple(unfollowed), begun[-1].excused if begun else (), self._probe.unsplit
+                excused, probe = begun[-1].excused if begun else (), self._probe
+                doubts = tuple(unfollowed), excused, probe.unsplit, probe.files.leaves_open
                 yield _FaultRun(case.moment, callees, kind, text, half, loss, *doubts)
             if files is None or loss >= files.ways or (ending and half is None):
                 return
@@ -225,6 +227,8 @@ def _omissions(
     excused = {f"`{name}` in {case.steps[0].action}" for case, run in runs for name in run.excused}
     yield from OmissionKind.EXCUSED_WRITE.each(sorted(excused))
     yield from OmissionKind.UNSPLIT_CALL.each(sorted({x for _, run in runs for x in run.unsplit}))
+    left_open = {case.steps[0].action for case, run in runs if run.leaves_open}
+    yield from OmissionKind.OPEN_TRANSACTION.each(sorted(left_open))
     hit = {case.steps[0].action for case, _ in runs if case.fault == CRASH}
     own = (
         one.steps[0].action for one in cases if one.is_of_crashing_node and not one.is_of_restart

@@ -33,8 +33,9 @@ from .....traces.display.events import SYSTEM
 from .....traces.formatting import show
 from .....traces.partial_states import Named
 from .cases import OverlapCase, OverlappingStep, client
-from .power_loss import FIRST_COMMIT, MOST_OPERATIONS, FileUse, OwnedFiles
+from .power_loss import FileUse, OwnedFiles
 from .runner import LoneStep
+from .writes import WriteMoment, of_the_node
 
 _VISITS, _MOST = 4, 60  # first or last moments at one await, as of a loop, and in all
 _DEPTH = 4  # objects between a session and its nodes
@@ -73,19 +74,7 @@ class StepProbe:
     recorded: frozenset[str] = frozenset()
     """The variables that only the session's own methods change, or a client's."""
     unsplit: tuple[str, ...] = ()
-    """The methods that commit twice without a crash between, since their objects outlive it."""
-
-
-class _Commit(NamedTuple):
-    """The moment before a commit, the `calls` that led to it, and the number of the last await.
-
-    `function` is the outermost frame that is not the session's.
-    """
-
-    number: int
-    calls: list[tuple[FrameType, object]]
-    after: int
-    function: FrameType | None
+    """The functions that write twice without a crash between: see `writes`."""
 
 
 @dataclass
@@ -102,7 +91,7 @@ class StepProber:
     _waiting: list[list[list[object]]] = field(default_factory=list)
     _servers: list[list[list[object]]] = field(default_factory=list)
     _holdings: list[dict[int, tuple[int, object]]] = field(default_factory=list)
-    _commits: list[_Commit] = field(default_factory=list)
+    _writes: list[WriteMoment] = field(default_factory=list)
     _latest: int = 0
     _keeps_last: bool = False
 
@@ -124,51 +113,39 @@ class StepProber:
             self._servers.append([one for task, one in tasks if one and moments.is_serving(task)])
             if self.step.label.kind in BY_ENVIRONMENT:
                 self._holdings.append(_held_by(session))
-                shown = _projected(session)
+                shown = projected(session)
                 is_shown = any(
                     name in shown and not state_differences({name: self.step.after[name]}, shown)
                     for name in self.restored
                 )
                 self._moments[-1] = self._moments[-1]._replace(is_shown=is_shown)
 
-    def _note_commit(self, number: int) -> None:
-        if number < FIRST_COMMIT + MOST_OPERATIONS:
-            loop, session = self.driver.loop, self.driver.session
-            frames = [frame for frame, _ in loop.files.awaiting()] + _callers(sys._getframe())
-            frames = [one for one in frames if is_foreign(one.f_code.co_filename)]
-            calls = [(frame, one) for frame in frames for one in _owners([frame], session)]
-            others = (one for one in frames if one.f_locals.get("self") is not session)
-            after = 0 if loop.threads.service else self._latest
-            self._commits.append(_Commit(number, calls, after, next(others, None)))
+    def _note_write(self, number: int) -> None:
+        loop, session = self.driver.loop, self.driver.session
+        frames = [frame for frame, _ in loop.files.awaiting()] + _callers(sys._getframe())
+        frames = [one for one in frames if is_foreign(one.f_code.co_filename)]
+        calls = [(frame, one) for frame in frames for one in _owners([frame], session)]
+        others = (one for one in frames if one.f_locals.get("self") is not session)
+        turn = 0 if loop.threads.service else self._latest
+        self._writes.append(WriteMoment(number, calls, next(others, None), turn))
 
-    def _before_commits(
-        self, mine: set[int], classes: Collection[type]
+    def _writers(self) -> set[int]:
+        """Those of the session's objects whose calls have led to writes."""
+        called = {id(one) for write in self._writes for _, one in write.calls}
+        return {*_held_by(self.driver.session, lambda one: id(one) in called)} if called else called
+
+    def _before_writes(
+        self, mine: set[int], parts: set[int], classes: Collection[type] = ()
     ) -> tuple[list[StepMoment], tuple[str, ...]]:
-        """The moments before the node's commits, and the methods that have none between theirs.
+        """The moments before the node's writes, and the calls with none between two of theirs."""
 
-        An object that outlives the crash may stand for another service, so a call of it is one
-        operation for as long as it does not wait. So is a function that no object has called.
-        """
-        called = {id(one) for commit in self._commits for _, one in commit.calls}
-        lasting = _held_by(self.driver.session, lambda one: id(one) in called) if called else {}
-        moments, unsplit, seen = [], [], set[tuple[FrameType | None, int]]()
-        for number, calls, after, function in self._commits:
-            owners = [one for _, one in calls]
-            first = next((at for at, one in enumerate(owners) if id(one) in mine), None)
-            callees = set(map(type, _below(owners, mine)))
-            if first is None and function and all(isinstance(x, CodeType) for x in owners):
-                unsplit += [function.f_code.co_qualname] * ((function, after) in seen)
-                seen.add((function, after))
-            if first is None or not callees.isdisjoint(classes):
-                continue
-            others = lasting.keys() - {id(owners[first])}
-            outer = next((frame for frame, one in calls[first:] if id(one) in others), None)
-            if outer is not None and (outer, after) in seen:
-                unsplit.append(outer.f_code.co_qualname)
-            else:
-                seen.add((outer, after))
-                moments.append(_at_operation(number)._replace(callees=_names(callees)))
-        return moments, tuple(unsplit)
+        def callees(write: WriteMoment) -> set[type]:
+            return set(map(type, _below([one for _, one in write.calls], mine)))
+
+        own = (one for one in self._writes if callees(one).isdisjoint(classes))
+        found, unsplit = of_the_node(own, mine, lambda one: id(one) in parts)
+        moments = (_at_operation(x.number)._replace(callees=_names(callees(x))) for x in found)
+        return sorted(moments), unsplit
 
     def _makes_room(self, awaits: tuple[str, ...]) -> bool:
         """True if a moment is kept. Faults strike the last rounds of a loop, and the first."""
@@ -194,15 +171,15 @@ class StepProber:
         """The moments at which the fault can strike. None if the step is not the node's."""
         driver, own, recovery = self.driver, _CallWatcher(self.driver), _CallWatcher(self.driver)
         self._keeps_last = True
-        with own.watching(lambda: self._lone.task), FileUse(driver, self._note_commit) as step_use:
+        with own.watching(lambda: self._lone.task), FileUse(driver, self._note_write) as step_use:
             await self._lone.run()
         mine, alive, ends = set(own.ran), set[int](), driver.loop.scheduler.now
+        writers, recovery_use = self._writers(), FileUse(driver)
         if case.is_of_restart:
             within, files = step_use.of_node(step_use)
-            commits, unsplit = self._before_commits(mine, ())
+            commits, unsplit = self._before_writes(mine, own.made)
             moments = [*self._moments, *map(_at_operation, within), *commits]
             return StepProbe(tuple(moments), files=files, unsplit=unsplit)
-        recovery_use = FileUse(driver)
         if case.fault == CRASH:
             before = _held_by(driver.session)
             with recovery.watching(lambda: None), recovery_use:
@@ -214,7 +191,7 @@ class StepProber:
                 mine = own.called - before.keys()
             alive = before.keys() - gone if gone else alive
             if not mine:
-                plain = StepProbe(unsplit=self._before_commits(mine, ())[1])
+                plain = StepProbe(unsplit=self._before_writes(mine, own.made)[1])
                 return plain if is_named and not own.ran.keys() & before.keys() else None
         classes = {type(own.ran[one]) for one in mine} - {CodeType}
         moments = []
@@ -233,7 +210,8 @@ class StepProber:
         others_ran = own.ran.keys() - mine
         survivors = bool(_held_by(driver.session, lambda one: id(one) in others_ran))
         within, files = step_use.of_node(recovery_use, has_peers=has_peers, has_survivors=survivors)
-        commits, unsplit = self._before_commits(mine, classes)
+        parts = (writers | own.made) - self._writers()
+        commits, unsplit = self._before_writes(mine, parts, classes)
         moments += () if case.lanes[1:] else (*map(_at_operation, within), *commits)
         outside, recorded = await own.outside(mine), await own.recorded(mine)
         return StepProbe(tuple(moments), _names(classes), *outside, ends, files, recorded, unsplit)
@@ -323,15 +301,16 @@ class _CallWatcher:
         self.ran: dict[int, object] = {}
         self.called: set[int] = set()
         """The objects with coroutines that the session calls itself."""
+        self.made: set[int] = set()
         self._stretches: list[tuple[_Position, set[str]]] = []
         self._position = _Position()
-        self._can_project = bool(_projected(self._session))
+        self._can_project = bool(projected(self._session))
         self._first = self._shown = self._look()
 
     def _look(self) -> Named:
         """The state. If `project` has to wait, the session's own attributes stand in for it."""
         if self._can_project:
-            return _projected(self._session)
+            return projected(self._session)
         own = getattr(self._session, "__dict__", {}).items()
         return {name: copy(one) if isinstance(one, _CONTAINERS) else one for name, one in own}
 
@@ -340,6 +319,8 @@ class _CallWatcher:
         """Watch all tasks. The state is read whenever `task` enters or leaves an object."""
 
         def profile(frame: FrameType, event: str, _: object) -> None:
+            if event == "call" and frame.f_code.co_name == "__init__":
+                self.made.add(id(frame.f_locals.get("self")))
             if event in ("call", "return") and is_foreign(frame.f_code.co_filename):
                 frames = _callers(frame if event == "call" else frame.f_back)
                 owners = _owners(frames, self._session)
@@ -415,7 +396,7 @@ class _CallWatcher:
         return frozenset(name for name, value in shown.items() if value != other.get(name))
 
 
-def _projected(session: Any) -> Named:
+def projected(session: Any) -> Named:
     """The state in the middle of a turn of the loop; empty if the session has none to show."""
     if service := threads.local.threads.service:
         service.is_peeking = True

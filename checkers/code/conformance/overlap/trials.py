@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import errno
+import re
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
@@ -29,7 +30,7 @@ from .....traces.partial_states import IGNORE, Named
 from .atomicity import AtomicityJudge
 from .cases import LabelFollower, OverlapCase, OverlappingStep
 from .judging import ObservedCall, SpecOracle
-from .probing import StepProbe
+from .probing import StepProbe, projected
 from .runner import ClosestOrder, LoneStep, fields_of, is_answer, lane_name, until
 
 _MARGIN = 1e-4  # virtual seconds
@@ -137,7 +138,8 @@ class FaultTrial(ABC):
 
     async def _until_struck(self) -> None:
         if self.driver.files is not None:
-            self.driver.files.die_at(self.case.moment, partial(self._at, self.case.moment))
+            strike = partial(self._at, self.case.moment)
+            self.driver.files.die_at(self.case.moment, strike, self._look)
         running = self.driver.spawn(self._lone.run(), "the step")
         await asyncio.wait([running, self._struck], return_when=asyncio.FIRST_COMPLETED)
         if not self._struck.done():
@@ -145,6 +147,16 @@ class FaultTrial(ABC):
             self._is_after = True
             self._at(self.case.moment)
         running.cancel()
+        if self.driver.files is not None and self.driver.files.has_survived:
+            raise NondeterministicStep("the code catches BaseException, and goes on after a crash")
+
+    def _look(self) -> Named:
+        """The state in the middle of a turn. The lines of `project` stay out of the timeline."""
+        scheduler = self.driver.loop.scheduler
+        scheduler.fault_free = True
+        shown = projected(self.driver.session)
+        scheduler.fault_free = False
+        return shown
 
     def _at(self, moment: int) -> None:
         if moment == self.case.moment:
@@ -230,6 +242,10 @@ class FaultTrial(ABC):
         return ", but ".join([*early[:1], late[0]]) if late else ""
 
     def _diverge(self, text: str, found: Differences = (), half: State | None = None) -> None:
+        lasting = self._step.changes.difference(*(one.changes for one in self._then))
+        lasting |= {*self.case.messages, *(re.split(r"[\[.]", one.field)[0] for one in found)}
+        if late := self.driver.files and lasting & self.driver.files.unwinding_changed:
+            raise NondeterministicStep(f"a `finally` or `except` block has changed `{min(late)}`")
         order = ClosestOrder(self._order, found, half)
         ending = AbortReason(AbortKind.RAISED, f"{self._text}, {text}", "not atomic", data=order)
         self.driver.loop.scheduler.end(ending)

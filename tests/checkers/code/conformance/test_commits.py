@@ -109,6 +109,7 @@ def conformed(quorate, name):
         "self.own.add_both()",
         *when_deep("self.kept.add('debit'); self.kept.add('credit')"),
         *when_deep("await asyncio.to_thread(self.own.add_both)"),
+        *when_deep("Store(self.own.db).add_both()"),
     ],
 )
 def test_two_commits_without_an_await_are_not_atomic(quorate, code):
@@ -125,7 +126,7 @@ def test_two_commits_without_an_await_are_not_atomic(quorate, code):
 def test_what_outlives_the_crash_is_not_interrupted_but_named(quorate):
     Path("books.py").write_text(BOOKS.replace("CODE", "self.kept.add_both()"))
     status, said = conformed(quorate, "Adapter")
-    assert (status, "between the commits: Store.add_both" in said) == (0, True), said
+    assert (status, "between the writes: Store.add_both" in said) == (0, True), said
     status, said = conformed(quorate, "Right")
     assert (status, "doubt" in said, "or commit to SQLite" in said) == (0, False, True), said
 
@@ -141,7 +142,36 @@ def test_a_crash_at_an_await_rolls_the_transaction_back(quorate):
 def test_a_plain_function_that_commits_twice_is_named(quorate):
     Path("books.py").write_text(BOOKS.replace("await self.node.post()", "add_both(self.db)"))
     status, said = conformed(quorate, "Adapter")
-    assert (status, "between the commits: add_both" in said) == (0, True), said
+    assert (status, "between the writes: add_both" in said) == (0, True), said
+
+
+def block(*lines):
+    return "\n        ".join(lines)
+
+
+@pytest.mark.parametrize(
+    ("code", "doubt"),
+    [
+        ("self.own.db.isolation_level = ''; self.own.add_both()", "do not commit"),
+        ("globals()[self.own.db].add_both()", "Store.add_both"),
+        (
+            block("while True:", " try: return self.own.add_at_once()", " except BaseException: 0"),
+            "catches BaseException",
+        ),
+        (
+            block("try: self.own.add('debit')", "finally: self.kept.credits += 1"),
+            "block has changed `credit`",
+        ),
+    ],
+)
+def test_what_a_crash_cannot_imitate_is_a_doubt(quorate, code, doubt):
+    text = BOOKS.replace("class Store:", "class Store:\n    credits = 0")
+    text = text.replace("sides.count(name)", "sides.count(name) + self.kept.credits * (name < 'd')")
+    made = "self.kept = Store(self.db)"
+    text = text.replace(made, f"{made}; globals()[self.db] = Store(self.db)")
+    Path("books.py").write_text(text.replace('"CODE"', '""').replace("CODE", code))
+    status, said = conformed(quorate, "Adapter")
+    assert (status, doubt in said.partition("doubt")[2]) == (0, True), said
 
 
 ADD = "insert into t values (?)"
@@ -187,6 +217,17 @@ def script_in_a_transaction(db):
     db.executescript("insert into t values (2)")
 
 
+def script_with_rollback(db):
+    db.executescript(
+        "begin; insert into t values (1); rollback; insert into t values (2); delete from t"
+    )
+
+
+def migration(db):
+    for text in ("create table if not exists t (n)", "create table u (n)", "drop table u"):
+        db.execute(text)
+
+
 def with_autocommit(db):
     with suppress(AttributeError):  # before Python 3.12
         db.autocommit = True
@@ -195,15 +236,18 @@ def with_autocommit(db):
 
 def left_by_crash(work, level, fatal):
     """The rows after a crash before a commit, or None if there are fewer commits."""
-    commits = iter(range(100))
+    seen = []
 
-    def tell():
-        if next(commits) == fatal:
+    def tell(commits):
+        seen.extend([True] * commits)
+        if len(seen) > fatal:
+            watcher.roll_back()
             raise HostDied
 
+    watcher = CommitWatcher(tell)
     with intercepting(), closing(sqlite3.connect(":memory:", isolation_level=level)) as db:
         db.execute("create table t (n)")
-        here.scheduler = SimpleNamespace(files=SimpleNamespace(commits=CommitWatcher(tell)))
+        here.scheduler = SimpleNamespace(files=SimpleNamespace(commits=watcher))
         try:
             work(db)
         except HostDied:
@@ -225,6 +269,8 @@ def left_by_crash(work, level, fatal):
         (by_statements, None, [[], [1]]),
         (with_autocommit, None, [[], [1]]),
         (script_in_a_transaction, "", [[], [1]]),
+        (script_with_rollback, "", [[], [], [2]]),
+        (migration, "", [[], []]),
         (many, "", [[]]),
         (many, None, [[], [1], [1, 2]]),
         (script, "", [[], [";"], [";", 2, 3]]),

@@ -184,3 +184,9 @@ def test_a_restart_need_not_open_the_files_that_it_loses(quorate, mistake, statu
     Path("counter.py").write_text((COUNTER + LAZY).replace("MISTAKE", repr(mistake)))
     said = " ".join((ran := conformed(quorate, "Adapter")).out.split())
     assert (ran.status, words in said, "doubt" in said) == (status, True, "another" in words), said
+
+
+def test_a_kill_does_not_interrupt_a_store_that_survives_it(quorate):
+    Path("counter.py").write_text((COUNTER + LAZY).replace("MISTAKE", repr("in place, kept")))
+    said = " ".join((ran := conformed(quorate, "OnlyKilled")).out.split())
+    assert (ran.status, "between the writes: Node.save" in said) == (0, True), said

@@ -1,0 +1,48 @@
+"""The moments before a step's writes, and the calls that no crash may interrupt.
+
+An object that outlives the crash may stand for another service, so a call of it is one operation
+for as long as it does not wait. So is a call of a function that belongs to no object.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable
+from types import CodeType, FrameType
+from typing import NamedTuple
+
+
+class WriteMoment(NamedTuple):
+    """The moment before a write, and the `calls` that led to it, each with its object.
+
+    `function` is the outermost frame that is not the session's. `turn` numbers the last await.
+    """
+
+    number: int
+    calls: list[tuple[FrameType, object]]
+    function: FrameType | None
+    turn: int
+
+
+def of_the_node(
+    writes: Iterable[WriteMoment], mine: Collection[int], is_part: Callable[[object], bool]
+) -> tuple[list[WriteMoment], tuple[str, ...]]:
+    """The moments at which the node can crash, and the calls with none between two writes.
+
+    `mine` has the `id` of the node's objects. An object `is_part` of the node if it dies with it.
+    """
+    moments, unsplit, seen = [], [], set[tuple[FrameType, int]]()
+    for write in writes:
+        owners = [one for _, one in write.calls]
+        first = next((at for at, one in enumerate(owners) if id(one) in mine), None)
+        if first is None:
+            call = write.function if all(isinstance(one, CodeType) for one in owners) else None
+        else:
+            others = (x for x in write.calls[first:] if x[1] is not owners[first])
+            lasting = (f for f, one in others if not (isinstance(one, CodeType) or is_part(one)))
+            call = next(lasting, None)
+        if call is not None and (call, write.turn) in seen:
+            unsplit.append(call.f_code.co_qualname)
+            continue
+        seen |= set() if call is None else {(call, write.turn)}
+        moments += [] if first is None else [write]
+    return moments, tuple(unsplit)
