@@ -113,6 +113,7 @@ class OmissionKind(Enum):
         "give the session a method `effects`",
     )
     NO_OVERLAP = _LIMIT, "races: steps never overlapped", "use an adapter with `Control.SCHEDULED`"
+    FIXED_SLEEPS = _LIMIT, "other orders of sleeps with fixed lengths", "sleep for random times"
     NO_CRASH = _LIMIT, "crashes inside steps, as no instance allows one", "raise its bound"
     OTHER_MOMENTS = (
         _LIMIT,

@@ -328,6 +328,7 @@ class Conformance:
             yield OmissionKind.NO_OVERLAP.of()
         else:
             yield OmissionKind.SAMPLE.of("other schedules of overlapping steps")
+            yield OmissionKind.FIXED_SLEEPS.of()
         if overlaps is not None and not overlaps.same_node:
             yield OmissionKind.SAME_NODE_OVERLAP.of()
         yield from overlaps.doubts if overlaps else ()

@@ -1,6 +1,7 @@
 """The adapter: makes the code take the steps of the spec, and reports the code's state."""
 
 import asyncio
+import random
 
 from election import Ask, Vote
 from server import Server
@@ -27,7 +28,8 @@ class Session:
         """Start a server from its disk."""
 
         async def save(vote):
-            await asyncio.sleep(0.001)  # a disk takes its time, and a crash may come first
+            # A crash may come first. The time is random, so writes can finish in any order.
+            await asyncio.sleep(random.uniform(0.001, 0.005))
             self.disks[name] = vote
 
         def send(kind, to):  # the message waits until the spec delivers it
