@@ -97,7 +97,7 @@ def is_broken(judged: JobResult) -> bool:
 def _cause(judged: JobResult) -> Iterator[str]:
     """The claims that the code's state breaks, and the lines of code."""
     for name, assumed in judged.breaks.items():
-        hidden = f" (with {', '.join(assumed)} as in the spec)" if assumed else ""
+        hidden = f" (taking `{'`, `'.join(assumed)}` from the spec)" if assumed else ""
         yield f"the code violates {name}{hidden}"
     for line in judged.lines:
         yield from line.described()

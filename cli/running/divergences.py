@@ -164,7 +164,7 @@ def difference_lines(
 def cause_lines(cause: DivergenceCause) -> Iterator[str]:
     """The claims that the code's state breaks, and the lines of code."""
     for one in cause.broken:
-        assumed = f" (with {', '.join(one.assumed)} as in the spec)" if one.assumed else ""
+        assumed = f" (taking `{'`, `'.join(one.assumed)}` from the spec)" if one.assumed else ""
         yield f"the code violates {one.name}{assumed}" + f": {one.text}" * bool(one.text)
     for line in cause.lines:
         yield from line.described()
