@@ -145,6 +145,8 @@ class Interleaving:
         """The reason for the verdict, in one line."""
         if self.ending is not None:
             return self.ending.text
+        if self.different == 1 < self.schedules:
+            return f"the same schedule in all {self.schedules:,} runs, {self.seconds:.1f} s"
         different = counted(self.different, "different schedule")
         return f"{different} in {counted(self.schedules, 'run')}, {self.seconds:.1f} s"
 
