@@ -32,7 +32,7 @@ class CommitWatcher:
     def __init__(self, tell: Callable[[bool], None]) -> None:
         self._tell = tell
         self._begun: dict[Any, None] = {}
-        self.has_committed = False
+        self.has_written = False
         self.opened: set[int] = set()
         """The `id` of each connection that the code has opened meanwhile."""
 
@@ -57,19 +57,22 @@ class CommitWatcher:
                 close_by_id({id(one)} & self.opened)
 
     def _reach(self, connection: Any, *, commits: bool, writes: bool = False) -> None:
+        """Tell of a statement. If it `writes`, a transaction that outlasts it is unfinished."""
         if commits:
             self._begun[connection] = None
         self._tell(commits)
+        self.has_written |= commits or writes
         if commits:
-            self.has_committed = True
             self._begun.pop(connection, None)
-        elif writes:
+        if writes:
             self._begun[connection] = None
 
     def commit(self, real: Any, connection: Any, *failure: Any) -> Any:
         """`commit` and `__exit__`."""
         if not any(failure[:1]):
-            self._reach(connection, commits=connection.in_transaction)
+            is_ignored = getattr(connection, "autocommit", _LEGACY) is True
+            commits = connection.in_transaction
+            self._reach(connection, commits=commits, writes=commits and is_ignored)
         return real(connection, *failure)
 
     def execute(self, real: Any, cursor: Any, sql: str, *args: Any) -> Any:
@@ -83,7 +86,9 @@ class CommitWatcher:
         writes = bool(_ANY_WRITE.match(sql))
         if connection.in_transaction or begins_itself or _BEGIN.match(sql):
             commits = bool(_COMMIT.match(sql))
-            self._reach(connection, commits=commits, writes=writes or bool(_BEGIN.match(sql)))
+            may_go_on = commits and not _END.match(sql)  # the savepoint may be an inner one
+            writes = writes or may_go_on or bool(_BEGIN.match(sql))
+            self._reach(connection, commits=commits, writes=writes)
         else:
             self._reach(connection, commits=writes)
 
@@ -101,7 +106,8 @@ class CommitWatcher:
         """`executescript`, one transaction at a time."""
         for part in ("", *_transactions(script)):  # even an empty script commits what is open
             writes = any(map(_ANY_WRITE.match, _statements(part)))
-            self._reach(cursor.connection, commits=writes or cursor.connection.in_transaction)
+            commits = writes or cursor.connection.in_transaction
+            self._reach(cursor.connection, commits=commits, writes=commits)  # it may lack its end
             real(cursor, part)
         return cursor
 

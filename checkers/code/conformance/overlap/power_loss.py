@@ -187,7 +187,7 @@ class FileUse:
             files = self._driver.loop.files
             if files.commits is not None:
                 self._leaves_open = bool(files.commits.unfinished())
-                self._has_ended = files.commits.has_committed and not self._leaves_open
+                self._has_ended = files.commits.has_written and not self._leaves_open
             self._operations = 0 if nodes.keeps_power else nodes.operations
             nodes.watch(None)
             self._opened = frozenset(files.opened)

@@ -131,10 +131,30 @@ def test_what_outlives_the_crash_is_not_interrupted_but_named(quorate):
     assert (status, "doubt" in said, "or commit to SQLite" in said) == (0, False, True), said
 
 
-def test_a_crash_at_an_await_rolls_the_transaction_back(quorate):
-    steps = "db.execute('begin')", "add('debit')", "add('credit')", "db.commit()"
-    code = "; await asyncio.sleep(0); ".join(f"self.own.{one}" for one in steps)
-    Path("books.py").write_text(BOOKS.replace("CODE", code))
+def awaiting(*calls):
+    return "; await asyncio.sleep(0); ".join(f"self.own.{one}" for one in calls)
+
+
+BEGIN, DEBIT, CREDIT, COMMIT = "db.execute('begin')", "add('debit')", "add('credit')", "db.commit()"
+
+
+@pytest.mark.parametrize(
+    "first",
+    [
+        (BEGIN, DEBIT),
+        (BEGIN, "db.execute('savepoint a')", DEBIT, "db.execute('release a')"),
+        *when_deep(("db.executescript('begin; insert into entries values (%r)' % 'debit')",)),
+    ],
+)
+def test_a_crash_at_an_await_rolls_the_transaction_back(quorate, first):
+    Path("books.py").write_text(BOOKS.replace("CODE", awaiting(*first, CREDIT, COMMIT)))
+    status, said = conformed(quorate, "Adapter")
+    assert (status, "doubt" in said) == (0, False), said
+
+
+def test_a_crash_rolls_back_what_the_step_would_have_rolled_back(quorate):
+    text = BOOKS.replace("self.debit += 1", "").replace("self.credit += 1", "")
+    Path("books.py").write_text(text.replace("CODE", awaiting(BEGIN, DEBIT, "db.rollback()")))
     status, said = conformed(quorate, "Adapter")
     assert (status, "doubt" in said) == (0, False), said
 
