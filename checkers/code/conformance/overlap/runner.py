@@ -251,7 +251,9 @@ class LoneStep:
         label, before, after = self._step
         self.moments.begin()
         result = await self._driver.call("apply", label, dict(before), dict(after))
-        self.is_answered = is_answer(self._driver, label, result)
+        files = self._driver.files
+        is_dead = files is not None and bool(files.struck_at)  # the code has caught the crash
+        self.is_answered = not is_dead and is_answer(self._driver, label, result)
 
     async def run(self) -> None:
         """Take the step, with the work that goes on after it has returned."""

@@ -169,6 +169,13 @@ def block(*lines):
     return "\n        ".join(lines)
 
 
+def test_code_that_catches_the_crash_and_returns_has_not_answered(quorate):
+    code = block("try: self.own.add_at_once()", "except: return False")
+    Path("books.py").write_text(BOOKS.replace('"CODE"', '""').replace("CODE", code))
+    status, said = conformed(quorate, "Adapter")
+    assert (status, "doubt" in said) == (0, False), said
+
+
 @pytest.mark.parametrize(
     ("code", "doubt"),
     [
