@@ -35,13 +35,15 @@ class OwnedFiles(NamedTuple):
     """The names of a node's files, and of those that its step changes but another may own.
 
     It `has_transactions` if the step ends those that it begins in SQLite. If it `leaves_open` one,
-    the database may be a fake store, so each write lasts.
+    the database may be a fake store, so each write lasts. If it `has_peers`, a transaction may be
+    theirs.
     """
 
     certain: frozenset[Place] = frozenset()
     doubtful: frozenset[Place] = frozenset()
     has_transactions: bool = False
     leaves_open: bool = False
+    has_peers: bool = False
 
 
 class NodeFiles:
@@ -61,6 +63,8 @@ class NodeFiles:
         """The variables that `except` and `finally` blocks have changed after the crash."""
         self.has_survived = False
         """True if the code has caught the crash again and again."""
+        self.has_kept_transaction = False
+        """True if a transaction is still open that the crash may have ended."""
         self._attempts = 0
         self._spared: list[Change] = []
         self._commits: CommitWatcher | None = None
@@ -141,10 +145,12 @@ class NodeFiles:
         the schedule says. Describe what was buffered.
         """
         files, scheduler, self._fatal = self._files, self._loop.scheduler, 0
-        places, doubtful, has_transactions, _ = owned
+        places, doubtful = owned.certain, owned.doubtful
         self.watch(None)
-        if has_transactions and self._commits is not None:
-            self._commits.roll_back()
+        if owned.has_transactions and self._commits is not None:
+            if not owned.has_peers:
+                self._commits.roll_back()
+            self.has_kept_transaction = bool(self._commits.unfinished())
         self._spared = [x for x in files.disk.unsynced if not x.inode.places.isdisjoint(doubtful)]
         buffered = files.empty_buffers(lambda inode: not inode.places.isdisjoint(places))
         if self.keeps_power:
@@ -203,7 +209,7 @@ class FileUse:
         """
         folders = {folder for folder, _ in recovery._opened}
         is_near = bool(folders) and all(folder in folders for folder, _ in self._changed)
-        transactions = self._has_ended and not has_peers, self._leaves_open
+        transactions = self._has_ended, self._leaves_open, has_peers
         if not has_peers and (is_near or not has_survivors):
             moments = range(_FIRST, _FIRST + min(self._operations, _MOST))
             return moments, OwnedFiles(recovery._opened | self._changed, frozenset(), *transactions)

@@ -191,6 +191,8 @@ class FaultTrial(ABC):
             known = len(taken)
             self._text += self.driver.files.lose(self.probe.files, self.case.loss)
             self._text += "".join(f" ({text})" for _, text in taken[known:])
+            if self.driver.files.has_kept_transaction:
+                raise NondeterministicStep("an open transaction may be a peer's or a thread's")
         for step in steps:
             try:
                 await self.driver.step(*step, expected=step.before)

@@ -201,6 +201,40 @@ def test_what_a_crash_cannot_imitate_is_a_doubt(quorate, code, doubt):
     assert (status, doubt in said.partition("doubt")[2]) == (0, True), said
 
 
+IN_A_THREAD = """
+from concurrent.futures import ThreadPoolExecutor
+
+def connect(node, name):
+    node.mine = Store(sqlite3.connect(name, uri=True, isolation_level=None))
+
+async def in_a_thread(node):
+    if not hasattr(node, "pool"):
+        name = f"file:{id(node.kept)}?mode=memory&cache=shared"
+        node.pool = ThreadPoolExecutor(1, initializer=connect, initargs=(node, name))
+    run = asyncio.get_running_loop().run_in_executor
+    await run(node.pool, lambda: node.mine.db.execute("begin").close())
+    await run(node.pool, lambda: node.mine.add_both())
+    await run(node.pool, lambda: node.mine.db.commit())
+"""
+
+
+@pytest.mark.parametrize("whose", ["peer", "thread"])
+def test_a_transaction_that_cannot_be_rolled_back_is_a_doubt(quorate, whose):
+    if whose == "peer":
+        made = "self.kept = Store(self.db)"
+        text = BOOKS.replace(made, f"{made}; self.kept.peer = kind(self.db, self.kept)")
+        code = awaiting(BEGIN, DEBIT, CREDIT, COMMIT) + "; await self.kept.peer.ping()"
+        code += "\n\n    async def ping(self): ..."
+    else:
+        shared = 'f"file:{id(self)}?mode=memory&cache=shared", uri=True'
+        text = BOOKS.replace('":memory:"', shared) + IN_A_THREAD
+        text = text.replace("self.kept = Store(self.db)", "self.kept = self")
+        code = "await in_a_thread(self)"
+    Path("books.py").write_text(text.replace('"CODE"', '""').replace("CODE", code))
+    status, said = conformed(quorate, "Adapter")
+    assert (status, "an open transaction may be" in said) == (0, True), said
+
+
 ADD = "insert into t values (?)"
 
 
