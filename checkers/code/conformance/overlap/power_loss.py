@@ -179,7 +179,7 @@ class FileUse:
     ) -> None:
         self._driver, self._at_write, self._operations = driver, at_write, 0
         self._opened = self._changed = frozenset[Place]()
-        self._has_ended = self._leaves_open = False
+        self._has_ended = self.leaves_open = False
 
     def __enter__(self) -> Self:
         if (nodes := self._driver.files) is not None:
@@ -192,8 +192,8 @@ class FileUse:
         if (nodes := self._driver.files) is not None:
             files = self._driver.loop.files
             if files.commits is not None:
-                self._leaves_open = bool(files.commits.unfinished())
-                self._has_ended = files.commits.has_written and not self._leaves_open
+                self.leaves_open = bool(files.commits.unfinished())
+                self._has_ended = files.commits.has_written and not self.leaves_open
             self._operations = 0 if nodes.keeps_power else nodes.operations
             nodes.watch(None)
             self._opened = frozenset(files.opened)
@@ -209,7 +209,7 @@ class FileUse:
         """
         folders = {folder for folder, _ in recovery._opened}
         is_near = bool(folders) and all(folder in folders for folder, _ in self._changed)
-        transactions = self._has_ended, self._leaves_open, has_peers
+        transactions = self._has_ended, self.leaves_open, has_peers
         if not has_peers and (is_near or not has_survivors):
             moments = range(_FIRST, _FIRST + min(self._operations, _MOST))
             return moments, OwnedFiles(recovery._opened | self._changed, frozenset(), *transactions)

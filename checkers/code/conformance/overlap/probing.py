@@ -191,7 +191,8 @@ class StepProber:
                 mine = own.called - before.keys()
             alive = before.keys() - gone if gone else alive
             if not mine:
-                plain = StepProbe(unsplit=self._before_writes(mine, own.made)[1])
+                files = OwnedFiles(leaves_open=step_use.leaves_open)
+                plain = StepProbe(files=files, unsplit=self._before_writes(mine, own.made)[1])
                 return plain if is_named and not own.ran.keys() & before.keys() else None
         classes = {type(own.ran[one]) for one in mine} - {CodeType}
         moments = []

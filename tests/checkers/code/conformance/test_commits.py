@@ -165,6 +165,13 @@ def test_a_plain_function_that_commits_twice_is_named(quorate):
     assert (status, "between the writes: add_both" in said) == (0, True), said
 
 
+def test_a_plain_function_that_does_not_commit_is_named(quorate):
+    text = BOOKS.replace("await self.node.post()", "add_both(self.db)")
+    Path("books.py").write_text(text.replace("isolation_level=None, ", ""))
+    status, said = conformed(quorate, "Adapter")
+    assert (status, "a real crash would undo them: post" in said) == (0, True), said
+
+
 def block(*lines):
     return "\n        ".join(lines)
 
