@@ -15,7 +15,8 @@ _FLAGS = re.IGNORECASE | re.DOTALL
 _COMMENTS = r"(?:\s|--[^\n]*+|/\*.*?\*/)*+"
 _WRITES = r"(?:INSERT|UPDATE|DELETE|REPLACE)\b"
 _WRITE = re.compile(_COMMENTS + _WRITES, _FLAGS)
-_SCHEMA = r"(?:ALTER|DROP|CREATE(?!(?:\s+\w+){1,2}\s+IF\s+NOT\b))\b"
+_VERSION = r"PRAGMA\s+(?:\w+\.)?user_version(?=\s*[=(])"
+_SCHEMA = rf"(?:ALTER|DROP|{_VERSION}|CREATE(?!(?:\s+\w+){{1,2}}\s+IF\s+NOT\b))\b"
 _ANY_WRITE = re.compile(rf"{_COMMENTS}(?:(?:WITH\b.*\)\s*)?{_WRITES}|{_SCHEMA})", _FLAGS)
 _BEGIN = re.compile(rf"{_COMMENTS}(?:BEGIN|SAVEPOINT)\b", _FLAGS)
 _COMMIT = re.compile(rf"{_COMMENTS}(?:COMMIT|END|RELEASE)\b", _FLAGS)

@@ -296,6 +296,11 @@ def migration(db):
         db.execute(text)
 
 
+def with_a_version(db):
+    for text in ("pragma user_version", "insert into t values (1)", "pragma user_version = 1"):
+        db.execute(text)
+
+
 def with_autocommit(db):
     with suppress(AttributeError):  # before Python 3.12
         db.autocommit = True
@@ -339,6 +344,7 @@ def left_by_crash(work, level, fatal):
         (script_in_a_transaction, "", [[], [1]]),
         (script_with_rollback, "", [[], [], [2]]),
         (migration, "", [[], []]),
+        (with_a_version, None, [[], [1]]),
         (many, "", [[]]),
         (many, None, [[], [1], [1, 2]]),
         (script, "", [[], [";"], [";", 2, 3]]),
