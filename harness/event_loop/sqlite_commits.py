@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from functools import wraps
 from typing import Any
 
@@ -18,10 +18,17 @@ _WRITE = re.compile(_COMMENTS + _WRITES, _FLAGS)
 _VERSION = r"PRAGMA\s+(?:\w+\.)?user_version(?=\s*[=(])"
 _SCHEMA = rf"(?:ALTER|DROP|{_VERSION}|CREATE(?!(?:\s+\w+){{1,2}}\s+IF\s+NOT\b))\b"
 _ANY_WRITE = re.compile(rf"{_COMMENTS}(?:(?:WITH\b.*\)\s*)?{_WRITES}|{_SCHEMA})", _FLAGS)
-_BEGIN = re.compile(rf"{_COMMENTS}(?:BEGIN|SAVEPOINT)\b", _FLAGS)
 _COMMIT = re.compile(rf"{_COMMENTS}(?:COMMIT|END|RELEASE)\b", _FLAGS)
-_END = re.compile(rf"{_COMMENTS}(?:COMMIT|END|ROLLBACK(?!.*\bTO\b))\b", _FLAGS)
+_CONTROL = re.compile(
+    rf"""{_COMMENTS}(BEGIN|SAVEPOINT|COMMIT|END|RELEASE|ROLLBACK(?:\s+TRANSACTION)?\s+TO|ROLLBACK)\b
+    (?:\s+SAVEPOINT\b)?\s*["'`\[]?([^\s;"'`\]]*)""",
+    _FLAGS | re.VERBOSE,
+)
 _LEGACY = -1  # `Connection.autocommit`, from Python 3.12
+
+_Transaction = tuple[str, ...]
+"""The start of a transaction, and then its savepoints and writes. Empty if there is none."""
+_BEGIN, _CHANGE = " begin", " change"  # no savepoint has such a name
 
 
 class CommitWatcher:
@@ -32,66 +39,81 @@ class CommitWatcher:
 
     def __init__(self, tell: Callable[[bool], None]) -> None:
         self._tell = tell
-        self._begun: dict[Any, None] = {}
+        self._transactions: dict[Any, _Transaction] = {}
         self.has_written = False
         self.opened: set[int] = set()
         """The `id` of each connection that the code has opened meanwhile."""
 
     def unfinished(self) -> list[Any]:
         """The connections with a transaction that the code has worked in, and has not ended."""
-        found = []
-        for one in self._begun:
-            with suppress(sqlite_module().ProgrammingError):  # closed
-                found += [one] * one.in_transaction
-        return found
+        return [one for one in self._transactions if _is_in_transaction(one)]
+
+    def has_uncommitted_writes(self) -> bool:
+        """True if one of those transactions is not empty."""
+        return any(_CHANGE in self._transactions[one] for one in self.unfinished())
 
     def roll_back(self) -> None:
         """End the unfinished transactions, as the death of their process does."""
         for one in self.unfinished():
             try:
                 sqlite_module().Connection.rollback(one)
-                if getattr(one, "autocommit", _LEGACY) is True:  # then `rollback` does nothing
+                if _autocommit(one) is True:  # then `rollback` does nothing
                     one.autocommit = _LEGACY
                     sqlite_module().Connection.rollback(one)
                     one.autocommit = True
+                self._transactions.pop(one, None)
             except sqlite_module().ProgrammingError:  # another thread's
                 close_by_id({id(one)} & self.opened)
 
-    def _reach(self, connection: Any, *, commits: bool, writes: bool = False) -> None:
-        """Tell of a statement. If it `writes`, a transaction that outlasts it is unfinished."""
-        if commits:
-            self._begun[connection] = None
+    def _open(self, connection: Any) -> _Transaction:
+        if not connection.in_transaction:
+            return ()
+        return self._transactions.get(connection) or (_BEGIN,)
+
+    def _reach(self, connection: Any, sql: str, before: _Transaction) -> _Transaction:
+        """Tell of a statement that comes in a transaction, and return the transaction after it."""
+        after = _after(before, sql)
+        commits = not after and bool((_COMMIT if before else _ANY_WRITE).match(sql))
+        if commits and before:
+            self._transactions[connection] = before
         self._tell(commits)
-        self.has_written |= commits or writes
-        if commits:
-            self._begun.pop(connection, None)
-        if writes:
-            self._begun[connection] = None
+        if after and after != before:
+            self._transactions[connection] = after
+        self.has_written |= commits or after != before
+        return after
+
+    @contextmanager
+    def _following(self, connection: Any) -> Iterator[None]:
+        """Forget a connection whose transaction ends here: a reference would keep it open."""
+        try:
+            yield
+        finally:
+            if not _is_in_transaction(connection):
+                self._transactions.pop(connection, None)
 
     def commit(self, real: Any, connection: Any, *failure: Any) -> Any:
         """`commit` and `__exit__`."""
         if not any(failure[:1]):
-            is_ignored = getattr(connection, "autocommit", _LEGACY) is True
-            commits = connection.in_transaction
-            self._reach(connection, commits=commits, writes=commits and is_ignored)
-        return real(connection, *failure)
+            self._reach(connection, "COMMIT", self._open(connection))
+        return self.rollback(real, connection, *failure)
+
+    def rollback(self, real: Any, connection: Any, *failure: Any) -> Any:
+        """`rollback`. With `autocommit=False`, an empty transaction follows."""
+        result = real(connection, *failure)
+        if _autocommit(connection) is not True:
+            self._transactions.pop(connection, None)
+        return result
 
     def execute(self, real: Any, cursor: Any, sql: str, *args: Any) -> Any:
         """`execute`."""
-        self._before(cursor.connection, sql)
-        return real(cursor, sql, *args)
+        with self._following(cursor.connection):
+            self._before(cursor.connection, sql)
+            return real(cursor, sql, *args)
 
     def _before(self, connection: Any, sql: str) -> None:
-        is_legacy = getattr(connection, "autocommit", _LEGACY) == _LEGACY
-        begins_itself = is_legacy and connection.isolation_level is not None and _WRITE.match(sql)
-        writes = bool(_ANY_WRITE.match(sql))
-        if connection.in_transaction or begins_itself or _BEGIN.match(sql):
-            commits = bool(_COMMIT.match(sql))
-            may_go_on = commits and not _END.match(sql)  # the savepoint may be an inner one
-            writes = writes or may_go_on or bool(_BEGIN.match(sql))
-            self._reach(connection, commits=commits, writes=writes)
-        else:
-            self._reach(connection, commits=writes)
+        is_implicit = _autocommit(connection) == _LEGACY and connection.isolation_level is not None
+        begun = (_BEGIN,) if is_implicit and _WRITE.match(sql) else ()
+        self._reach(connection, sql, self._open(connection) or begun)
 
     def executemany(self, real: Any, cursor: Any, sql: str, rows: Iterable[Any]) -> Any:
         """`executemany`. Outside a transaction, each row is a commit."""
@@ -101,16 +123,46 @@ class CommitWatcher:
                 self._before(cursor.connection, sql)
                 yield row
 
-        return real(cursor, sql, watched())
+        with self._following(cursor.connection):
+            return real(cursor, sql, watched())
 
     def executescript(self, real: Any, cursor: Any, script: str) -> Any:
         """`executescript`, one transaction at a time."""
-        for part in ("", *_transactions(script)):  # even an empty script commits what is open
-            writes = any(map(_ANY_WRITE.match, _statements(part)))
-            commits = writes or cursor.connection.in_transaction
-            self._reach(cursor.connection, commits=commits, writes=commits)  # it may lack its end
-            real(cursor, part)
-        return cursor
+        connection, part = cursor.connection, ""
+        if _autocommit(connection) == _LEGACY:  # even an empty script commits what is open
+            self.commit(lambda _: real(cursor, ""), connection)
+        with self._following(connection):
+            transaction = self._open(connection)
+            for statement in _statements(script):
+                part += statement
+                if not (transaction := self._reach(connection, statement, transaction)):
+                    real(cursor, part)
+                    part = ""
+            return real(cursor, part)
+
+
+def _autocommit(connection: Any) -> int:
+    return getattr(connection, "autocommit", _LEGACY)
+
+
+def _is_in_transaction(connection: Any) -> bool:
+    with suppress(sqlite_module().ProgrammingError):  # closed
+        return bool(connection.in_transaction)
+    return False
+
+
+def _after(transaction: _Transaction, sql: str) -> _Transaction:
+    """The transaction after a statement. An unknown savepoint is taken to be the outermost."""
+    if not (found := _CONTROL.match(sql)):
+        is_change = transaction[-1:] not in ((), (_CHANGE,)) and _ANY_WRITE.match(sql)
+        return (*transaction, _CHANGE) if is_change else transaction
+    verb, name = found[1].upper(), found[2].lower()
+    at = max((at for at, one in enumerate(transaction) if one == name), default=0)
+    if verb in ("BEGIN", "SAVEPOINT"):
+        return *transaction, _BEGIN if verb == "BEGIN" else name
+    if verb == "RELEASE" and at:
+        return transaction[:at] + (_CHANGE,) * (_CHANGE in transaction[at:])
+    return transaction[: at + 1] if verb.endswith("TO") else ()
 
 
 def _statements(script: str) -> Iterator[str]:
@@ -122,16 +174,6 @@ def _statements(script: str) -> Iterator[str]:
     yield from [begun] * bool(begun.strip())
 
 
-def _transactions(script: str) -> Iterator[str]:
-    begun = ""
-    for statement in _statements(script):
-        begun += statement
-        if _END.match(statement) or not _BEGIN.match(begun):
-            yield begun
-            begun = ""
-    yield from [begun] * bool(begun)
-
-
 def sqlite_methods() -> Iterator[tuple[type, str, Callable[..., Any]]]:
     """The methods to replace, each with its class and its name."""
     if (sqlite := sqlite_module()) is None:
@@ -139,6 +181,7 @@ def sqlite_methods() -> Iterator[tuple[type, str, Callable[..., Any]]]:
     connection, cursor = sqlite.Connection, sqlite.Cursor
     for name in ("commit", "__exit__"):
         yield connection, name, _routed(vars(connection)[name], CommitWatcher.commit)
+    yield connection, "rollback", _routed(vars(connection)["rollback"], CommitWatcher.rollback)
     for name in ("execute", "executemany", "executescript"):
         yield cursor, name, _routed(vars(cursor)[name], getattr(CommitWatcher, name))
         yield connection, name, _routed(vars(connection)[name], _on_new_cursor)

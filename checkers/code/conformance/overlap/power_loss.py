@@ -34,9 +34,9 @@ _LATEST = 8  # changes that are also lost one by one
 class OwnedFiles(NamedTuple):
     """The names of a node's files, and of those that its step changes but another may own.
 
-    It `has_transactions` if the step ends those that it begins in SQLite. If it `leaves_open` one,
-    the database may be a fake store, so each write lasts. If it `has_peers`, a transaction may be
-    theirs.
+    It `has_transactions` if the step commits what it writes to SQLite. If it `leaves_open` one with
+    writes, the database may be a fake store, so each write lasts. If it `has_peers`, a transaction
+    may be theirs.
     """
 
     certain: frozenset[Place] = frozenset()
@@ -192,7 +192,7 @@ class FileUse:
         if (nodes := self._driver.files) is not None:
             files = self._driver.loop.files
             if files.commits is not None:
-                self.leaves_open = bool(files.commits.unfinished())
+                self.leaves_open = files.commits.has_uncommitted_writes()
                 self._has_ended = files.commits.has_written and not self.leaves_open
             self._operations = 0 if nodes.keeps_power else nodes.operations
             nodes.watch(None)

@@ -152,6 +152,22 @@ def test_a_crash_at_an_await_rolls_the_transaction_back(quorate, first):
     assert (status, "doubt" in said) == (0, False), said
 
 
+def test_an_empty_transaction_may_stay_open(quorate):
+    begin = "db.in_transaction or self.own.db.execute('begin')"
+    code = awaiting(begin, DEBIT, CREDIT, COMMIT, BEGIN)
+    Path("books.py").write_text(BOOKS.replace("CODE", code))
+    status, said = conformed(quorate, "Adapter")
+    assert (status, "doubt" in said) == (0, False), said
+
+
+def test_the_release_of_an_inner_savepoint_is_no_commit(quorate):
+    begin = "db.in_transaction or self.own.db.execute('begin')"
+    code = awaiting(begin, "db.execute('savepoint a')", "add_both()", "db.execute('release a')")
+    Path("books.py").write_text(BOOKS.replace("CODE", code))
+    _, said = conformed(quorate, "Adapter")
+    assert ("before a commit" in said, "would undo them: post" in said) == (False, True), said
+
+
 def test_a_crash_rolls_back_what_the_step_would_have_rolled_back(quorate):
     text = BOOKS.replace("self.debit += 1", "").replace("self.credit += 1", "")
     Path("books.py").write_text(text.replace("CODE", awaiting(BEGIN, DEBIT, "db.rollback()")))
@@ -291,6 +307,31 @@ def script_with_rollback(db):
     )
 
 
+SAVEPOINTS = (
+    "savepoint a; insert into t values (1); savepoint b; savepoint A; rollback to savepoint b;"
+    " release 'b'; insert into t values (2); RELEASE SAVEPOINT \"a\"; insert into t values (3)"
+)
+
+
+def script_with_savepoints(db):
+    db.executescript(SAVEPOINTS)
+
+
+def with_savepoints(db):
+    for text in SAVEPOINTS.split(";"):
+        db.execute(text)
+
+
+def without_autocommit(db):
+    with suppress(AttributeError):  # before Python 3.12
+        db.autocommit = False
+    many(db)
+    db.execute(ADD, (4,))
+    db.rollback()
+    db.execute(ADD, (5,))
+    db.commit()
+
+
 def migration(db):
     for text in ("create table if not exists t (n)", "create table u (n)", "drop table u"):
         db.execute(text)
@@ -342,7 +383,10 @@ def left_by_crash(work, level, fatal):
         (by_statements, None, [[], [1]]),
         (with_autocommit, None, [[], [1]]),
         (script_in_a_transaction, "", [[], [1]]),
-        (script_with_rollback, "", [[], [], [2]]),
+        (script_with_rollback, "", [[], [2]]),
+        (script_with_savepoints, "", [[], [1, 2]]),
+        (with_savepoints, None, [[], [1, 2]]),
+        (without_autocommit, "", [[], [1, 2, 3]]),
         (migration, "", [[], []]),
         (with_a_version, None, [[], [1]]),
         (many, "", [[]]),
