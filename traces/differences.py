@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from ..language.cpython.views import ObjectView, as_viewed
 from ..language.runtime.frozen import freeze
-from ..language.values.core import FrozenBag, FrozenMap, Value
+from ..language.values.core import FrozenBag, FrozenMap, Text, Value
 from ..language.values.frozen_dicts import BoxedDict, FrozenDict, OrderedItems, SparseDict
 from ..language.values.mutable_records import original_class
 from ..language.values.tuples import is_row
@@ -68,6 +68,8 @@ def differences(left: Value, right: Value, field: str) -> Iterator[FieldDiff]:
         case ObjectView(), _ if record_name(left) == record_name(right):
             for name, value in record_fields(left):
                 yield from differences(value, getattr(right, name, IGNORE), f"{field}.{name}")
+        case Text(), str() if type(right) is str:
+            yield FieldDiff(field, (show(left),), (show(Text(right)),))
         case _:
             if left != right:
                 yield FieldDiff(field, *_apart([left], [right]))

@@ -6,6 +6,7 @@ import sys
 
 import pytest
 
+from quorate.language.values.core import Text
 from quorate.tests.generated.sources import instance_of
 from quorate.traces.differences import state_differences
 
@@ -69,3 +70,8 @@ def test_only_an_equal_value_agrees(kind: str, same: str, other: str) -> None:
         ((value,),) = semantics.initial_states()
         found = [bool(state_differences({"value": value}, {"value": one})) for one in shown]
         assert found == [False, True]
+
+
+def test_a_string_of_the_code_is_quoted_like_the_specs():
+    (found,) = state_differences({"role": Text("owner")}, {"role": "leaving"})
+    assert (found.left, found.right) == (("'owner'",), ("'leaving'",))
