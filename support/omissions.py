@@ -168,7 +168,7 @@ class OmissionKind(Enum):
     UNJUDGED_FAULT = (
         _DOUBT,
         "a fault within {} was not judged",
-        "let the adapter cope with a step that has stopped halfway",
+        "let the adapter cope with a step that stops halfway, or try real crashes with `stress`",
     )
     UNSTRUCK_STEP = (
         _DOUBT,
@@ -299,7 +299,10 @@ class OmissionKind(Enum):
     UNFOLLOWED_WRITE = (
         _DOUBT,
         "crashes lost nothing of some files: {}",
-        "write with `open` or `os`, in a folder that the run makes and the restart reads",
+        (
+            "write with `open` or `os`, in a folder that the run makes and the restart reads;"
+            " if only SQLite writes files, set `power_loss = False` in the adapter"
+        ),
     )
     REFUSED_CONNECTION = _DOUBT, "{}", "start that server within the program"
     UNREAD_EXCEPTION = _DOUBT, "even without delays, {}", "await it, or read its exception"
