@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -94,11 +94,15 @@ def is_broken(judged: JobResult) -> bool:
     return judged.expected == "holds" and judged.verdict is Verdict.VIOLATED
 
 
+def code_violates(name: str, assumed: Sequence[str]) -> str:
+    """The words for a claim that the code's state breaks, given the spec's `assumed` variables."""
+    hidden = f" (taking `{'`, `'.join(assumed)}` from the spec)" if assumed else ""
+    return f"the code violates {name}{hidden}"
+
+
 def _cause(judged: JobResult) -> Iterator[str]:
     """The claims that the code's state breaks, and the lines of code."""
-    for name, assumed in judged.breaks.items():
-        hidden = f" (taking `{'`, `'.join(assumed)}` from the spec)" if assumed else ""
-        yield f"the code violates {name}{hidden}"
+    yield from (code_violates(*one) for one in judged.breaks.items())
     for line in judged.lines:
         yield from line.described()
 

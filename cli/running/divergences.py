@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from rich.text import Text
 
 from ...checkers.code.stages import CampaignStage
+from ...reports.findings import code_violates
 from ...reports.json_objects import Json
 from ...support.omissions import OmissionKind, limits_among
 from ...support.plurals import counted
@@ -164,8 +165,7 @@ def difference_lines(
 def cause_lines(cause: DivergenceCause) -> Iterator[str]:
     """The claims that the code's state breaks, and the lines of code."""
     for one in cause.broken:
-        assumed = f" (taking `{'`, `'.join(one.assumed)}` from the spec)" if one.assumed else ""
-        yield f"the code violates {one.name}{assumed}" + f": {one.text}" * bool(one.text)
+        yield code_violates(one.name, one.assumed) + f": {one.text}" * bool(one.text)
     for line in cause.lines:
         yield from line.described()
 
