@@ -46,7 +46,7 @@ class TimingAssumptions:
             if any(began - 2 * SLACK <= when <= ended + 2 * SLACK for began, ended in self._delays):
                 return f"a delay outlasts its own sleep or time-out ({line})"
         if sum(one.seconds for one in taken) >= _LONG:
-            return "it takes delays of a second or more"
+            return "it needs delays of a second or more"
         if isinstance(error, TimeoutError):
             return "a delay outlasts a time-out"
         reads_clock = self._code is not None and not _CLOCKS.isdisjoint(self._code.co_names)

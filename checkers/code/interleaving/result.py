@@ -162,14 +162,14 @@ class Interleaving:
     def course(self, width: int = 100) -> Iterator[str]:
         """The delays of the failure, and its table."""
         if self.failure is not None and not self.failure.told:
-            yield "it takes no delay and no fault"
+            yield "the failure needs no delay and no fault"
         yield from self.timeline(width)
 
     def timeline(self, width: int = sys.maxsize, *, said: str = "") -> Iterator[str]:
         """The delays and faults of the failure that have not been `said`, and its table."""
         if (failure := self.failure) is not None:
             told = [one for one in failure.told if one not in said]
-            yield from ["it takes"] * bool(told)
+            yield from ["the failure needs only this"] * bool(told)
             yield from (f"  {one}" for one in told[:20])
             if told[20:]:
                 yield f"  and {len(told) - 20:,} more"

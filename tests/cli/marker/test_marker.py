@@ -42,7 +42,7 @@ def run_suite(name, folder, *words):
 
 PLAIN = (
     "\nfailed: the teardown of test_race_in_teardown_error raised AssertionError",
-    "\nit takes\n",
+    "\nthe failure needs only this\n",
     "\nnot scheduled: it starts a subprocess (test_it.py:",
     "doubt: even without delays, _fails#1 raised KeyError",
     "the marker interleave takes only",
@@ -75,7 +75,7 @@ def test_a_whole_suite_is_summed_up(tmp_path):
 def test_async_plugins_drive_a_test_that_is_marked_late(tmp_path):
     (tmp_path / "conftest.py").write_text(LATE)
     plugins = "-p", "pytest_asyncio.plugin", "-p", "anyio.pytest_plugin"
-    assert "\nit takes\n" in run_suite("plugins", tmp_path, *plugins)
+    assert "\nthe failure needs only this\n" in run_suite("plugins", tmp_path, *plugins)
 
 
 def test_the_hooks_that_every_suite_loads_need_no_recent_pytest():

@@ -67,7 +67,7 @@ def test_each_service_gets_its_answer(quorate, name, words, stage, line):
     assert (found["verdict"], found["stage"]) == ("diverged" if stage else "conforms", stage)
     assert any(line in one["text"] for one in found["places"]) == bool(stage)
     assert all(f"{one['file']}:{one['line']}, in" in ran.out for one in found["places"])
-    assert "it takes no delay" not in ran.out
+    assert "the failure needs no delay" not in ran.out
 
 
 def test_a_failure_has_its_values_then_its_lines_and_then_its_timeline(quorate, tmp_path):
@@ -83,7 +83,7 @@ def test_a_failure_has_its_values_then_its_lines_and_then_its_timeline(quorate, 
     for text in texts:
         parts = "is 0 in the code", ", in move: ", " time  task"
         assert [text.index(one) for one in parts] == sorted(text.index(one) for one in parts)
-        assert "it takes" not in text  # The verdict and the table have the crash.
+        assert "the failure needs" not in text  # The verdict and the table have the crash.
 
 
 def test_a_plain_bound_need_not_be_shown(quorate):
