@@ -19,10 +19,12 @@ _VERSION = r"PRAGMA\s+(?:\w+\.)?user_version(?=\s*[=(])"
 _SCHEMA = rf"(?:ALTER|DROP|{_VERSION}|CREATE(?!(?:\s+\w+){{1,2}}\s+IF\s+NOT\b))\b"
 _ANY_WRITE = re.compile(rf"{_COMMENTS}(?:(?:WITH\b.*\)\s*)?{_WRITES}|{_SCHEMA})", _FLAGS)
 _COMMIT = re.compile(rf"{_COMMENTS}(?:COMMIT|END|RELEASE)\b", _FLAGS)
+_ROLLBACK = rf"ROLLBACK(?:{_COMMENTS}(?:TRANSACTION{_COMMENTS})?TO)?"
+_NAME = r"""["'`\[][^"'`\]]*|[\w$]*"""  # with its opening quote
 _CONTROL = re.compile(
-    rf"""{_COMMENTS}(BEGIN|SAVEPOINT|COMMIT|END|RELEASE|ROLLBACK(?:\s+TRANSACTION)?\s+TO|ROLLBACK)\b
-    (?:\s+SAVEPOINT\b)?\s*["'`\[]?([^\s;"'`\]]*)""",
-    _FLAGS | re.VERBOSE,
+    rf"{_COMMENTS}(BEGIN|SAVEPOINT|COMMIT|END|RELEASE|{_ROLLBACK})\b"
+    rf"{_COMMENTS}(?:SAVEPOINT\b{_COMMENTS})?({_NAME})",
+    _FLAGS,
 )
 _LEGACY = -1  # `Connection.autocommit`, from Python 3.12
 
@@ -85,8 +87,13 @@ class CommitWatcher:
     @contextmanager
     def _following(self, connection: Any) -> Iterator[None]:
         """Forget a connection whose transaction ends here: a reference would keep it open."""
+        before = self._transactions.get(connection, ())
         try:
             yield
+        except sqlite_module().Error:
+            if _CHANGE in before and _CHANGE not in self._transactions.get(connection, ()):
+                self._transactions[connection] = before  # a `ROLLBACK TO` may have failed
+            raise
         finally:
             if not _is_in_transaction(connection):
                 self._transactions.pop(connection, None)
@@ -99,9 +106,13 @@ class CommitWatcher:
 
     def rollback(self, real: Any, connection: Any, *failure: Any) -> Any:
         """`rollback`. With `autocommit=False`, an empty transaction follows."""
-        result = real(connection, *failure)
-        if _autocommit(connection) is not True:
-            self._transactions.pop(connection, None)
+        is_ignored = _autocommit(connection) is True
+        has_ended = bool(failure)  # `__exit__` rolls back if it cannot commit
+        try:
+            result, has_ended = real(connection, *failure), True
+        finally:
+            if has_ended and not is_ignored:
+                self._transactions.pop(connection, None)
         return result
 
     def execute(self, real: Any, cursor: Any, sql: str, *args: Any) -> Any:
@@ -118,22 +129,22 @@ class CommitWatcher:
     def executemany(self, real: Any, cursor: Any, sql: str, rows: Iterable[Any]) -> Any:
         """`executemany`. Outside a transaction, each row is a commit."""
 
-        def watched() -> Iterator[Any]:
+        def watched(rows: Iterator[Any]) -> Iterator[Any]:
             for row in rows:
                 self._before(cursor.connection, sql)
                 yield row
 
         with self._following(cursor.connection):
-            return real(cursor, sql, watched())
+            return real(cursor, sql, watched(iter(rows)))
 
     def executescript(self, real: Any, cursor: Any, script: str) -> Any:
         """`executescript`, one transaction at a time."""
-        connection, part = cursor.connection, ""
+        connection, statements, part = cursor.connection, [*_statements(script)], ""
         if _autocommit(connection) == _LEGACY:  # even an empty script commits what is open
             self.commit(lambda _: real(cursor, ""), connection)
         with self._following(connection):
             transaction = self._open(connection)
-            for statement in _statements(script):
+            for statement in statements:
                 part += statement
                 if not (transaction := self._reach(connection, statement, transaction)):
                     real(cursor, part)
@@ -156,7 +167,7 @@ def _after(transaction: _Transaction, sql: str) -> _Transaction:
     if not (found := _CONTROL.match(sql)):
         is_change = transaction[-1:] not in ((), (_CHANGE,)) and _ANY_WRITE.match(sql)
         return (*transaction, _CHANGE) if is_change else transaction
-    verb, name = found[1].upper(), found[2].lower()
+    verb, name = found[1].upper(), found[2].lower().lstrip("\"'`[ ")
     at = max((at for at, one in enumerate(transaction) if one == name), default=0)
     if verb in ("BEGIN", "SAVEPOINT"):
         return *transaction, _BEGIN if verb == "BEGIN" else name

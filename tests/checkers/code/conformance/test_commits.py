@@ -1,7 +1,7 @@
 """The crashes of `conform` come before each commit to SQLite, also where the code does not wait."""
 
 import sqlite3
-from contextlib import closing, suppress
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -322,6 +322,18 @@ def with_savepoints(db):
         db.execute(text)
 
 
+def with_spaced_names(db):
+    for text in ('savepoint "a 1"', "insert into t values (1)", "savepoint [a 2]", "release 'a 1'"):
+        db.execute(text)
+
+
+def script_with_comments(db):
+    db.executescript(
+        "begin; insert into t values (1); savepoint /* new */ a; rollback -- undo\n to a;"
+        " release a/* done */; rollback; insert into t values (2)"
+    )
+
+
 def without_autocommit(db):
     with suppress(AttributeError):  # before Python 3.12
         db.autocommit = False
@@ -386,6 +398,8 @@ def left_by_crash(work, level, fatal):
         (script_with_rollback, "", [[], [2]]),
         (script_with_savepoints, "", [[], [1, 2]]),
         (with_savepoints, None, [[], [1, 2]]),
+        (with_spaced_names, None, [[]]),
+        (script_with_comments, "", [[]]),
         (without_autocommit, "", [[], [1, 2, 3]]),
         (migration, "", [[], []]),
         (with_a_version, None, [[], [1]]),
@@ -396,3 +410,51 @@ def left_by_crash(work, level, fatal):
 )
 def test_a_crash_leaves_the_transactions_before_it(work, level, states):
     assert [left_by_crash(work, level, at) for at in range(len(states) + 1)] == [*states, None]
+
+
+@contextmanager
+def watched():
+    """A database in which a row other than 1 fails at the commit, and its watcher."""
+    watcher = CommitWatcher(lambda _: None)
+    with intercepting(), closing(sqlite3.connect(":memory:")) as db:
+        db.executescript(
+            "pragma foreign_keys = on; create table p (n primary key); insert into p values (1);"
+            " create table t (n references p deferrable initially deferred)"
+        )
+        here.scheduler = SimpleNamespace(files=SimpleNamespace(commits=watcher))
+        try:
+            yield db, watcher
+        finally:
+            here.scheduler = None
+
+
+def test_a_rollback_that_fails_undoes_no_write():
+    with watched() as (db, watcher):
+        db.execute(ADD, (1,))
+        with pytest.raises(sqlite3.OperationalError, match="no such savepoint"):
+            db.execute("rollback to a")
+        assert watcher.has_uncommitted_writes()
+
+
+def test_a_commit_that_fails_keeps_the_writes_unless_it_ends_a_block():
+    with watched() as (db, watcher):
+        db.execute(ADD, (2,))
+        with pytest.raises(sqlite3.IntegrityError):
+            db.commit()
+        assert watcher.has_uncommitted_writes()
+        with pytest.raises(sqlite3.IntegrityError), db:
+            pass
+        here.scheduler = None
+        db.execute("begin")  # as with `autocommit=False`
+        assert not watcher.has_uncommitted_writes()
+
+
+def test_a_call_that_fails_for_its_arguments_neither_begins_nor_commits():
+    with watched() as (db, _):
+        with pytest.raises(TypeError):
+            db.executemany(ADD, None)
+        assert not db.in_transaction
+        db.execute(ADD, (1,))
+        with pytest.raises(TypeError):
+            db.executescript(b"select 1")
+        assert db.in_transaction
