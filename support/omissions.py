@@ -301,7 +301,7 @@ class OmissionKind(Enum):
         "crashes lost nothing of some files: {}",
         (
             "write with `open` or `os`, in a folder that the run makes and the restart reads;"
-            " if only SQLite writes files, set `power_loss = False` in the adapter"
+            " if only SQLite writes files, an adapter can set `power_loss = False`"
         ),
     )
     REFUSED_CONNECTION = _DOUBT, "{}", "start that server within the program"

@@ -12,7 +12,7 @@ from .scheduler import here
 from .sqlite_locks import close_by_id, sqlite_module
 
 _FLAGS = re.IGNORECASE | re.DOTALL
-_COMMENTS = r"(?:\s|--[^\n]*+|/\*.*?\*/)*+"
+_COMMENTS = r"(?:[\s;]|--[^\n]*+|/\*.*?\*/)*+"
 _WRITES = r"(?:INSERT|UPDATE|DELETE|REPLACE)\b"
 _WRITE = re.compile(_COMMENTS + _WRITES, _FLAGS)
 _VERSION = r"PRAGMA\s+(?:\w+\.)?user_version(?=\s*[=(])"
@@ -73,7 +73,7 @@ class CommitWatcher:
         return self._transactions.get(connection) or (_BEGIN,)
 
     def _reach(self, connection: Any, sql: str, before: _Transaction) -> _Transaction:
-        """Tell of a statement that comes in a transaction, and return the transaction after it."""
+        """Tell of a statement, and return the transaction after it."""
         after = _after(before, sql)
         commits = not after and bool((_COMMIT if before else _ANY_WRITE).match(sql))
         if commits and before:
@@ -81,7 +81,7 @@ class CommitWatcher:
         self._tell(commits)
         if after and after != before:
             self._transactions[connection] = after
-        self.has_written |= commits or after != before
+        self.has_written |= commits or (after != before and (not before or _CHANGE in after))
         return after
 
     @contextmanager
@@ -114,6 +114,13 @@ class CommitWatcher:
             if has_ended and not is_ignored:
                 self._transactions.pop(connection, None)
         return result
+
+    def set_mode(self, real: Any, connection: Any, mode: Any) -> None:
+        """Set `isolation_level` to None or `autocommit` to True, which commits, or to another."""
+        if mode is None or mode is True:
+            self._reach(connection, "COMMIT", self._open(connection))
+        with self._following(connection):
+            real(connection, mode)
 
     def execute(self, real: Any, cursor: Any, sql: str, *args: Any) -> Any:
         """`execute`."""
@@ -185,14 +192,18 @@ def _statements(script: str) -> Iterator[str]:
     yield from [begun] * bool(begun.strip())
 
 
-def sqlite_methods() -> Iterator[tuple[type, str, Callable[..., Any]]]:
-    """The methods to replace, each with its class and its name."""
+def sqlite_methods() -> Iterator[tuple[type, str, object]]:
+    """The methods and attributes to replace, each with its class and its name."""
     if (sqlite := sqlite_module()) is None:
         return
     connection, cursor = sqlite.Connection, sqlite.Cursor
     for name in ("commit", "__exit__"):
         yield connection, name, _routed(vars(connection)[name], CommitWatcher.commit)
     yield connection, "rollback", _routed(vars(connection)["rollback"], CommitWatcher.rollback)
+    for name in sorted(vars(connection).keys() & {"isolation_level", "autocommit"}):
+        real = vars(connection)[name]
+        setter = _routed(real.__set__, CommitWatcher.set_mode)
+        yield connection, name, property(real.__get__, setter, real.__delete__)
     for name in ("execute", "executemany", "executescript"):
         yield cursor, name, _routed(vars(cursor)[name], getattr(CommitWatcher, name))
         yield connection, name, _routed(vars(connection)[name], _on_new_cursor)

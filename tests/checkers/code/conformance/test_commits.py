@@ -344,6 +344,12 @@ def without_autocommit(db):
     db.commit()
 
 
+def with_a_new_mode(db):
+    db.execute(ADD, (1,))
+    db.isolation_level = None
+    db.execute("; insert into t values (2)")
+
+
 def migration(db):
     for text in ("create table if not exists t (n)", "create table u (n)", "drop table u"):
         db.execute(text)
@@ -401,6 +407,7 @@ def left_by_crash(work, level, fatal):
         (with_spaced_names, None, [[]]),
         (script_with_comments, "", [[]]),
         (without_autocommit, "", [[], [1, 2, 3]]),
+        (with_a_new_mode, "", [[], [1]]),
         (migration, "", [[], []]),
         (with_a_version, None, [[], [1]]),
         (many, "", [[]]),
@@ -458,3 +465,12 @@ def test_a_call_that_fails_for_its_arguments_neither_begins_nor_commits():
         with pytest.raises(TypeError):
             db.executescript(b"select 1")
         assert db.in_transaction
+
+
+def test_an_empty_savepoint_does_not_make_an_older_transaction_the_steps():
+    watcher = CommitWatcher(lambda _: None)
+    with closing(sqlite3.connect(":memory:")) as db:
+        db.execute("begin")
+        for text in ("savepoint a", "select 1", "release a"):
+            watcher.execute(sqlite3.Cursor.execute, db.cursor(), text)
+    assert not watcher.has_written
