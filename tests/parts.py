@@ -53,7 +53,7 @@ INTERPRETER = (
     ),
     (
         "harness support checkers/code/conformance/test_crashes.py"
-        " checkers/code/interleaving/test_seen.py"
+        " checkers/code/conformance/test_commits.py checkers/code/interleaving/test_seen.py"
         " checkers/code/interleaving/test_threads.py"
     ),
 )

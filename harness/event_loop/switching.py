@@ -25,6 +25,8 @@ from ..user_errors import is_foreign, is_own
 from .scheduler import here
 from .threads import SimulatedLock, local
 
+_HEEDING = {"result", "exception", "cancel", "_get_snapshot"} & vars(Future).keys()
+"""The ways to ask for the outcome of a job. From Python 3.15, asyncio takes a snapshot."""
 _LOCK = "acquire release __enter__ __exit__"
 _QUEUE = "put get put_nowait get_nowait empty qsize"
 _OPERATIONS: dict[type, str] = {
@@ -40,7 +42,7 @@ _OPERATIONS: dict[type, str] = {
     queue.Queue: f"{_QUEUE} full join task_done",
     vars(queue)["_PySimpleQueue"]: _QUEUE,
     ThreadPoolExecutor: "submit shutdown",
-    Future: "result exception done running cancel cancelled add_done_callback set_result"
+    Future: f"{' '.join(sorted(_HEEDING))} done running cancelled add_done_callback set_result"
     " set_exception set_running_or_notify_cancel",
 }
 _POOLS = Future, ThreadPoolExecutor
@@ -84,7 +86,7 @@ def operations() -> Iterator[tuple[type, str, Any]]:
 
 
 def _with_points(real: Any, *, of_pool: bool) -> Any:
-    is_heeding = of_pool and real.__name__ in ("result", "exception", "cancel")
+    is_heeding = of_pool and real.__name__ in _HEEDING
 
     @wraps(real)
     def operation(*args: Any, **options: Any) -> Any:

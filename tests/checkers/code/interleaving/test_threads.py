@@ -1,5 +1,6 @@
 """Threads under the scheduler: where they change, and how far their orders are all tried."""
 
+import asyncio
 import gc
 from functools import partial
 
@@ -59,6 +60,15 @@ def test_two_reads_are_parted_only_on_request_and_the_schedule_keeps_that():
     saved = SavedSchedule.of(found.saved.document())
     assert interleave(threaded.torn_read, saved=saved).reason == found.reason
     assert "AssertionError" in found.reason
+
+
+def test_the_exception_of_an_awaited_job_is_retrieved():
+    async def program():
+        with pytest.raises(ValueError, match="invalid literal"):
+            await asyncio.to_thread(int, "x")
+
+    found = search(program, 4)
+    assert (bool(found), "ValueError" in str(found)) == (True, False), str(found)
 
 
 @pytest.mark.parametrize("few", [0, 10**6], ids=["among all objects", "among referrers"])
