@@ -86,13 +86,17 @@ class CommitWatcher:
 
     @contextmanager
     def _following(self, connection: Any) -> Iterator[None]:
-        """Forget a connection whose transaction ends here: a reference would keep it open."""
-        before = self._transactions.get(connection, ())
+        """Correct what was foreseen of a call: if it fails, only the rows that it changed count.
+
+        A connection whose transaction ends is forgotten, since a reference would keep it open.
+        """
+        before, rows = self._open(connection) or (_BEGIN,), connection.total_changes
         try:
             yield
         except sqlite_module().Error:
-            if _CHANGE in before and _CHANGE not in self._transactions.get(connection, ()):
-                self._transactions[connection] = before  # a `ROLLBACK TO` may have failed
+            if connection in self._transactions and _is_in_transaction(connection):
+                has_changed = connection.total_changes > rows
+                self._transactions[connection] = before + (_CHANGE,) * has_changed
             raise
         finally:
             if not _is_in_transaction(connection):
@@ -102,10 +106,10 @@ class CommitWatcher:
         """`commit` and `__exit__`."""
         if not any(failure[:1]):
             self._reach(connection, "COMMIT", self._open(connection))
-        return self.rollback(real, connection, *failure)
+        return self.end(real, connection, *failure)
 
-    def rollback(self, real: Any, connection: Any, *failure: Any) -> Any:
-        """`rollback`. With `autocommit=False`, an empty transaction follows."""
+    def end(self, real: Any, connection: Any, *failure: Any) -> Any:
+        """Commit or roll back. With `autocommit=False`, an empty transaction follows."""
         is_ignored = _autocommit(connection) is True
         has_ended = bool(failure)  # `__exit__` rolls back if it cannot commit
         try:
@@ -199,7 +203,7 @@ def sqlite_methods() -> Iterator[tuple[type, str, object]]:
     connection, cursor = sqlite.Connection, sqlite.Cursor
     for name in ("commit", "__exit__"):
         yield connection, name, _routed(vars(connection)[name], CommitWatcher.commit)
-    yield connection, "rollback", _routed(vars(connection)["rollback"], CommitWatcher.rollback)
+    yield connection, "rollback", _routed(vars(connection)["rollback"], CommitWatcher.end)
     for name in sorted(vars(connection).keys() & {"isolation_level", "autocommit"}):
         real = vars(connection)[name]
         setter = _routed(real.__set__, CommitWatcher.set_mode)

@@ -435,6 +435,16 @@ def watched():
             here.scheduler = None
 
 
+def test_a_call_that_fails_leaves_only_the_rows_that_it_has_changed():
+    with watched() as (db, watcher):
+        with pytest.raises(sqlite3.IntegrityError):
+            db.execute("insert into p values (1)")
+        assert (watcher.unfinished(), watcher.has_uncommitted_writes()) == ([db], False)
+        with pytest.raises(sqlite3.OperationalError):
+            db.executescript("begin; insert into t values (1); rollback to unknown")
+        assert watcher.has_uncommitted_writes()
+
+
 def test_a_rollback_that_fails_undoes_no_write():
     with watched() as (db, watcher):
         db.execute(ADD, (1,))
