@@ -210,8 +210,8 @@ def test_only_one_result_goes_to_stdout(quorate: Quorate) -> None:
     assert quorate("ci", "--json", "-", "--junit", "-").status == 2
     ran = quorate("ci", "--json", "out", "--junit", "./out")
     assert (ran.status, "two of the results cannot go to" in ran.err) == (2, True)
-    ran = quorate("ci", "--markdown", "-")
-    assert ran.out.startswith("## Quorate: 2 instances (cached) passed")
+    ran = quorate("ci", "--no-cache", "--markdown", "-")
+    assert ran.out.startswith("## Quorate: 2 instances passed")
 
 
 def test_an_interrupt_leaves_what_was_judged(
