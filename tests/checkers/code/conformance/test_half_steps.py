@@ -5,10 +5,11 @@ from pathlib import Path
 
 import pytest
 
+from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import when_deep
 
-__all__ = ["own_imports", "quorate"]
+__all__ = ["intercepted_once", "own_imports", "quorate"]
 
 SEAT = """
 import asyncio
