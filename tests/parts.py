@@ -23,19 +23,17 @@ ROOT = Path(__file__).parents[1]
 # Folders below `tests`. The long parts come first, so that the cores finish together. The folders
 # of one part share their translations of built-in instances.
 PARTS = (
-    "implementations integrations invariants models corpus",
+    "implementations integrations invariants models corpus cli/catalog",
     "runtime support",
     "checkers/code/interleaving",
     "language",
+    "checkers/specs",
     "checkers/specs/explorer",
     "cli/running",
     "checkers/code/conformance",
     "checkers/code",
-    "checkers/specs/symbolic",
-    "checkers/specs",
     "cli",
     "cli/commands",
-    "cli/catalog",
     ".",
     "cli/terminal",
     "docs",
