@@ -13,6 +13,7 @@ import pytest
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir import nodes, types
 from quorate.language.ir.nodes import Change, Fold, Op, PropertyKind, SpecIR, TrapKind
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.reference_search import reference_search
 
@@ -69,7 +70,7 @@ def explored(spec: SpecIR) -> tuple[int, TrapKind | None]:
 
 
 def test_many_specs_run_and_traps_of_every_kind_are_met() -> None:
-    results = [explored(random_spec(seed)) for seed in range(300)]
-    assert sum(states > 1 for states, _ in results) > 200
-    assert sum(states > 10 for states, _ in results) > 90
+    results = [explored(random_spec(seed)) for seed in range(by_depth(150, 300))]
+    assert sum(states > 1 for states, _ in results) > 2 / 3 * len(results)
+    assert sum(states > 10 for states, _ in results) > 0.3 * len(results)
     assert {trap for _, trap in results} >= set(TrapKind) - {TrapKind.ASSERT, TrapKind.LIMIT}
