@@ -252,7 +252,8 @@ def test_an_infinite_spec_ends_in_a_small_address_space_and_names_its_variable(
     status, said = check_within(500, tmp_path, COUNTERS, "Endless")
     assert status == 3, said
     assert "inconclusive: values still grow" in said
-    assert "`within(all(x < 3 for x in self.terms))`" in said
+    result = " ".join(said.partition("inconclusive:")[2].split())  # without lines of progress
+    assert "`within(all(x < 3 for x in self.terms))`" in result
 
 
 @on_linux
