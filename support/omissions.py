@@ -376,13 +376,19 @@ class OmissionKind(Enum):
         """An omission of this kind for each subject."""
         return [self.of(subject) for subject in subjects]
 
+    def listing(self, things: Iterable[str]) -> Omission:
+        """One omission of this kind whose subject names each of some things once."""
+        parts = tuple(dict.fromkeys(things))
+        return Omission(self, self.is_doubt, ", ".join(parts), parts=parts)
+
 
 @dataclass(frozen=True)
 class Omission:
     """One thing that a result does not cover.
 
     `subject` is an action, a variable, a property or a phrase, and `place` its line in the user's
-    files. In a result of several runs, `scope` names those that it is true of.
+    files. In a result of several runs, `scope` names those that it is true of. If the subject is a
+    list, `parts` has its items.
     """
 
     kind: OmissionKind
@@ -391,6 +397,7 @@ class Omission:
     detail: str = ""
     place: SourceLine | None = None
     scope: str = ""
+    parts: tuple[str, ...] = field(default=(), compare=False, repr=False)
 
     @property
     def remedy(self) -> str:
@@ -445,7 +452,10 @@ def within(scope: str, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
 
 
 def merged(omissions: Iterable[Omission]) -> list[Omission]:
-    """Make one omission of those whose subjects form a list, at its first place in the project."""
+    """Make one omission of those whose subjects form a list, at its first place in the project.
+
+    The list names each thing once.
+    """
     groups: dict[Omission, list[Omission]] = {}
     for one in dict.fromkeys(omissions):
         is_listed = one.kind.template != "{}" and not one.detail
@@ -454,7 +464,9 @@ def merged(omissions: Iterable[Omission]) -> list[Omission]:
     found = []
     for some in groups.values():
         own = (one for one in some if one.place and not os.path.isabs(one.place.file))
-        found.append(replace(next(own, some[0]), subject=", ".join(one.subject for one in some)))
+        things = (thing for omission in some for thing in omission.parts or [omission.subject])
+        parts = tuple(dict.fromkeys(things))
+        found.append(replace(next(own, some[0]), subject=", ".join(parts), parts=parts))
     return found
 
 

@@ -238,7 +238,7 @@ def _limits(
         beyond = f"states beyond depth {result.depth}"
         yield OmissionKind.OUT_OF_SCOPE.of(beyond, "the search stops at the first violation")
     if model.flaws and not settings.flaws:
-        yield OmissionKind.FLAW.of(", ".join(model.flaws))
+        yield OmissionKind.FLAW.listing(model.flaws)
     yield from OmissionKind.BASE_PROPERTY.each(model.unclaimed)
 
 

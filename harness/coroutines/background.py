@@ -262,14 +262,19 @@ def _on_thread_error(owner: BackgroundTasks, call: Callable[[], None], raised: A
 # -- in words --------------------------------------------------------------------------------------
 
 
-def listed(pending: Iterable[str]) -> str:
-    """Join names from `BackgroundTasks.pending`, each function once with all its lines."""
+def by_function(pending: Iterable[str]) -> list[str]:
+    """Group names from `BackgroundTasks.pending`: each function once, with all its lines."""
     places: dict[str, list[str]] = {}
-    for one in sorted(pending):
+    for one in sorted(set(pending)):
         name, _, where = one.partition(" (")
         places.setdefault(name, []).append(where.removesuffix(")"))
     lines = {name: ", ".join(filter(None, where)) for name, where in places.items()}
-    return ", ".join(f"{name} ({where})" if where else name for name, where in lines.items())
+    return [f"{name} ({where})" if where else name for name, where in lines.items()]
+
+
+def listed(pending: Iterable[str]) -> str:
+    """Join names from `BackgroundTasks.pending`, each function once with all its lines."""
+    return ", ".join(by_function(pending))
 
 
 def _task(task: asyncio.Task[Any]) -> str:

@@ -6,6 +6,7 @@ import asyncio
 import errno
 import gc
 import math
+import re
 import selectors
 import sys
 import traceback
@@ -14,6 +15,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import Context
 from dataclasses import dataclass
+from operator import attrgetter
 from select import POLLIN, POLLOUT
 from types import CodeType
 from typing import Any
@@ -45,6 +47,8 @@ _TURN = 10e-6
 _EAGER = getattr(asyncio, "eager_task_factory", None)
 _FORWARDING = FileWatcher.__module__, f"{__package__}.intercepting"
 _SPINNING = 2000  # turns
+_NUMBER = re.compile(r"#\d+|(?<= job) \d+|(?<= thread) \d+")
+"""The part of a label that tells the tasks, threads or jobs of one function apart."""
 PATIENCE = 600.0
 """Virtual seconds after which a step counts as blocked, unless a longer timer is running."""
 
@@ -424,14 +428,19 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             elif isinstance(error, AssertionError) and not _was_raised_again(task, error):
                 self.raised(task_name(task), error, handled=True)
 
-    def waiting(self) -> list[str]:
-        """Describe the unfinished tasks and threads, with the program's line of each."""
+    def waiting(self, *, by_function: bool = False) -> list[str]:
+        """Describe the unfinished tasks and threads, with the program's line of each.
+
+        With `by_function`, those that run the same function have the same name.
+        """
         alive = (one for one in self.tasks if not one.done() and self.faults.lives(one))
-        lines = {task_name(one): await_stack(one.get_coro()) for one in alive}
+        named = attrgetter("label") if by_function else task_name
+        lines = {named(one): await_stack(one.get_coro()) for one in alive}
         mine = {name: found for name, found in lines.items() if program_lines(found)}
         mine = mine or {name: at for name, at in lines.items() if innermost_line(at) != IN_PYTHON}
         tasks = [f"{name} ({innermost_line(found)})" for name, found in mine.items()]
-        return [*tasks, *self.threads.waiting()]
+        found = [*tasks, *self.threads.waiting()]
+        return [_NUMBER.sub("", text) for text in found] if by_function else found
 
     def has_leftovers(self) -> bool:
         """True if `cancel_all` has anything to wind up."""

@@ -11,7 +11,7 @@ from ...support.omissions import Omission, OmissionKind
 from ...traces.differences import FieldDiff, differences, is_same, state_differences
 from ...traces.formatting import record_fields, show
 from ...traces.partial_states import IGNORE, AnyOf, Named
-from ..coroutines.background import listed
+from ..coroutines.background import by_function
 
 _NOTHING = frozenset[str]()
 
@@ -100,7 +100,7 @@ class ComparedVariableCounts:
 
 def pending_work(pending: Collection[str]) -> list[Omission]:
     """The doubt about tasks, timers and threads that were unfinished, if there are any."""
-    return [OmissionKind.PENDING_WORK.of(listed(pending))] if pending else []
+    return [OmissionKind.PENDING_WORK.listing(by_function(pending))] if pending else []
 
 
 def shows_anything(value: Value) -> bool:

@@ -286,7 +286,8 @@ class ScheduledSession:
         if self._now.is_resting:
             return []
         steered = tuple(f"{group.name} " for group, _ in self._now.processes.values())
-        waiting = (one for one in self._now.loop.waiting() if not one.startswith(steered))
+        every = self._now.loop.waiting(by_function=True)
+        waiting = (one for one in every if not one.startswith(steered))
         return [one if one.startswith("thread ") else f"task {one}" for one in waiting]
 
     def linger(self) -> None:

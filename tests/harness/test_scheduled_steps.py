@@ -19,6 +19,7 @@ from quorate.harness import Control
 from quorate.harness.event_loop.schedule import Schedule
 from quorate.harness.event_loop.scheduler import DelayChooser
 from quorate.harness.event_loop.sessions import SessionDriver, _snapshot
+from quorate.harness.lockstep.coverage import pending_work
 from quorate.harness.lockstep.session_run import InlineExecutor, ReplayStopped, SessionRun
 from quorate.language import Spec, instantiate, request, require
 from quorate.language.ir.nodes import Kind
@@ -146,8 +147,32 @@ def test_an_idle_worker_is_no_pending_work_but_one_that_sleeps_is(started):
     pending = []
     for adapter in (Counter((0, 1)), Counter((0, 1), (60, 0))):
         (session := started(adapter)).step(ADD, {"count": 0}, {"count": 1})
-        pending.append([one.partition("#")[0] for one in session.compared.pending])
+        pending.append([one.partition(" (")[0] for one in session.compared.pending])
     assert pending == [[], ["task Counter.serve"]]
+
+
+class Beating(Counter):
+    """Starts another heartbeat of each kind in each step."""
+
+    def apply(self, label, before, after):
+        self.count += 1
+        self.work += (asyncio.create_task(self.beat(), name=f"beat of {self.count}"),)
+        self.work += (asyncio.create_task(self.beat()),)
+        threading.Thread(target=self.tick, daemon=True).start()
+
+    async def beat(self):
+        await asyncio.sleep(1e6)
+
+    def tick(self):
+        threading.Event().wait()
+
+
+def test_pending_work_names_each_function_once(started):
+    session = started(Beating())
+    for count in range(3):
+        session.step(ADD, {"count": count}, {"count": count + 1})
+    (doubt,) = pending_work(session.compared.pending)
+    assert [doubt.subject.count(name) for name in ("beat", "tick", "#")] == [1, 1, 0]
 
 
 class Blocked(Counter):

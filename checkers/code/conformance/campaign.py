@@ -443,7 +443,7 @@ class _Campaign:
             pairs = "; ".join(overlaps.unjudged)
             reasons.append(f"steps overlap only beyond a declared bound, so raise it: {pairs}")
         if overlaps and overlaps.blind:
-            doubt = OmissionKind.UNJUDGED_OVERLAP.of(", ".join(overlaps.blind_actions))
+            doubt = OmissionKind.UNJUDGED_OVERLAP.listing(overlaps.blind_actions)
             result = replace(result, unjudged=(*result.unjudged, doubt))
         for tester in (one for one in self.testers if one.ended is StopReason.LATE):
             if tester is self._needed and not tester.fits:

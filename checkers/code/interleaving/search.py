@@ -217,7 +217,7 @@ class _ScheduleSearch:
         first = self.first = self._fresh(self.plain)
         self.usual = {one.signature for one in first.unread}
         self.spin = _SPIN + 4 * first.processor_seconds
-        for one in first.unread:
+        for one in {reason.signature: reason for reason in first.unread}.values():
             self.tally.omissions[OmissionKind.UNREAD_EXCEPTION.of(one.text)] = 0
         return first
 

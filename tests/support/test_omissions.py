@@ -1,0 +1,20 @@
+"""A doubt names each thing once, however often it was met."""
+
+from quorate.support.omissions import OmissionKind, SourceLine, doubt_lines, merged, sentences
+
+HIDDEN = OmissionKind.HIDDEN_STATE
+
+
+def test_a_subject_with_several_places_is_named_once():
+    found = [HIDDEN.of("log", place=SourceLine("spec.py", line)) for line in (3, 7)]
+    assert doubt_lines([*found, HIDDEN.of("term")], advice=False) == [
+        "doubt: variables that were not compared: log, term"
+    ]
+
+
+def test_lists_that_share_things_are_united():
+    first = merged([HIDDEN.listing(["log", "vote(a, b)", "log"]), HIDDEN.of("term")])
+    second = HIDDEN.listing(["term", "vote(a, b)", "vote(a, c)"])
+    assert sentences([*first, second]) == (
+        "variables that were not compared: log, vote(a, b), term, vote(a, c)",
+    )
