@@ -44,6 +44,10 @@ def main() -> None:
             from .commands.table import run
 
             on_large_stack(run)
+    except SystemExit as ending:
+        if stalls := sys.modules.get("quorate.support.stalls"):
+            stalls.exit_despite_threads(ending.code or 0)
+        raise
     except Exception as error:  # noqa: BLE001 - `status` failed to load, or to report an error
         if limited and isinstance(error, MemoryError | ImportError | OSError | SystemError):
             _end(*_NO_MEMORY)

@@ -7,6 +7,7 @@ Paths are relative to pytest's root folder. Counterexamples go to the test's `tm
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
@@ -41,6 +42,16 @@ def pytest_configure(config: pytest.Config) -> None:
         f"{_MARKER}(manifest, ..., slow=False): a test for each instance of the manifests, "
         f"which it checks with the fixture {_CASE}",
     )
+
+
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    """Let pytest end even if the code under test has left a thread in a call that never returns."""
+
+    def leave() -> None:
+        if stalls := sys.modules.get("quorate.support.stalls"):
+            stalls.exit_despite_threads(int(session.exitstatus))
+
+    session.config.add_cleanup(leave)
 
 
 def _record(item: pytest.Item, omissions: Iterable[Omission]) -> None:

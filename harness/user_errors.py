@@ -159,5 +159,9 @@ def is_own(file: str) -> bool:
 @cache
 def is_foreign(file: str) -> bool:
     """True for a file of the program or of an installed library: not Python's, and not ours."""
-    is_ours = file.startswith(_PACKAGES) or os.path.dirname(file) == str(_OURS)
-    return is_users(file) and not (is_ours or file.startswith("<"))
+    return is_users(file) and not (is_quorates(file) or file.startswith("<"))
+
+
+def is_quorates(file: str) -> bool:
+    """True for one of our own files."""
+    return file.startswith(_PACKAGES) or os.path.dirname(file) == str(_OURS)

@@ -98,6 +98,8 @@ class JobResult:
     details: tuple[str, ...] = ()
     is_untested: bool = False
     """True for code that has no instance to run in. It gets a doubt in place of a verdict."""
+    doubts_without_evidence: tuple[Omission, ...] = ()
+    """The doubts about code whose process had to be killed."""
 
     @property
     def counterexamples(self) -> Mapping[str, Path | ItfDocument]:
@@ -140,7 +142,7 @@ class JobResult:
         """The limits and doubts of the verdict."""
         if self.is_untested:
             return (OmissionKind.UNTESTED_CODE.of(self.reason),)
-        return self.evidence.omissions if self.evidence else ()
+        return self.evidence.omissions if self.evidence else self.doubts_without_evidence
 
     @property
     def document(self) -> Json:

@@ -16,6 +16,7 @@ _LONGER = "raise `code_time` in [tool.quorate], or run `quorate conform` with a 
 _LOSSY = "add an instance with `lossy = true`"
 _COPIED = "declare them as Set, Seq or Map"
 _PROJECT = "return them from `project`"
+_FAKE = "put a fake in the place of what the code waits for, or test it with `quorate stress`"
 
 
 @dataclass(frozen=True)
@@ -201,6 +202,11 @@ class OmissionKind(Enum):
         "let the adapter replace the node's object when it crashes or restarts",
     )
     UNDRIVEN_ACTION = _DOUBT, "actions never taken by the code: {}", "enable them in the instance"
+    UNDECIDED_STEP = (
+        _DOUBT,
+        "{}",
+        "let the adapter control that step, or put a fake in the place of what it waits for",
+    )
     UNREFUSED_ACTION = _DOUBT, "actions never refused: {}", "use an instance that forbids them"
     PARTIAL_REFUSAL = _DOUBT, "refused after a change of state: {}", "refuse before any change"
     HIDDEN_STATE = (
@@ -305,6 +311,17 @@ class OmissionKind(Enum):
         ),
     )
     REFUSED_CONNECTION = _DOUBT, "{}", "start that server within the program"
+    UNREACHED_SERVER = (
+        _DOUBT,
+        "sockets are simulated, so the code could not reach a server outside the program: {}",
+        "start that server or a fake within the program, or use `Control.IN_PROCESS`",
+    )
+    OUTSIDE_SERVER = (
+        _DOUBT,
+        "round trips to a server outside the program were no points for a crash or a switch: {}",
+        _FAKE,
+    )
+    BLOCKED_CALL = _DOUBT, "runs were given up in a call that did not return: {}", _FAKE
     UNREAD_EXCEPTION = _DOUBT, "even without delays, {}", "await it, or read its exception"
     UNDELAYED_TEST = _DOUBT, "there was no time for a run with delays", "raise the time limit"
     UNSEEN_CHANGE = (

@@ -26,6 +26,7 @@ from typing import IO, Any, Generic, TypeVar, cast
 
 from . import lifeline
 from .limits import NO_DEADLINE, Deadline, LimitReached
+from .stalls import StallWatch
 
 Task = TypeVar("Task")
 Result = TypeVar("Result")
@@ -215,6 +216,7 @@ class _WorkerProcess:
     def __init__(self, pool: ProcessPool, work: Callable[[Any], Any], task: Any) -> None:
         self.pipe, theirs = multiprocessing.Pipe()
         self._output = _scratch_file() if pool.capture else None
+        self._watch = StallWatch()
         with theirs:
             self._process = lifeline.start(self._serve, pool, theirs, work, task)
 
@@ -227,12 +229,16 @@ class _WorkerProcess:
                 value, error = self.pipe.recv()
                 return value, error
         elif alive:
+            if (stall := self._watch.stall(self._process.pid or 0)) is not None:
+                return None, stall
             return (None, LimitReached()) if self.deadline.is_over else None
         return None, self._death()
 
     def kill(self) -> None:
         self._process.kill()
         self._process.join()
+        if not self.pipe.closed:
+            self._watch.close()
         self.pipe.close()
         if self._output is not None:
             self._output.close()
@@ -253,6 +259,7 @@ class _WorkerProcess:
     ) -> None:
         """Run tasks in the child until it is killed."""
         leave_interrupts()
+        self._watch.adopt()
         if pool.on_interrupt is not None:  # the task goes on, and so must programs it starts
             signal.signal(signal.SIGINT, signal.SIG_IGN)
         signal.signal(signal.SIGTERM, signal.SIG_DFL)

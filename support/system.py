@@ -7,6 +7,7 @@ stand-ins for system calls.
 
 from __future__ import annotations
 
+import _socket
 import errno
 import fcntl
 import mmap
@@ -14,7 +15,7 @@ import os
 import resource
 import sys
 from collections.abc import Iterator, Mapping
-from contextlib import suppress
+from contextlib import closing, suppress
 from pathlib import Path
 
 _PLATFORM: str = sys.platform
@@ -151,6 +152,23 @@ def tcp_sockets(containing: str = "") -> Iterator[tuple[int, int, int]]:
             for words in (line.split() for line in lines if containing in line):
                 if words[9].isdecimal() and words[9] != "0":
                     yield int(words[1][-4:], 16), int(words[2][-4:], 16), int(words[9])
+
+
+def is_served(family: int, kind: int, address: tuple[str, int] | str) -> bool:
+    """True if a process of this machine has a port on loopback, or an abstract name.
+
+    Nothing is sent to it.
+    """
+    try:
+        with closing(_socket.socket(family, kind)) as probe:
+            if _PLATFORM == "linux" and kind == _socket.SOCK_STREAM:  # Past connections are none.
+                probe.setsockopt(_socket.SOL_SOCKET, _socket.SO_REUSEADDR, 1)
+            probe.bind(address)
+    except PermissionError:
+        return any(own == address[1] for own, _, _ in tcp_sockets())
+    except OSError as error:
+        return error.errno == errno.EADDRINUSE
+    return False
 
 
 def _read(file: Path) -> str:

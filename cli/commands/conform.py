@@ -2,16 +2,22 @@
 
 from __future__ import annotations
 
+import os
+from contextlib import nullcontext
 from typing import Annotated, Any
 
 import typer
 
 from ...checkers.code.stages import stages_named
+from ...harness.outside import stall_doubts
+from ...support.omissions import doubt_lines
 from ...support.results import CommandResult
+from ...support.stalls import WorkerStalled, watched_by_fork
 from ..catalog.registry import find
 from ..running.conform import EDGES, ConformanceReport, ConformRequest, resolved, run
 from ..running.divergences import conformance_details, conformance_document, conformance_result
 from ..running.saving import say_unsaved
+from ..terminal.interrupts import is_quorate_command
 from ..terminal.options import (
     AGAINST_HELP,
     CampaignSeedOption,
@@ -35,6 +41,12 @@ _AGAINST_HELP = f"{AGAINST_HELP} Default: the only one."
 _COVER_HELP = "edges: every transition. actions: every action once. paths: every pair of steps."
 _SCHEDULES_HELP = "Runs with overlapping steps, on the scheduled loop. Default: 1,000."
 _WORKERS_HELP = "Number of parallel workers. Default: the cores for scheduled code, else 1."
+
+
+def _tell_stall(stall: WorkerStalled) -> None:
+    """Say why the command ends without a result. This runs in a fork."""
+    lines = [f"inconclusive: {stall}", *doubt_lines(stall_doubts(stall))]
+    os.write(2, "".join(f"\n{line}" for line in lines).encode(errors="replace") + b"\n")
 
 
 def _on_interrupt(model: str, against: str | None, cover: str | None, **options: Any) -> None:
@@ -76,7 +88,8 @@ def command(
     found, settings, asked = resolved(named, asked, instance, set_ or (), flaw or ())
     output = JsonOutput(json)
     require_trace_dir(trace_dir)
-    report, problem = run(found, settings, asked, trace_dir, quiet=output.on_stdout)
+    with watched_by_fork(_tell_stall) if is_quorate_command() else nullcontext():
+        report, problem = run(found, settings, asked, trace_dir, quiet=output.on_stdout)
     result = conformance_result(report)
     document = conformance_document if json else ConformanceReport.document
     publish(result, output, conformance_details, document)

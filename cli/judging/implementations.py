@@ -15,6 +15,7 @@ from ...checkers.errors import SpecProblem
 from ...checkers.result import Verdict
 from ...harness.adapter import Control
 from ...harness.judgement import CodeGrade, ReplayVerdict, judge_replay, of_correct
+from ...harness.outside import stall_doubts
 from ...harness.replay import ReplayResult
 from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
@@ -22,9 +23,10 @@ from ...language.ir.capacity import CapacityLimitReached
 from ...reports.judged import CiVerdict, JobResult
 from ...reports.summaries import ConformanceSummary, FlawVerdict, ReplayPair
 from ...support.errors import UsageError
-from ...support.omissions import SourceLine, sentences
+from ...support.omissions import OmissionKind, SourceLine, sentences
 from ...support.plurals import counted
 from ...support.results import Status
+from ...support.stalls import WorkerStalled
 from ...traces.display.glossary import roles_of
 from ...traces.itf.document import ItfDocument
 from ...traces.trace import Outcome, Trace
@@ -94,6 +96,10 @@ class ConformanceJob:
     def unanswered(self, reason: str) -> JobResult:
         """The result for a case that hit a limit."""
         return _judged(self, verdict=Verdict.INCONCLUSIVE, reason=reason)
+
+    def blocked(self, stall: WorkerStalled) -> JobResult:
+        """The result for a case whose process was killed in a call that did not return."""
+        return replace(self.unanswered(str(stall)), doubts_without_evidence=stall_doubts(stall))
 
 
 def code_cases(
@@ -254,7 +260,8 @@ def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: 
             return found
         wanted = counted(result.wanted, "step was tried", "steps were tried")
         reasons = [*result.reasons, *(group.first.reason for group in result.groups)]
-        if not result.groups:  # else it is the code that keeps steps from being judged
+        is_blocked = any(one.kind is OmissionKind.BLOCKED_CALL for one in result.left_out)
+        if not (result.groups or is_blocked):  # else the code keeps steps from being judged
             reasons.append("a smaller `instance` under [[implementations]] may help")
         return replace(found, reason=f"{result.covered:,} of {wanted}: {'; '.join(reasons)}")
     if verdict.status is Status.HOLDS:

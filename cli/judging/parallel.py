@@ -20,6 +20,7 @@ from ...support.errors import UsageError
 from ...support.limits import Deadline, Limit, LimitReached
 from ...support.plurals import counted
 from ...support.processes import FinishedTask, ProcessDied, ProcessPool
+from ...support.stalls import WorkerStalled
 from ...support.system import machine_memory
 from ..cache.verdicts import engine_version
 from ..catalog.loading import is_file, split
@@ -232,6 +233,8 @@ class _JobScheduler:
         """Report a case whose worker failed."""
         total, seconds = self._budget.total, self._budget.seconds or 0
         match error:
+            case WorkerStalled() if isinstance(case, ConformanceJob):
+                return case.blocked(error)
             case LimitReached(limit=Limit.TIME) if self._pool.deadline.is_over:
                 return case.unanswered(f"the {total} seconds of the whole run were over")
             case LimitReached(limit=Limit.TIME):

@@ -20,6 +20,7 @@ from select import POLLIN, POLLOUT
 from types import CodeType
 from typing import Any
 
+from .. import outside
 from ..user_errors import is_own, place
 from . import threads
 from .faults import FaultTargets
@@ -469,6 +470,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
                 with suppress(BaseException):
                     task.get_coro().close()
         self.network.remove_files()
+        for address in self.network.unreached():
+            outside.note(outside.Contact.REFUSED, address)
         for other in [*self.loops]:
             with suppress(RuntimeError):  # its thread does not yield
                 other.close()

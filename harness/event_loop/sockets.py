@@ -15,9 +15,10 @@ from functools import lru_cache, partial
 from select import POLLIN, POLLOUT
 from typing import Any, NoReturn
 
+from ...support.system import is_served
 from .frames import caller
 from .schedule import LOSS
-from .scheduler import PendingEvent, Scheduler, TaskGroup, here
+from .scheduler import PendingEvent, Scheduler, TaskGroup, here, unscheduled
 from .threads import actor, current_group, wait
 
 FIRST_FD = 1 << 24
@@ -48,6 +49,13 @@ def shown(address: Any) -> str:
     return f"{address[0]}:{address[1]}" if isinstance(address, tuple) else str(address)
 
 
+def _is_real(family: int, kind: int, address: Any) -> bool:
+    """True if a server of this machine has an address."""
+    if isinstance(address, tuple) or address.startswith("\0"):
+        return is_served(family, kind, address)
+    return os.path.exists(address) and stat.S_ISSOCK(os.stat(address).st_mode)
+
+
 class SimulatedNetwork:
     """The open sockets of a run."""
 
@@ -59,6 +67,8 @@ class SimulatedNetwork:
         """The sockets that may be ready, in the order in which they became so."""
         self.refused: dict[Any, str] = {}
         """By port or path, the address and line that dialled it; empty once it has been bound."""
+        self._outside: set[Any] = set()
+        """The ports and paths among those at which a real server listens."""
         self.files: list[str] = []
         self.fds, self.ports = FIRST_FD, 40_000
 
@@ -68,6 +78,25 @@ class SimulatedNetwork:
             return self.bound.get((kind, address))
         hosts = address[0], "::" if ":" in address[0] else "0.0.0.0"
         return next(filter(None, (self.bound.get((kind, (h, address[1]))) for h in hosts)), None)
+
+    def refuse(self, family: int, kind: int, address: Any) -> None:
+        """Note that the program dials an address at which it does not listen."""
+        key = address[1] if isinstance(address, tuple) else address
+        if key in self.refused:
+            return
+        with unscheduled():
+            is_outside = _is_real(family, kind, address)
+        if is_outside:
+            self._outside.add(key)
+        if is_outside or kind == socket.SOCK_STREAM:
+            self.refused[key] = f"{shown(address)} ({caller()})"
+
+    def unreached(self) -> list[str]:
+        """The addresses that only the simulation has refused, each with the line that dialled.
+
+        One that the program has bound at any time is its own server, which may well be down.
+        """
+        return [text for key, text in self.refused.items() if text and key in self._outside]
 
     def remove_files(self) -> None:
         """Remove the files of Unix sockets."""
@@ -285,15 +314,14 @@ class SocketEndpoint:
         """Begin a connection, and wait for it unless the socket does not block."""
         network, target = self.network, self._address(address)
         self._source()
+        if (listener := network.at(self.kind, target)) is None:
+            network.refuse(self.family, self.kind, target)
         if self.kind == socket.SOCK_DGRAM:
             self.remote = target
             return
-        if (listener := network.at(self.kind, target)) is None:
-            key = target[1] if isinstance(target, tuple) else target
-            network.refused.setdefault(key, f"{shown(target)} ({caller()})")
-            if isinstance(target, str):
-                is_missing = target[:1] != "\0" and not os.path.exists(target)
-                raise _error(errno.ENOENT if is_missing else errno.ECONNREFUSED)
+        if listener is None and isinstance(target, str):
+            is_missing = target[:1] != "\0" and not os.path.exists(target)
+            raise _error(errno.ENOENT if is_missing else errno.ECONNREFUSED)
         self._connecting = True
         self._transfer("a connection", listener, lambda: self._dialled(target))
         if self._timeout == 0:

@@ -17,7 +17,6 @@ import threading
 import time
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 from traceback import walk_tb
@@ -52,6 +51,7 @@ T = TypeVar("T")
 _start, _join = threading.Thread.start, threading.Thread.join
 _submit, _clock = ThreadPoolExecutor.submit, time.monotonic
 _BLOCKED = 0.9  # seconds
+_UNWINDING = 1.0  # seconds for each thread to end, once one has blocked
 _SLICE = 10_000  # points after which a thread gives way by itself, since it may spin for another
 _LAST_POINTS = 200  # after the end of a run; until then a thread may still release its locks
 _GENEROUS = 0.99  # seconds of a time-out that only guards against a hang
@@ -101,6 +101,10 @@ class ThreadScheduler:
         self.hook = threading.excepthook
         self.blocked = ""
         """A thread that has waited in real time, as for the lock of a database."""
+        self.preempted = 0
+        """The number of threads that stand at a point. They may hold locks of other systems."""
+        self.left_behind: list[ScheduledThread] = []
+        """The threads that have not given control back."""
         self.around: Callable[[ScheduledThread, Callable[[], None]], None] = lambda _, run: run()
         """Wraps each stretch that a thread runs."""
         self.on_pass: Callable[[], None] = lambda: None
@@ -136,12 +140,17 @@ class ThreadScheduler:
                 self.streak = 0
                 raise RunAborted if thread is None else SystemExit
         elif self.tracer and self.alive and len(_IMPORTS) <= self._imports:
-            with suppress(SystemExit, RunAborted):  # a lock may be about to be released
+            self.preempted += 1
+            try:
                 if service and service.at_moment and thread and is_moment:
                     service.at_moment(thread)
                 elif not scheduler.fault_free:
                     self.points += 1
                     self._give_way(thread)
+            except (SystemExit, RunAborted):
+                pass  # A lock may be about to be released.
+            finally:
+                self.preempted -= 1
 
     def _give_way(self, thread: ScheduledThread | None) -> None:
         scheduler, stepwise = self.scheduler, self.stepwise
@@ -194,12 +203,24 @@ class ThreadScheduler:
                 self.raised(name, future._exception)
 
     def end(self) -> None:
-        """Unwind the threads that are left, unless one of them does not yield."""
+        """Unwind the threads that are left.
+
+        One that does not yield comes last, since it may wait for a lock that another one holds.
+        """
         self.ended, log = True, logging.getLogger("concurrent.futures")
         disabled, log.disabled = log.disabled, True  # a pool would report its unwound threads
-        while self.alive and self.running is None:
-            next(iter(self.alive.values())).resume()
+        while (thread := self._next_to_unwind()) is not None:
+            thread.resume()
+        for thread in self.left_behind:
+            thread.await_end()
         log.disabled = disabled
+
+    def _next_to_unwind(self) -> ScheduledThread | None:
+        if self.running is not None:
+            self.left_behind.append(self.running)
+            self.running = None
+        others = (thread for thread in self.alive.values() if thread not in self.left_behind)
+        return next(others, None)
 
 
 class ScheduledThread(Contender):
@@ -217,6 +238,8 @@ class ScheduledThread(Contender):
         self.task: object = None
         """The task for which it calls a session."""
         self._is_unwound = False
+        self._is_away = False
+        """True from its turn until it has given control back."""
 
     def run(self, body: Callable[[], None]) -> None:
         """The life of the thread."""
@@ -251,6 +274,8 @@ class ScheduledThread(Contender):
             raise RunAborted
         self.threads.running, self.threads.streak = self, 0
         self.threads.around(self, self._switch)
+        if self._is_away:
+            return
         if self._done:
             with unscheduled():
                 _join(self.real)
@@ -259,10 +284,22 @@ class ScheduledThread(Contender):
 
     def _switch(self) -> None:
         name, began, used = self.name, _clock(), time.process_time()
+        self._is_away = True
         self._go.release()
-        self._back.acquire()
+        patience = _UNWINDING if self.threads.left_behind else -1
+        self._is_away = not self._back.acquire(timeout=patience)
         if _clock() - began > _BLOCKED and time.process_time() - used < _BLOCKED / 50:
             self.threads.blocked = name
+
+    def await_end(self) -> None:
+        """Give a thread that was left behind a last chance to come back, and unwind it."""
+        is_back = not self._is_away or self._back.acquire(timeout=_UNWINDING)
+        if is_back and not self._done:
+            self._switch()
+        if self._done:
+            with unscheduled():
+                _join(self.real)
+            self.threads.alive.pop(self.real, None)
 
     def stop(self) -> None:
         """Give control back until `resume`. Called by the thread itself."""
@@ -278,8 +315,11 @@ class ScheduledThread(Contender):
         return thread_stack(sys._current_frames().get(self.real.ident or 0))
 
     def _profile(self) -> None:
-        if (service := self.threads.service) is not None:
-            sys.setprofile(service.profile)
+        service, of_all = self.threads.service, threading.getprofile()
+        if service is not None:
+            sys.setprofile(service.profile or of_all)
+        elif of_all is not None:
+            sys.setprofile(of_all)
 
     def unwind(self) -> None:
         """End it by an exception where it waits. Called by the loop's thread."""
@@ -326,6 +366,16 @@ class ScheduledThread(Contender):
             return scheduler.now
 
         scheduler.watches[poll] = None
+
+
+def standing_line(real: threading.Thread) -> str:
+    """The program's line in which a thread stands, or the one that it has let run; else empty."""
+    frame = sys._current_frames().get(real.ident or 0)
+    stack = thread_stack(frame)
+    if frame is not None and frame.f_code is ScheduledThread._switch.__code__:
+        stack = frame.f_locals["self"].stack()
+    line = innermost_line(stack)
+    return "" if line == IN_PYTHON else line
 
 
 def wait(scheduler: Scheduler, until: Callable[[], object], timeout: float | None) -> bool:

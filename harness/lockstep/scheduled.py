@@ -27,6 +27,7 @@ from ...traces.trace import Setting
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused, is_threaded
 from ..event_loop.intercepting import intercepting, wrap_all_locks_once
 from ..event_loop.loop import PATIENCE, DeterministicTask, SimulatedLoop
+from ..event_loop.real_sockets import watching_first
 from ..event_loop.schedule import Schedule
 from ..event_loop.scheduler import AbortKind, Deadlocked, DelayChooser, RunAborted, TaskGroup
 from ..event_loop.sessions import LATE, SessionDriver, differs, process_name
@@ -246,10 +247,18 @@ class ScheduledSession:
             wrap_all_locks_once()
         self._now = _ReplayAttempt()
         try:
-            self._now.run(partial(self._start, self._now.driver))
-        except BaseException:
+            with watching_first("the start"):
+                self._now.run(partial(self._start, self._now.driver))
+        except BaseException as error:
             self.close()
+            if isinstance(error, Exception) and (unreached := self.unreached()):
+                text = f"it needs a real socket: nothing in the program listens on {unreached[0]}"
+                raise NondeterministicStep(text) from error
             raise
+
+    def unreached(self) -> list[str]:
+        """The servers outside the program that the session has tried to reach."""
+        return self._now.loop.network.unreached()
 
     @property
     def session(self) -> Any:
@@ -269,7 +278,8 @@ class ScheduledSession:
     def begin(self, initial: Named) -> None:
         """See `TakesInitialState`."""
         self._initial = initial
-        self._now.run(partial(self._now.begin, initial))
+        with watching_first("the initial state"):
+            self._now.run(partial(self._now.begin, initial))
 
     def project(self) -> Named:
         """See `Session`. After a step that failed, the state right then."""
@@ -308,6 +318,10 @@ class ScheduledSession:
 
     def apply(self, label: Label, before: Named, after: Named) -> None:
         """See `Session`. A step that does not agree is noticed by the caller."""
+        with watching_first(label.action):
+            self._apply(label, before, after)
+
+    def _apply(self, label: Label, before: Named, after: Named) -> None:
         if label.action == ALL_ENDED:
             return
         if not self._tables:

@@ -10,7 +10,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Future, wait
 from contextlib import suppress
 from copy import deepcopy
-from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar, cast
+from functools import wraps
+from typing import TYPE_CHECKING, Any, Concatenate, NamedTuple, ParamSpec, Protocol, TypeVar, cast
 
 from ...language.declare.processes import ALL_ENDED, ProcessTable
 from ...language.ir.nodes import Kind, SpecIR
@@ -20,10 +21,12 @@ from ...language.semantics import Semantics
 from ...language.values.labels import Label
 from ...support.limits import Deadline
 from ...support.plurals import counted
+from ...support.stalls import OVERTIME, abandon_thread, ending_within
 from ...traces.differences import FieldDiff, first_text, state_differences
 from ...traces.formatting import show, step_text
 from ...traces.partial_states import Named
 from ...traces.trace import Outcome, Setting, Trace
+from .. import outside
 from ..adapter import (
     Adapter,
     AnyAdapter,
@@ -52,6 +55,7 @@ from .torn_steps import described, is_covered
 if TYPE_CHECKING:
     from .scheduled import ScheduledSession
 
+P = ParamSpec("P")
 T = TypeVar("T")
 _Calls = queue.SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None]
 
@@ -183,10 +187,14 @@ class ThreadExecutor:
         future: Future[T] = Future()
         self._calls.put((function, future))
         self.stuck = True
-        if not wait([future], self._limit).done:
+        with ending_within(self._limit + OVERTIME):
+            is_done = bool(wait([future], self._limit).done)
+        if not is_done:
             future.cancel()
             self.stuck = not self._answers()
             reason = f"{_described(what)} did not return within {counted(self._limit, 'second')}"
+            if self.stuck and (line := leave_behind(self._thread)):
+                reason += f" ({line})"
             raise ReplayStopped(Outcome.INCONCLUSIVE, reason)
         self.stuck = False
         if (error := future.exception()) is not None:
@@ -208,6 +216,24 @@ class ThreadExecutor:
         self._calls.put(None)
         if not self.stuck:
             self._thread.join(_GRACE)
+
+
+def _unless_unreached(
+    method: Callable[Concatenate[SessionRun, P], T],
+) -> Callable[Concatenate[SessionRun, P], T]:
+    """Make a failure inconclusive if the simulation has kept the code from a real server."""
+
+    @wraps(method)
+    def guarded(run: SessionRun, /, *args: P.args, **options: P.kwargs) -> T:
+        try:
+            return method(run, *args, **options)
+        except ReplayStopped:
+            if not (unreached := run.unreached()):
+                raise
+        reason = f"it needs a real socket: nothing in the program listens on {unreached[0]}"
+        raise ReplayStopped(Outcome.INCONCLUSIVE, reason)
+
+    return guarded
 
 
 class SessionRun:
@@ -260,6 +286,7 @@ class SessionRun:
         if self._reports is None and self._lists is None:
             self.compared.note_effects({ALL_EFFECTS: False})
 
+    @_unless_unreached
     def start(
         self, parameters: Mapping[str, Setting], flaws: tuple[str, ...], initial: Named
     ) -> Named:
@@ -291,6 +318,7 @@ class SessionRun:
         self._scheduled = ScheduledSession(self._adapter, parameters, flaws, self._processes)
         return self._scheduled
 
+    @_unless_unreached
     def step(self, label: Label, before: Named, after: Named) -> Named:
         """Take a step of the spec; the state, which agrees with the one after it."""
         self.take(label, before, after)
@@ -314,6 +342,7 @@ class SessionRun:
         self._work(label, lambda: session.apply(label, dict(before), dict(after)))
         self._settle(label)
 
+    @_unless_unreached
     def finish(self, last: Named, seconds: float, *, passive: bool) -> None:
         """Let pending work run on after the last step, in which the spec reached `last`.
 
@@ -358,6 +387,7 @@ class SessionRun:
                 raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, *described(tear))
         return len(tears)
 
+    @_unless_unreached
     def attempt(self, label: Label, before: Named, is_allowed: Callable[[Named], bool]) -> bool:
         """Try a step that the spec forbids here. Return True if nothing changed.
 
@@ -483,6 +513,9 @@ class SessionRun:
                 self._require_sound()
         except ReplayStopped as stopped:
             follows = known and stopped.outcome is Outcome.RAISED  # from the first exception
+            if self.unreached():
+                self.has_raised = known
+                return ""
             return "" if follows else f"closing the session: {stopped.reason}"
         finally:
             self.background.leave()
@@ -567,6 +600,10 @@ class SessionRun:
             pause = min(2 * pause, longest)
         _done("quiet", quiet)
 
+    def unreached(self) -> list[str]:
+        """The servers outside the program that a scheduled session has tried to reach."""
+        return [] if self._scheduled is None else self._scheduled.unreached()
+
     def still_running(self) -> str:
         """The words on pending work, if there is any."""
         pending = listed(self.background.pending())
@@ -620,6 +657,16 @@ def _done(what: Call, result: object) -> None:
         raise ReplayStopped(
             Outcome.ADAPTER_ERROR, f"{_described(what)} is a {kind} that is never run"
         )
+
+
+def leave_behind(thread: threading.Thread) -> str:
+    """Give up a thread whose call does not return. Return the program's line there, if any."""
+    from ..event_loop.threads import standing_line
+
+    abandon_thread()
+    if line := standing_line(thread):
+        outside.note(outside.Contact.BLOCKED, line)
+    return line
 
 
 def call_limit(seconds: float, adapter: AnyAdapter, processes: Sequence[ProcessTable]) -> float:

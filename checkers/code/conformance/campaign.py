@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
+from ....harness import outside
 from ....harness.adapter import Adapter, CancellableAdapter, Control
 from ....harness.coroutines import strict_awaiting
 from ....harness.event_loop.scheduler import AbortKind
@@ -20,12 +21,13 @@ from ....language.ir.nodes import Kind
 from ....support.limits import NO_DEADLINE, Deadline, Limit
 from ....support.omissions import INTERRUPTION, Omission, OmissionKind
 from ....support.processes import ProcessDied
+from ....support.stalls import WorkerStalled
 from ....traces.trace import Outcome, Setting, stored
 from ..stages import CRASHES, SCHEDULES, CampaignCounts, CampaignStage
 from .engine import ConformanceOptions, ExploredInstance, TransitionTester, explore
 from .result import Conformance, DivergenceGroup, LargerCoverage, OverlapCoverage
 from .timeouts import StopReason
-from .totals import total, total_overlaps
+from .totals import total, total_overlaps, with_contacts
 
 if TYPE_CHECKING:
     from .graph import SpecGraph
@@ -164,13 +166,17 @@ class _Campaign:
         about = self.adapter, self.options, ComparedVariableCounts()
         self.testers = [TransitionTester(one, *about) for one in instances]
         is_scheduled = self.adapter.control is Control.SCHEDULED  # Intercepting anew takes time.
-        try:
-            with strict_awaiting(self.adapter) if is_scheduled else nullcontext():
-                self._run()
-        except KeyboardInterrupt:
-            self.reasons.append(str(INTERRUPTION))
+        with outside.recording() as record:
+            try:
+                with strict_awaiting(self.adapter) if is_scheduled else nullcontext():
+                    self._run()
+            except KeyboardInterrupt:
+                self.reasons.append(str(INTERRUPTION))
+            except WorkerStalled as stall:
+                self.reasons.append(str(stall))
         with strict_awaiting(self.adapter):
-            return self._result()
+            found = self._result()
+        return replace(found, conformance=with_contacts(found.conformance, record))
 
     def may_be_disturbed(self, found: CampaignResult) -> bool:
         """True if a failure may stem from sessions in several workers that share a file."""

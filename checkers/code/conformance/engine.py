@@ -147,6 +147,8 @@ class TransitionTester:
                     self.ended = ended
             if stuck >= _STUCK:
                 self.ended = StopReason.STUCK
+            elif stuck and self.deadline.is_over and self.ended is StopReason.DONE:
+                self.ended = StopReason.LATE
             if self.ended is StopReason.DONE:
                 wanted, walks = self._planned()
                 if not wanted:
@@ -222,7 +224,9 @@ class TransitionTester:
         about = self.spec, self.adapter, self.parameters, self.options.flaws
         drive = CodeWalkDriver(*about, patience, done, spare=LONG_WAIT)
         limit = call_limit(patience, self.adapter, self.graph.instance.processes)
-        ended = run_with_timeouts(drive, walks, call_limit=limit, deadline=deadline, tell=tell)
+        ended = run_with_timeouts(
+            drive, walks, call_limit=limit, idle_limit=patience, deadline=deadline, tell=tell
+        )
         if ended is StopReason.STUCK:
             failure = drive.stuck()
             done.failures.append(failure)

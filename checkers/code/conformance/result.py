@@ -26,6 +26,8 @@ if TYPE_CHECKING:
 
 _NOTHING = "nothing was tried"
 _NAMED = 12  # functions in a remark
+_EXPLAINING = OmissionKind.BLOCKED_CALL, OmissionKind.UNREACHED_SERVER
+"""The doubts that tell more exactly why a step has no verdict."""
 REMARKED = (
     OmissionKind.UNSELECTED_STAGE,
     OmissionKind.UNSCHEDULED,
@@ -304,12 +306,18 @@ class Conformance:
 
     def omissions(self, *, beyond: bool) -> Iterator[Omission]:
         """List the limits and doubts. `beyond` is true if forbidden steps were to be tried."""
-        yield from OmissionKind.HIDDEN_STATE.each(self.never_shown)
+        undecided = list(self._undecided())
+        if self.sessions or not undecided:  # Otherwise nothing was asked of `project`.
+            yield from OmissionKind.HIDDEN_STATE.each(self.never_shown)
         for effect in self.overlooked:
             is_all = effect == ALL_EFFECTS
             yield OmissionKind.EFFECTS.of() if is_all else OmissionKind.UNCOMPARED_EFFECT.of(effect)
         taken = self.larger.actions if self.larger else {}
-        undriven = (n for n, (driven, _) in self.actions.items() if not (driven or taken.get(n)))
+        undriven = [n for n, (driven, _) in self.actions.items() if not (driven or taken.get(n))]
+        if not any(one.kind in _EXPLAINING for one in self.left_out):
+            yield from undecided
+        if undecided:  # They are why the code has not taken the actions that are enabled.
+            undriven = [name for name in undriven if not self.actions[name][1]]
         if {CampaignStage.TRANSITIONS, CampaignStage.LARGER}.intersection(self.stages):
             yield from OmissionKind.UNDRIVEN_ACTION.each(undriven)
         yield from OmissionKind.PARTIAL_REFUSAL.each(self.halfway)
@@ -337,6 +345,17 @@ class Conformance:
         yield from OmissionKind.UNCALLED_FUNCTION.each(one.text for one in self.never_ran)
         yield from OmissionKind.BOUND.each(self.not_driven)
         yield from OmissionKind.STOPPED.each(self.reasons)
+
+    def _undecided(self) -> Iterator[Omission]:
+        """A doubt for each reason for which steps have no verdict."""
+        steps: dict[str, dict[str, None]] = {}
+        for first in (group.first for group in self.groups):
+            if first.outcome is Outcome.INCONCLUSIVE:
+                reason = first.reason_parts.happened if first.reason_parts else first.reason
+                name = first.label.action if first.label else "the start"
+                steps.setdefault(reason, {})[name] = None
+        for reason, names in steps.items():
+            yield OmissionKind.UNDECIDED_STEP.of(f"{', '.join(names)} had no verdict: {reason}")
 
     @property
     def agreement(self) -> ConformanceVerdict:

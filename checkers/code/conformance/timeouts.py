@@ -2,20 +2,24 @@
 
 from __future__ import annotations
 
+import math
 import threading
+import time
 from collections.abc import Callable, Iterable
 from concurrent.futures import Future, wait
 from contextlib import closing
 from enum import Enum
 from typing import Any, Protocol, TypeVar
 
-from ....harness.lockstep.session_run import InlineExecutor
+from ....harness.lockstep.session_run import InlineExecutor, leave_behind
 from ....language.base.stack import on_large_stack
 from ....support.limits import NO_DEADLINE, Deadline
+from ....support.stalls import OVERTIME, promise_progress
 
 W = TypeVar("W", contravariant=True)
 
 _EVERY = 0.1  # polling interval in seconds
+_IDLE = 0.1  # processor seconds that a call may use while it waits
 
 
 class StopReason(Enum):
@@ -43,35 +47,66 @@ def run_with_timeouts(
     walks: Iterable[W],
     *,
     call_limit: float,
+    idle_limit: float = math.inf,
     deadline: Deadline = NO_DEADLINE,
     tell: Callable[[int], None] = lambda steps: None,
 ) -> StopReason:
     """Drive walks, and `tell` the number of steps regularly.
 
-    A drive that is given up has `call_limit` seconds to finish its call.
+    A drive that is given up has `call_limit` seconds to finish its call. A call that hardly uses
+    the processor has only `idle_limit`.
     """
     calls, future = drive.calls, Future[None]()
     # A daemon: a call that never returns must not keep the process from ending.
     thread = threading.Thread(target=_done, args=(lambda: drive(walks), calls, future), daemon=True)
-    thread.start()
-    number, call = -1, Deadline(call_limit)
     ended = StopReason.DONE
-    while True:
-        try:
-            if wait([future], _EVERY).done:
-                thread.join()  # before anybody forks
-                future.result()
-                return ended
-            tell(drive.done.steps)
-        except KeyboardInterrupt:
-            ended, drive.given_up = StopReason.INTERRUPTED, True
-        if calls.number != number:
-            number, call = calls.number, Deadline(call_limit)
-        elif call.is_over:
-            drive.given_up = True
-            return StopReason.STUCK if ended is StopReason.DONE else ended
-        if ended is StopReason.DONE and deadline.is_over:
-            ended, drive.given_up = StopReason.LATE, True
+    with closing(_CallTimer(calls, call_limit, idle_limit)) as timer:
+        thread.start()
+        while True:
+            try:
+                if wait([future], _EVERY).done:
+                    thread.join()  # before anybody forks
+                    future.result()
+                    return ended
+                tell(drive.done.steps)
+            except KeyboardInterrupt:
+                ended, drive.given_up = StopReason.INTERRUPTED, True
+            if timer.is_over():
+                drive.given_up = True
+                leave_behind(thread)
+                return ended if ended is StopReason.INTERRUPTED else StopReason.STUCK
+            if ended is StopReason.DONE and deadline.is_over:
+                ended, drive.given_up = StopReason.LATE, True
+
+
+class _CallTimer:
+    """Times the current call. It promises to be asked again, which native code can prevent."""
+
+    def __init__(self, calls: InlineExecutor, call_limit: float, idle_limit: float) -> None:
+        self._calls = calls
+        self._number = -1
+        self._used = 0.0
+        self._call = Deadline(call_limit)
+        self._idle = Deadline(idle_limit)
+        self._promised = min(call_limit, idle_limit) + OVERTIME
+        promise_progress(self._promised)
+
+    def is_over(self) -> bool:
+        """True if the call has had its time."""
+        promise_progress(self._promised)
+        is_new = self._calls.number != self._number
+        if is_new:
+            self._number = self._calls.number
+            self._call = Deadline(self._call.seconds)
+        used = time.process_time() - time.thread_time()
+        if is_new or used - self._used > _IDLE:
+            self._used = used
+            self._idle = Deadline(self._idle.seconds)
+        return self._call.is_over or self._idle.is_over
+
+    def close(self) -> None:
+        """Take the promise back."""
+        promise_progress(math.inf)
 
 
 def _done(work: Callable[[], None], calls: InlineExecutor, future: Future[None]) -> None:

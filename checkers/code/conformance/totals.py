@@ -8,6 +8,9 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
+from ....harness.adapter import Control
+from ....harness.outside import Contact, OutsideRecord
+from ..stages import CampaignStage
 from .result import Conformance, OverlapCoverage
 
 _ADDED = (
@@ -61,6 +64,17 @@ def total_overlaps(parts: Sequence[OverlapCoverage]) -> OverlapCoverage | None:
     sums["blind_actions"] = tuple(sorted({pair for one in parts for pair in one.blind_actions}))
     doubts = tuple(dict.fromkeys(doubt for one in parts for doubt in one.doubts))
     return replace(parts[-1], search=search, unjudged=tuple(unjudged), doubts=doubts, **sums)
+
+
+def with_contacts(result: Conformance, record: OutsideRecord) -> Conformance:
+    """Add the doubts about code that has reached past the scheduler, in whichever stage."""
+    contacts = [Contact.BLOCKED, Contact.REFUSED]
+    if {CampaignStage.CRASHES, CampaignStage.OVERLAPS}.intersection(result.stages):
+        contacts.append(Contact.CONNECTED)
+    result = replace(result, left_out=(*record.doubts(contacts), *result.left_out))
+    if result.control is Control.SCHEDULED and record.places(Contact.BLOCKED):
+        result = replace(result, reasons=("the code blocks outside the scheduler", *result.reasons))
+    return result
 
 
 def _sums(parts: Sequence[object], names: Iterable[str]) -> dict[str, Any]:

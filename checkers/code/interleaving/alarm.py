@@ -1,10 +1,9 @@
-"""Ends a run that takes too much real time, or that spins without giving way to the loop."""
+"""Ends a run that takes too much real time, or that spins or blocks outside the scheduler."""
 
 from __future__ import annotations
 
 import ctypes
 import math
-import os
 import signal
 import sys
 import time
@@ -13,18 +12,45 @@ from contextlib import contextmanager
 from itertools import takewhile
 from types import CodeType, FrameType
 
+from ....harness import outside
 from ....harness.event_loop.frames import Line, innermost_line, thread_stack
 from ....harness.event_loop.loop import SimulatedLoop
 from ....harness.event_loop.schedule import duration
 from ....harness.event_loop.scheduler import AbortKind, AbortReason, RunAborted
 from ....harness.user_errors import is_foreign
+from ....support.stalls import real_time
 from .timeline import TimelineRecorder
 
 SPINS = "spins"
 """The signature of a run that spins."""
+BLOCKS = "blocks"
+"""The signature of a run that is given up in a call that waits in real time."""
+BLOCKING = 2.0
+"""The seconds for which a call may wait while another thread is preempted."""
+_BRIEFLY = 0.5  # seconds of standstill that show that a call waits
+_NOTICEABLY = 0.9  # and after which it may end in a time-out
+_IDLE = 0.02  # share of the processor that a call which waits may use
 _RING, _HOUR = 0.05, 3600.0  # seconds
 _UNCHANGED, _CHANGING = 1.0, 10.0
 """The processor seconds after which code spins for ever, by what its variables do meanwhile."""
+
+
+class _Standstill:
+    """Measures for how long a run has stood at one place without using the processor."""
+
+    def __init__(self) -> None:
+        self._place: object = None
+        self._used = 0.0
+        self._rings = 0
+
+    def seconds(self, place: object, used: float) -> float:
+        """Take note of a ring. Rings are counted, since a busy machine may hold a process up."""
+        self._rings += 1
+        if place != self._place or used - self._used > _IDLE * _RING * (self._rings + 1):
+            self._place = place
+            self._used = used
+            self._rings = 0
+        return self._rings * _RING
 
 
 class Alarm:
@@ -32,13 +58,27 @@ class Alarm:
 
     A run is suspected to spin after `spin` seconds of processor time without a turn or a decision.
     With a table, it is to be reported, and gets more. The frames that stay are what spins.
+
+    A call that waits in real time may take all the `seconds`. It gets only `blocking` seconds if a
+    preempted thread may hold what it waits for, and even less at a line that has blocked before.
     """
 
     def __init__(
-        self, loop: SimulatedLoop, seconds: float, spin: float, table: TimelineRecorder | None
+        self,
+        loop: SimulatedLoop,
+        seconds: float,
+        spin: float,
+        table: TimelineRecorder | None,
+        blocking: float = BLOCKING,
     ) -> None:
         self._loop, self._spin, self._table = loop, spin, table
-        self._end = _real_time() + seconds
+        self._end = real_time() + seconds
+        self._blocking = blocking
+        self._standstill = _Standstill()
+        self._own_time = 0.0
+        """The processor time of the rings themselves."""
+        self.waited_at = ""
+        """A line that has waited for long in real time, while other threads could not run."""
         self._progress: object = None
         self._places: list[tuple[tuple[int, CodeType], int]] = []
         self._values: object = None
@@ -58,7 +98,14 @@ class Alarm:
             signal.setitimer(signal.ITIMER_REAL, 0)
 
     def _ring(self, _: int, frame: FrameType | None) -> None:
-        loop, used = self._loop, time.process_time()
+        began = time.process_time()
+        try:
+            self._look(frame, began - self._own_time)
+        finally:
+            self._own_time += time.process_time() - began
+
+    def _look(self, frame: FrameType | None, used: float) -> None:
+        loop = self._loop
         if (thread := loop.threads.running) is not None:
             frame = sys._current_frames().get(thread.real.ident or 0)
         stack = [(one, line or 0) for one, line in thread_stack(frame)]
@@ -74,17 +121,37 @@ class Alarm:
         if not any(is_foreign(code.co_filename) for (_, code), _ in self._places):
             self._places = places  # an earlier ring has met the loop itself, or another thread
         staying = [(new[0], old[1]) for new, old in zip(stack, self._places, strict=False)]
-        if self._spins(staying, used):
+        line = innermost_line(stack)
+        if still := self._standstill.seconds((progress, thread, line), used):
+            self._heed_waiting(line, still)
+        elif self._spins(staying, used):
             self._end_spinning(staying)
-        elif _real_time() > self._end:
+        elif real_time() > self._end:
             self._late += 1
             is_suspect = (
                 self._table is None and self._spin < math.inf and used - self._since > _RING
             )
-            if is_suspect:  # the machine is too busy for it to use its `spin` in time
-                self._end_spinning(staying)
+            if is_suspect and loop.scheduler.ending is None:
+                self._end_spinning(staying)  # the machine is too busy for it to use its `spin`
             elif self._late > 2:  # by then it has shown if the loop still turns
                 self._end_late(stack)
+
+    def _heed_waiting(self, line: str, seconds: float) -> None:
+        """End the run if a call has waited for too long."""
+        scheduler, threads = self._loop.scheduler, self._loop.threads
+        if seconds >= _NOTICEABLY and (threads.running or threads.preempted):
+            self.waited_at = line
+        if seconds < _BRIEFLY:
+            return
+        is_over = scheduler.ending is not None or real_time() > self._end
+        is_held_up = threads.preempted and seconds >= self._blocking
+        if not (is_over or is_held_up or outside.has_blocked(line)):
+            return
+        if scheduler.ending is None:
+            outside.note(outside.Contact.BLOCKED, line)
+        text = f"it blocks or computes outside the scheduler ({line})"
+        scheduler.end(AbortReason(AbortKind.OUT_OF_TIME, text, BLOCKS, tuple(self._loop.waiting())))
+        raise RunAborted
 
     def _spins(self, stack: list[Line], used: float) -> bool:
         if min(used - self._since, self._rings * _RING) < self._spin:  # native code hears no ring
@@ -122,7 +189,3 @@ class Alarm:
             text = f"it was still running after {passed} of virtual time"
         loop.scheduler.end(AbortReason(AbortKind.OUT_OF_TIME, text, details=tuple(loop.waiting())))
         raise RunAborted
-
-
-def _real_time() -> float:
-    return os.times().elapsed  # the clocks of `time` are virtual

@@ -27,6 +27,7 @@ _HINDERING = (
     *_FAILING,
     *(OmissionKind.TIMED_OUT_RUNS, OmissionKind.CUT_RUNS, OmissionKind.ESCAPED_RUNS),
     *(OmissionKind.CANCELLED_RUNS, OmissionKind.STOPPED),
+    OmissionKind.BLOCKED_CALL,
 )
 
 

@@ -23,7 +23,8 @@ from ....harness.event_loop.scheduler import (
     DelayChooser,
     RunAborted,
 )
-from .alarm import SPINS, Alarm
+from ....support.stalls import OVERTIME, ending_within
+from .alarm import BLOCKING, SPINS, Alarm
 from .strategies import BaselineRunSize, RandomDelayChooser
 from .timeline import TimelineRecorder, TimelineRow, told
 
@@ -66,6 +67,8 @@ class ScheduledRun:
     outcome: Any = None
     """The value that the program has left in `Scheduler.outcome`."""
     processor_seconds: float = 0.0
+    unreached: tuple[str, ...] = ()
+    """The addresses among those `refused` at which a real server listens."""
 
     @property
     def course(self) -> tuple[object, ...]:
@@ -126,23 +129,24 @@ def run(
     preemptive: bool = True,
     spin: float = math.inf,
     usual: set[str] | None = None,
+    blocking: float = BLOCKING,
 ) -> ScheduledRun:
     """Run a program as `asyncio.run` would. The process must be `intercepting`, and its own.
 
-    `patience` is in turns, `limit` in real seconds, `spin` as for `Alarm`, and `usual` as in
-    `SimulatedLoop`.
+    `patience` is in turns, `limit` in real seconds, `spin` and `blocking` as for `Alarm`, and
+    `usual` as in `SimulatedLoop`.
     """
     began, used = time.perf_counter(), time.process_time()
     loop = SimulatedLoop(chooser)
     scheduler, table = loop.scheduler, TimelineRecorder(loop) if traced else None
     waiting = loop.before_turn = _HangDetector(loop, patience, table)
-    alarm = Alarm(loop, limit, spin, table)
+    alarm = Alarm(loop, limit, spin, table, blocking)
     if isinstance(chooser, RandomDelayChooser):
         chooser.loop = loop
     loop.usual = usual
     random.seed(chooser.schedule.seed)
     is_cut_short, chance = False, chooser.schedule.stepwise and random.getstate()
-    with ExitStack() as contexts, suppress(RunAborted):
+    with ending_within(limit + OVERTIME), ExitStack() as contexts, suppress(RunAborted):
         contexts.callback(asyncio.set_event_loop, None)
         asyncio.set_event_loop(loop)
         contexts.enter_context(alarm.set())
@@ -158,9 +162,10 @@ def run(
     durations, points = tuple(_durations(loop))[:64], loop.threads.points
     shape = BaselineRunSize(scheduler.events, loop.timers, loop.turns, durations, points)
     is_random = chance and ("entropy" in vars(scheduler) or random.getstate() != chance)
+    is_hurried = bool(waiting.stride or alarm.hurried)
     found = ScheduledRun(
         replace(chooser.schedule, decisions=tuple(one for one, _ in scheduler.taken)),
-        _judged(scheduler.ending, loop, hurried=bool(waiting.stride or alarm.hurried)),
+        _judged(scheduler.ending, loop, alarm.waited_at, hurried=is_hurried),
         tuple(told(*one) for one in scheduler.taken) if traced else (),
         shape._replace(operations=loop.faults.operations),
         scheduler.digest,
@@ -176,8 +181,10 @@ def run(
         unread=tuple(loop.unread or ()),
         outcome=scheduler.outcome,
         processor_seconds=time.process_time() - used,
+        unreached=tuple(loop.network.unreached()),
     )
-    loop.close()
+    with ending_within(max(limit - found.seconds, 0) + OVERTIME):
+        loop.close()
     return found
 
 
@@ -202,14 +209,16 @@ def _preempting(loop: SimulatedLoop) -> Iterator[None]:
 
 
 def _judged(
-    ending: AbortReason | None, loop: SimulatedLoop, *, hurried: bool
+    ending: AbortReason | None, loop: SimulatedLoop, waited_at: str, *, hurried: bool
 ) -> AbortReason | None:
     """An ending, unless the scheduler itself may have caused it."""
     own = AbortKind.ESCAPED, AbortKind.OUT_OF_TIME, AbortKind.ENDLESS
     if ending is None or ending.kind in own:
         return ending
-    if loop.threads.blocked:
-        text = f"{loop.threads.blocked} waits in native code, while all other threads stand still"
+    if loop.threads.blocked or waited_at:
+        where = f" ({waited_at})" if waited_at else ""
+        who = loop.threads.blocked or "it"
+        text = f"{who} waits in native code{where}, while all other threads stand still"
         return AbortReason(AbortKind.ESCAPED, f"{text}; then {ending.text}")
     if loop.scheduler.has_waited_long:
         ending = replace(ending, timed_out=True)

@@ -14,14 +14,16 @@ import sys
 import warnings
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import closing, suppress
+from contextlib import closing, nullcontext, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import count
 from typing import Any, TypeVar
 
+from ....harness import outside
 from ....harness.event_loop.intercepting import intercepting, number_newer_classes, wrap_all_locks
 from ....harness.event_loop.plain_hosts import host_plain_functions
+from ....harness.event_loop.real_sockets import watching_first
 from ....harness.event_loop.schedule import CANCEL, DEATHS, FAULTS, PARTITION, Schedule, duration
 from ....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser
 from ....harness.event_loop.threads import as_program
@@ -30,8 +32,9 @@ from ....support.limits import Deadline, LimitReached
 from ....support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
 from ....support.plurals import counted
 from ....support.processes import ProcessDied, ProcessPool
+from ....support.stalls import OVERTIME, WorkerStalled
 from ....support.system import usable_cores
-from .alarm import SPINS
+from .alarm import BLOCKING, BLOCKS, SPINS
 from .enumeration import (
     PREEMPTIONS,
     ChoiceRecorder,
@@ -58,7 +61,7 @@ _SPIN = 0.1  # seconds without a turn after which a run is suspected to spin
 _OTHERS = 200  # seeds with which a smaller failure is looked for
 _BY_CHANCE = range(24, 324)  # the enumerated runs that one with random switches follows
 _MOST_RUNS = 1000  # for that, with the runs that shrink what it finds
-_GRACE = 5.0  # seconds that a process gets beyond its runs' own limits
+_GRACE = OVERTIME + 2  # seconds that a process gets beyond its runs' own limits
 _FAILURES = AbortKind.RAISED, AbortKind.STUCK, AbortKind.ENDLESS
 
 
@@ -114,7 +117,7 @@ def interleave(
                 as_program(program), plain, *limits, shared, preemptions, preemptive
             )
             search.allow(share)
-            return search.result() if saved is None else search.repeated(saved)
+            return search.concluded(saved)
 
     def stop() -> None:
         shared[1] = 1
@@ -183,6 +186,8 @@ class _ScheduleSearch:
         self.deadline = Deadline(self.time_limit)
         self.first = ScheduledRun(self.plain)
         self.spin, self.shrinking = math.inf, max(TIME_LIMIT, self.time_limit)
+        self.is_alone = outside.current_record() is None
+        """False within a campaign, which reports by itself where the code has reached outside."""
         self.usual: set[str] | None = None
         """The signatures of the exceptions that nobody retrieves even without delays."""
 
@@ -208,13 +213,21 @@ class _ScheduleSearch:
             preemptive=self.preemptive,
             spin=self.spin,
             usual=self.usual,
+            blocking=BLOCKING + 2 * self.first.seconds,
         )
         gc.collect(0)
+        return self._excused(found)
+
+    def _excused(self, found: ScheduledRun) -> ScheduledRun:
+        """A failure is none if the simulation has refused a server that a plain run never dials."""
+        new = [address for address in found.unreached if address not in self.first.unreached]
+        if new and self._fails(found):
+            return replace(found, ending=_needs_socket(new[0], _text(found)))
         return found
 
     def _plain_run(self) -> ScheduledRun:
         """Make the run without delays, by which the others are judged."""
-        first = self.first = self._fresh(self.plain)
+        first = self.first = self._fresh(self.plain, watched=self.is_alone)
         self.usual = {one.signature for one in first.unread}
         self.spin = _SPIN + 4 * first.processor_seconds
         for one in {reason.signature: reason for reason in first.unread}.values():
@@ -232,9 +245,12 @@ class _ScheduleSearch:
             raise KeyboardInterrupt
 
     def _fresh(
-        self, schedule: Schedule, *, traced: bool = False, loud: bool = False
+        self, schedule: Schedule, *, traced: bool = False, loud: bool = False, watched: bool = False
     ) -> ScheduledRun:
-        work = partial(self._run, DelayChooser(schedule), traced=traced)
+        def work() -> ScheduledRun:
+            with watching_first("the program") if watched else nullcontext():
+                return self._run(DelayChooser(schedule), traced=traced)
+
         try:
             return self._apart(work, self._limit(traced=traced), loud=loud)
         except (ProcessDied, LimitReached) as error:
@@ -273,6 +289,8 @@ class _ScheduleSearch:
             if found.is_overdue:
                 text = "failed after delays had used up a thread's time-out of a second or more"
             tally.omissions[OmissionKind.TIMED_OUT_RUNS.of(text)] += 1
+        elif found.ending is not None and found.ending.signature == BLOCKS:
+            pass  # The record of contacts has its line.
         elif found.ending is not None and found.ending.kind is AbortKind.OUT_OF_TIME:
             tally.omissions[OmissionKind.CUT_RUNS.of("were cut off", _text(found))] += 1
         elif found.ending is not None:
@@ -302,6 +320,17 @@ class _ScheduleSearch:
             yield range(start, start := start + int(size))
 
     # -- the search --------------------------------------------------------------------------------
+
+    def concluded(self, saved: SavedSchedule | None) -> Interleaving:
+        """Search, or repeat a saved schedule. Say where the program has reached outside."""
+        work = self.result if saved is None else partial(self.repeated, saved)
+        if not self.is_alone:
+            return work()
+        with outside.recording() as record:
+            found = work()
+        doubts = record.doubts([outside.Contact.BLOCKED, outside.Contact.CONNECTED])
+        more = as_limits(doubts) if found.failure else doubts
+        return replace(found, omissions=(*more, *found.omissions))
 
     def result(self) -> Interleaving:
         """Search, and describe the outcome."""
@@ -382,8 +411,7 @@ class _ScheduleSearch:
         if ending.kind not in _FAILURES:
             return self._ended(obstacle=ending)
         if first.refused:
-            text = f"it needs a real socket: nothing in the program listens on {first.refused[0]}"
-            return self._ended(obstacle=_escaped(f"{text}, and {ending.text}"))
+            return self._ended(obstacle=_needs_socket(first.refused[0], ending.text))
         self.isolated, self.workers = True, 1
         if (confirmed := self._confirmed(first)) is not None:
             return self._ended(confirmed)
@@ -408,7 +436,7 @@ class _ScheduleSearch:
         pool = ProcessPool(
             self.workers,
             ordered=True,
-            deadline=Deadline(self.deadline.remaining + self.limit + 1),
+            deadline=Deadline(self.deadline.remaining + self.limit + _GRACE),
             on_wait=self._require_wanted,
         )
         if not (shape.events or shape.durations or shape.timers or self.plain.faults):
@@ -416,8 +444,9 @@ class _ScheduleSearch:
         with closing(pool.run(partial(run_silenced, self._batch), self._batches(start))) as batches:
             for one in batches:
                 if isinstance(one.error, ProcessDied | LimitReached):
-                    lost = OmissionKind.ESCAPED_RUNS.of("were lost", _lost(one.error).text)
-                    self.tally.omissions[lost] += 1
+                    if (lost := _lost(one.error)).signature != BLOCKS:
+                        doubt = OmissionKind.ESCAPED_RUNS.of("were lost", lost.text)
+                        self.tally.omissions[doubt] += 1
                     continue
                 self.tally.add(tally := one.result())
                 self.shared[0] = self.tally.runs
@@ -567,7 +596,15 @@ def _escaped(text: str) -> AbortReason:
     return AbortReason(AbortKind.ESCAPED, text)
 
 
+def _needs_socket(address: str, failure: str) -> AbortReason:
+    text = f"it needs a real socket: nothing in the program listens on {address}"
+    return _escaped(f"{text}, and {failure}")
+
+
 def _lost(error: Exception) -> AbortReason:
+    if isinstance(error, WorkerStalled) and (lines := outside.stalled_lines(error)):
+        text = f"it blocks in native code ({', '.join(lines)})"
+        return AbortReason(AbortKind.OUT_OF_TIME, text, BLOCKS)
     if isinstance(error, LimitReached):
         return AbortReason(AbortKind.OUT_OF_TIME, "it blocks in native code")
     return _escaped(f"its process ended with {error}")

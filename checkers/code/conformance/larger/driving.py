@@ -100,7 +100,8 @@ class CodeUnderTest:
         self.deadline.check()
         drive = _RunDriver(self, instance, parameters, done or RunCounts())
         limit = call_limit(self.patience, self.adapter, instance.processes)
-        match run_with_timeouts(drive, runs, call_limit=limit, deadline=self.deadline, tell=tell):
+        driven = partial(run_with_timeouts, call_limit=limit, idle_limit=self.patience)
+        match driven(drive, runs, deadline=self.deadline, tell=tell):
             case StopReason.STUCK:
                 return drive.stuck()
             case StopReason.INTERRUPTED:

@@ -35,6 +35,7 @@ from .....traces.formatting import show, step_text
 from .....traces.partial_states import Named
 from .....traces.trace import Trace
 from ...interleaving import Interleaving, interleave
+from ...interleaving.alarm import BLOCKS
 from ..graph import SpecGraph
 from ..larger.drawing import SpecRun
 from ..result import DivergenceGroup, OverlapCoverage
@@ -354,7 +355,8 @@ class OverlapTester(CaseRunner):
 
     def _judged(self, case: OverlapCase) -> tuple[OverlapCase | _Skipped, bool]:
         """Run a case without delays. Return it as it can be judged, and True if it fails."""
-        if self._ran(case, partial(self._test, case))[1] is None:
+        ending = self._ran(case, partial(self._test, case))[1]
+        if ending is None or ending.signature == BLOCKS:  # The campaign names a line that blocks.
             return self._with_sight(case), False
         fair = self._fair(case, every=True)
         if not fair or fair.strict == case.strict:

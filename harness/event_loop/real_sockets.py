@@ -1,0 +1,129 @@
+"""Finds the real connections of a run. Native code, such as a database's driver, makes them.
+
+No interception sees those, so a profile function looks at the descriptors whenever a call returns.
+That is slow, and is done only for the first call of each kind.
+"""
+
+from __future__ import annotations
+
+import _socket
+import os
+import select
+import socket
+import sys
+import threading
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext, suppress
+from functools import partial
+from types import FrameType
+from typing import Any
+
+from ..outside import Contact, OutsideRecord, current_record
+from ..user_errors import is_foreign
+from .frames import innermost_line, thread_stack
+from .scheduler import unscheduled
+
+_EVENTS = 300_000  # calls and returns after which a watch ends
+_STANDARD_STREAMS = 3
+_UNKNOWN = "an unknown address"
+_INTERNET = socket.AF_INET, socket.AF_INET6
+
+
+def watching_first(call: str) -> AbstractContextManager[None]:
+    """Record the real connections within a block, if it is the first with this name."""
+    record = current_record()
+    if record is None or call in record.watched:
+        return nullcontext()
+    record.watched.add(call)
+    return _watching(record)
+
+
+@contextmanager
+def _watching(record: OutsideRecord) -> Iterator[None]:
+    outer = sys.getprofile()
+    of_threads = threading.getprofile()
+    with _noting_older_connections(record), open(os.devnull, "rb", buffering=0) as null:
+        watch = _DescriptorWatch(record, null.fileno())
+        threading.setprofile(watch)
+        sys.setprofile(watch)
+        try:
+            yield
+        finally:
+            watch.events_left = 0
+            sys.setprofile(None)
+            getattr(outer, "enable", partial(sys.setprofile, outer))()  # as cProfile needs it
+            threading.setprofile(of_threads)
+
+
+class _DescriptorWatch:
+    """A profile function that notes new connections. A new descriptor is the lowest free one."""
+
+    def __init__(self, record: OutsideRecord, any_descriptor: int) -> None:
+        self._record = record
+        self.events_left = _EVENTS
+        self._any = any_descriptor
+        self._free = self._lowest_free()
+
+    def __call__(self, frame: FrameType, event: str, _: object) -> None:
+        self.events_left -= 1
+        if self.events_left < 0:
+            sys.setprofile(None)
+        elif event != "c_call" and is_foreign(frame.f_code.co_filename):
+            before = self._free
+            self._free = self._lowest_free()
+            for server in filter(None, map(_server_of, range(before, self._free))):
+                self._record.servers.add(server)
+                self._record.add(Contact.CONNECTED, innermost_line(thread_stack(frame)))
+
+    def _lowest_free(self) -> int:
+        try:
+            free = _socket.dup(self._any)  # The functions of `os` are intercepted.
+        except OSError:  # None is free.
+            return 0
+        _socket.close(free)
+        return free
+
+
+@contextmanager
+def _noting_older_connections(record: OutsideRecord) -> Iterator[None]:
+    """Note the connections that are open already, if they are used within the block."""
+    with unscheduled():
+        numbers = [int(name) for name in os.listdir("/dev/fd")]
+    if "ray" in sys.modules:  # Its connections are busy at any time.
+        numbers = []
+    peers = {fd: _server_of(fd) for fd in numbers if fd >= _STANDARD_STREAMS}
+    servers = {fd: peer for fd, peer in peers.items() if peer not in ("", _UNKNOWN)}
+    with ExitStack() as stack:
+        edges: Any = None
+        if servers and hasattr(select, "epoll"):
+            # A socket that is writable is reported once more after anything has arrived.
+            edges = stack.enter_context(vars(select)["epoll"]())
+            for fd in servers:
+                edges.register(fd, select.POLLIN | select.POLLOUT | vars(select)["EPOLLET"])
+            edges.poll(0)
+        yield
+        for fd in servers if edges is None else dict(edges.poll(0)):
+            if servers[fd] not in record.servers:
+                record.add(Contact.CONNECTED, f"an earlier connection to {servers[fd]}")
+
+
+def _server_of(fd: int) -> str:
+    """The peer of a descriptor that is a connection, and not one of a pair; else empty."""
+    timeout = socket.getdefaulttimeout()
+    socket.setdefaulttimeout(None)  # Otherwise the descriptor would stop blocking.
+    try:
+        real = _socket.socket(fileno=fd)
+    except OSError:
+        return ""
+    finally:
+        socket.setdefaulttimeout(timeout)
+    peer = _UNKNOWN if real.family in _INTERNET else ""  # It may be connecting.
+    with suppress(OSError):
+        peer = real.getpeername()
+    listens = False
+    with suppress(OSError):
+        listens = bool(real.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN))
+    real.detach()
+    if listens or real.type != socket.SOCK_STREAM:
+        return ""
+    return f"{peer[0]}:{peer[1]}" if isinstance(peer, tuple) else os.fsdecode(peer)

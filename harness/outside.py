@@ -1,0 +1,128 @@
+"""Records where code reaches past the scheduler: calls that block, and servers outside the program.
+
+A run may be made in any fork, and may end with its process. So the record is in shared memory, and
+whoever has begun it turns it into doubts, whatever has become of the runs.
+"""
+
+from __future__ import annotations
+
+import mmap
+import zlib
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from enum import Enum
+
+from ..support.omissions import Omission, OmissionKind
+from ..support.stalls import Stack, WorkerStalled, hearing_of_stalls
+from .user_errors import is_own, is_quorates, place
+
+_SLOTS, _SLOT = 256, 256  # notes, and the bytes of each
+_NAMED = 6  # places in a doubt
+
+_record: OutsideRecord | None = None
+
+
+class Contact(Enum):
+    """The ways to reach past the scheduler, each with its mark in the record."""
+
+    BLOCKED = "b"
+    """A call has not returned."""
+    REFUSED = "r"
+    """The simulation has refused a connection that a real server would have taken."""
+    CONNECTED = "c"
+    """Native code has used a real connection."""
+
+
+_DOUBTS = {
+    Contact.BLOCKED: OmissionKind.BLOCKED_CALL,
+    Contact.REFUSED: OmissionKind.UNREACHED_SERVER,
+    Contact.CONNECTED: OmissionKind.OUTSIDE_SERVER,
+}
+
+
+class OutsideRecord:
+    """A set of notes that forks share. It is a hash table, so that a killed one holds no lock."""
+
+    def __init__(self) -> None:
+        self._table = mmap.mmap(-1, _SLOTS * _SLOT)
+        self.watched: set[str] = set()
+        """The calls of sessions in which this process has looked for real connections."""
+        self.servers: set[str] = set()
+        """The addresses to which it has seen a connection being made."""
+
+    def add(self, contact: Contact, where: str) -> None:
+        """Add a note, unless it is there or the table is full."""
+        note = (contact.value + where).encode(errors="replace")[:_SLOT].ljust(_SLOT, b"\0")
+        first = zlib.crc32(note)
+        for number in range(first, first + _SLOTS):
+            start = number % _SLOTS * _SLOT
+            if not self._table[start]:
+                self._table[start : start + _SLOT] = note
+            if self._table[start : start + _SLOT] == note:
+                return
+
+    def places(self, contact: Contact) -> list[str]:
+        """The notes of one kind, sorted."""
+        slots = (self._table[start : start + _SLOT] for start in range(0, _SLOTS * _SLOT, _SLOT))
+        notes = (slot.rstrip(b"\0").decode(errors="ignore") for slot in slots if slot[0])
+        return sorted({note[1:] for note in notes if note[0] == contact.value})
+
+    def doubts(self, contacts: Iterable[Contact] = Contact) -> list[Omission]:
+        """A doubt for each kind of contact that has happened."""
+        found = {contact: self.places(contact)[:_NAMED] for contact in contacts}
+        return [_DOUBTS[contact].listing(places) for contact, places in found.items() if places]
+
+
+@contextmanager
+def recording() -> Iterator[OutsideRecord]:
+    """Record the contacts within a block, also those of forks."""
+    global _record
+    outer = _record
+    _record = OutsideRecord()
+    try:
+        with hearing_of_stalls(_note_stall):
+            yield _record
+    finally:
+        _record = outer
+
+
+def current_record() -> OutsideRecord | None:
+    """The record that is being made."""
+    return _record
+
+
+def note(contact: Contact, where: str) -> None:
+    """Note a contact, if a record is being made."""
+    if _record is not None:
+        _record.add(contact, where)
+
+
+def has_blocked(line: str) -> bool:
+    """True if a call at a line has blocked before."""
+    return _record is not None and line in _record.places(Contact.BLOCKED)
+
+
+def stalled_lines(stall: WorkerStalled) -> list[str]:
+    """The program's lines in which a killed worker stood."""
+    return sorted(set(filter(None, map(_unscheduled_line, stall.stacks))))
+
+
+def stall_doubts(stall: WorkerStalled) -> tuple[Omission, ...]:
+    """The doubt about a process that was killed with its record."""
+    lines = stalled_lines(stall)
+    return (OmissionKind.BLOCKED_CALL.listing(lines),) if lines else ()
+
+
+def _unscheduled_line(stack: Stack) -> str:
+    """The innermost line of the program, unless the thread waits in Quorate for its turn."""
+    for file, line in stack:
+        if is_own(file):
+            return place(file, line)
+        if is_quorates(file):
+            break
+    return ""
+
+
+def _note_stall(stall: WorkerStalled) -> None:
+    for line in stalled_lines(stall):
+        note(Contact.BLOCKED, line)

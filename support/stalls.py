@@ -1,0 +1,185 @@
+"""Gets away from calls that never return, in a worker process or in a thread of this one.
+
+Native code may hear no signal and keep the interpreter's lock, so that no Python code of its
+process runs again. A worker therefore tells its parent by when it will be done with a call. If it
+is not, the parent has `faulthandler` write its stacks, which needs no lock, and kills it.
+"""
+
+from __future__ import annotations
+
+import atexit
+import faulthandler
+import math
+import mmap
+import os
+import re
+import signal
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from multiprocessing.connection import wait
+from typing import NoReturn
+
+from . import lifeline
+from .limits import LimitReached
+from .results import Status
+
+Stack = tuple[tuple[str, int], ...]
+"""The files and lines of a thread, innermost first."""
+
+OVERTIME = 4.0
+"""The seconds beyond the limit of a call or a run that a process gets to end it by itself."""
+_ASK = signal.SIGURG  # It is ignored where no handler is set.
+_FRAME = re.compile(r'^  File "(.*)", line (\d+) in ', re.MULTILINE)
+_FIRST_BYTE, _NEXT_BYTE = 2.0, 0.2  # seconds to wait for the stacks
+_EVERY = 0.5  # seconds between two looks at a process that is no worker
+
+_own_watch: StallWatch | None = None
+_listeners: list[Callable[[WorkerStalled], None]] = []
+_has_abandoned = False
+
+
+class WorkerStalled(LimitReached):
+    """A worker was killed in a call that did not return. `stacks` are those of its threads."""
+
+    stacks: tuple[Stack, ...] = ()
+
+
+class StallWatch:
+    """The time by which a worker has promised to go on, and the pipe for its stacks."""
+
+    def __init__(self) -> None:
+        """Make it before the fork."""
+        self._due = memoryview(mmap.mmap(-1, 8)).cast("d")
+        self._due[0] = math.inf
+        self._reading, self._writing = os.pipe()
+        self._worker = 0
+
+    def adopt(self) -> None:
+        """Make this process the one that is watched."""
+        global _own_watch
+        _own_watch = self
+        self._worker = os.getpid()
+        faulthandler.register(_ASK, self._writing)
+
+    def promise(self, seconds: float) -> None:
+        """Set the time, unless this process is only a fork of the worker."""
+        if self._worker == os.getpid():
+            self._due[0] = real_time() + seconds
+
+    def stall(self, worker: int) -> WorkerStalled | None:
+        """The error for a worker that is overdue. The caller has to kill it."""
+        if real_time() < self._due[0]:
+            return None
+        with suppress(ProcessLookupError):
+            os.kill(worker, _ASK)
+        written = b""
+        while wait([self._reading], _NEXT_BYTE if written else _FIRST_BYTE):
+            written += os.read(self._reading, 1 << 16)
+        error = WorkerStalled("a call of the code did not return")
+        threads = written.decode("unicode_escape", "replace").split("\n\n")
+        error.stacks = tuple(map(_stack, threads))
+        for listener in _listeners:
+            listener(error)
+        return error
+
+    def close(self) -> None:
+        """Close the parent's ends of the pipe."""
+        os.close(self._reading)
+        os.close(self._writing)
+
+
+def _stack(text: str) -> Stack:
+    return tuple((file, int(line)) for file, line in _FRAME.findall(text))
+
+
+def real_time() -> float:
+    """A clock in seconds that all processes share, and that the scheduler does not intercept."""
+    return os.times().elapsed
+
+
+def promise_progress(seconds: float) -> None:
+    """Have this process killed unless it calls again in time. Without a watch, nothing happens."""
+    if _own_watch is not None:
+        _own_watch.promise(seconds)
+
+
+@contextmanager
+def ending_within(seconds: float) -> Iterator[None]:
+    """Promise that a block ends in time. See `promise_progress`."""
+    promise_progress(seconds)
+    try:
+        yield
+    finally:
+        promise_progress(math.inf)
+
+
+@contextmanager
+def hearing_of_stalls(listener: Callable[[WorkerStalled], None]) -> Iterator[None]:
+    """Tell a function of each worker that stalls, in this process and in its forks."""
+    _listeners.append(listener)
+    try:
+        yield
+    finally:
+        _listeners.remove(listener)
+
+
+@contextmanager
+def watched_by_fork(tell: Callable[[WorkerStalled], None]) -> Iterator[None]:
+    """Watch a process that is no worker. If it stalls, a fork `tell`s so, and ends it as undecided.
+
+    None of its Python code can run then. So the C library's `_exit` handles a signal, whose number
+    becomes the exit status.
+    """
+    global _own_watch
+    import ctypes
+
+    watch = StallWatch()
+    watched = os.getpid()
+
+    def guard() -> None:
+        while (stall := watch.stall(watched)) is None:
+            time.sleep(_EVERY)
+        tell(stall)
+        os.kill(watched, Status.INCONCLUSIVE)
+
+    library = ctypes.CDLL(None)
+    before = signal.getsignal(Status.INCONCLUSIVE)
+    with lifeline.blocked(lifeline.INTERRUPTS):
+        fork = lifeline.start(guard)
+    try:
+        library.signal(int(Status.INCONCLUSIVE), library["_exit"])
+        watch.adopt()
+        yield
+    finally:
+        fork.kill()
+        fork.join()
+        _own_watch = None
+        faulthandler.unregister(_ASK)
+        signal.signal(Status.INCONCLUSIVE, before or signal.SIG_DFL)
+        watch.close()
+
+
+def abandon_thread() -> None:
+    """Note that a thread is left behind in a call that may never return."""
+    global _has_abandoned
+    _has_abandoned = True
+
+
+def exit_despite_threads(status: int) -> None:
+    """If a thread was abandoned, let the process end with a status without waiting for any.
+
+    At its exit Python joins all threads that are no daemons, and those of executors in any case.
+    """
+
+    def leave() -> NoReturn:
+        atexit._run_exitfuncs()
+        for stream in (sys.stdout, sys.stderr):
+            with suppress(AttributeError, OSError, ValueError):  # It may be closed.
+                stream.flush()
+        os._exit(status)
+
+    if _has_abandoned:  # The last function to be registered runs first, before any is joined.
+        vars(threading)["_register_atexit"](leave)
