@@ -102,6 +102,11 @@ def has_blocked(line: str) -> bool:
     return _record is not None and line in _record.places(Contact.BLOCKED)
 
 
+def has_connected() -> bool:
+    """True if native code has used a real connection."""
+    return _record is not None and bool(_record.places(Contact.CONNECTED))
+
+
 def stalled_lines(stall: WorkerStalled) -> list[str]:
     """The program's lines in which a killed worker stood."""
     return sorted(set(filter(None, map(_unscheduled_line, stall.stacks))))

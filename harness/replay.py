@@ -27,6 +27,7 @@ from ..traces.differences import FieldDiff, state_differences, unified
 from ..traces.formatting import step_text
 from ..traces.partial_states import IGNORE, Named
 from ..traces.trace import OF_RUNS, Outcome, Trace, TraceError
+from . import outside
 from .adapter import AnyAdapter, Control, TrustingAdapter
 from .coroutines import strict_awaiting
 from .lockstep.coverage import ComparedVariableCounts, pending_work, shows_anything
@@ -156,7 +157,9 @@ def replay(
         return changed(told, outcome=Outcome.INCONCLUSIVE)
     chosen = trace.meta.flaws if flaws is None else flaws
     code = _CodeReplay(trace, ir, adapter, judge, step_limit, semantics, universe)
-    result = code.replay(chosen, LONG_WAIT)
+    with outside.recording() as record:
+        result = code.replay(chosen, LONG_WAIT)
+    result = _omitting(result, record.doubts([outside.Contact.REFUSED]))
     if result.outcome in _FOLLOWED:
         early = OmissionKind.EARLY_ANSWER.each(sorted(result.compared.early))
         result = _omitting(result, [*pending_work(result.compared.pending), *early])

@@ -209,6 +209,8 @@ class _Campaign:
 
         self._drive(share(_SHARES[CampaignStage.TRANSITIONS], later))
         for at, (stage, weight, work) in enumerate(later, 1):
+            if outside.has_connected():  # Workers would disturb each other on that server.
+                self.options = replace(self.options, workers=1)
             if self._can_go_on(stage):
                 self.ran += {stage}.difference(self.ran)
                 self.options.progress(f"stage {stage.value}")

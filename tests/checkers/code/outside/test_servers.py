@@ -10,7 +10,9 @@ from functools import partial
 import pytest
 
 from quorate.checkers.code.conformance import ConformanceVerdict, conform
+from quorate.checkers.code.conformance.overlap.running import OverlapTester
 from quorate.checkers.code.interleaving import interleave
+from quorate.harness.replay import replay
 from quorate.language import instantiate
 from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
@@ -94,6 +96,19 @@ def test_code_that_does_without_the_server_conforms_with_a_doubt(row, address):
     assert (verdict, OmissionKind.UNREACHED_SERVER in doubts) == (CONFORMS, True)
 
 
+def test_a_replay_that_does_without_the_server_has_a_doubt(row, address):
+    instance = instantiate(Count)
+    (group,) = conform(instance, Swallowing(row, partial(dial, f"{row}.socket"))).groups
+
+    def tries():
+        with suppress(OSError):
+            dial(address)
+
+    about = {"ir": instance.ir, "universe": instance.universe}
+    found = replay(group.trace, instance.reference(), Adapter(row, tries), **about)
+    assert OmissionKind.UNREACHED_SERVER in [one.kind for one in found.omissions]
+
+
 def test_a_server_of_the_program_that_is_down_refuses(row, address):
     def dials_its_own():
         socket.create_server(address).close()
@@ -132,6 +147,19 @@ def test_a_pass_over_real_connections_has_a_doubt(address, threaded):
     verdict, doubts = checked(adapter)
     assert verdict is CONFORMS
     assert doubts[OmissionKind.OUTSIDE_SERVER].startswith("test_servers.py:")
+
+
+def test_workers_do_not_share_a_real_server(address, monkeypatch):
+    asked = []
+
+    def searched(*_, workers, **__):
+        asked.append(workers)
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(OverlapTester, "searched", searched)
+    for call in (int, lambda: natively(address).close()):
+        conform(instantiate(Count), Adapter(also=call), workers=2)
+    assert asked == [2, 1]
 
 
 def test_interleave_has_that_doubt_too(address):
