@@ -84,6 +84,11 @@ def bound_names(spec: type) -> BoundNames:
     return BoundNames(frozenset(guards), frozenset(sizes), frozenset(counts), fixed)
 
 
+def lists_combinations(spec: type) -> bool:
+    """True for a spec whose cost may grow exponentially with a size, as it lists all subsets."""
+    return any(_calls(_syntax(with_flaws(spec)), "combinations", "permutations", "product"))
+
+
 def _fixed_bounds(nodes: list[ast.AST]) -> Iterator[str]:
     for node in (one for call in _calls(nodes, "within") for one in ast.walk(call)):
         match node:

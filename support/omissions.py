@@ -231,6 +231,11 @@ class OmissionKind(Enum):
     # Of runs in larger instances
     NO_LARGER_INSTANCE = _LIMIT, "larger instances: no size is a parameter", "declare one"
     FIXED_SIZE = _LIMIT, "{} and above, as the code or its adapter has a fixed size", "pass it on"
+    FULL = (
+        _DOUBT,
+        "the code turns away {}, as if it were full",
+        "if that is intended, give the spec this capacity, or exclude that size with `at_most=`",
+    )
     NO_LOSS = _LIMIT, "runs with lost messages: {}", "let the adapter take and show a loss"
     TOO_LARGE = _LIMIT, "runs with {}", "declare tighter sizes"
     UNDECIDED_RUN = _DOUBT, "a run with {} had no result", "let the adapter control that step"

@@ -258,6 +258,7 @@ def _campaign(
     from ...checkers.code.conformance import CoverageGoal
     from ...checkers.code.conformance.campaign import run_campaign
     from ...checkers.code.conformance.engine import ConformanceOptions
+    from ...checkers.code.conformance.larger.thresholds import threshold_of
     from ...checkers.code.places.unreached import FunctionRecorder, recording_functions
     from .small_instances import InstanceChooser
 
@@ -283,11 +284,13 @@ def _campaign(
         cover, flaws, asked.beyond, None, workers, *limits, progress.say, *sample
     )
     recording: AbstractContextManager[FunctionRecorder] = nullcontext(FunctionRecorder())
+    family = _family(model, chosen)
     if not isinstance(adapter, RemoteAdapter):
         module = model.adapter_module(asked.against.removesuffix(CORRECT))
         recording = recording_functions(module, adapter, model.spec)
+        family = replace(family, threshold=threshold_of(module))
     with stdout_is_ours(), recording as recorder:
-        found = run_campaign(instances, adapter, options, _family(model, chosen))
+        found = run_campaign(instances, adapter, options, family)
     result = found.conformance
     unselected = (one.value for one in CampaignStage if asked.stages and one not in asked.stages)
     left_out = *chooser.omissions.values(), *OmissionKind.UNSELECTED_STAGE.each(unselected)

@@ -50,11 +50,15 @@ _OF_TIME = OmissionKind.STOPPED, OmissionKind.CUT_RUNS
 
 @dataclass(frozen=True)
 class InstanceFamily:
-    """A spec in any size: its name in commands, its builder, and its claims (None: all)."""
+    """A spec in any size: its name in commands, its builder, and its claims (None: all).
+
+    `threshold` is the highest count that the code compares with, which some sizes are to pass.
+    """
 
     model: str
     make: Callable[[Mapping[str, Setting]], Instance]
     properties: Collection[str] | None
+    threshold: int = 0
 
 
 @dataclass(frozen=True)
@@ -326,6 +330,7 @@ class _Campaign:
             step_limit=options.step_limit,
             properties=family.properties,
             model=family.model,
+            threshold=family.threshold,
         )
         found = search(runs=self.counts.runs, deadline=deadline)
         if not (found.is_complete or found.steps or INTERRUPTION in found.omissions):

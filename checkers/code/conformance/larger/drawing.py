@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import heapq
 import random
-from collections.abc import Hashable, Iterator, Sequence
+from collections import Counter
+from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import cycle, islice
 from typing import Any, NamedTuple
@@ -12,7 +13,7 @@ from typing import Any, NamedTuple
 from .....language.values.core import State
 from .....language.values.labels import Label
 from .....support.limits import NO_DEADLINE, Deadline
-from .steppers import Move, SpecFailed, Stepper
+from .steppers import Move, NativeStepper, SpecFailed, Stepper
 
 _WEIGHTS = 9, 3, 27, 0.01
 """The weights that a plan can give an action. The last one all but leaves it out."""
@@ -25,6 +26,12 @@ _WORK = 100_000_000  # words of successors after which the rest are left out too
 _MOVE = 200  # the cost of a successor apart from its words
 _LEVELS = 3, 14  # repetitions of an effect that a history tells apart, in short and in long runs
 _HISTORY = 0.01  # the worth of a new history for a kind of step, where a new kind is worth 1
+_READS = 0.1, 0.75  # the share of a piling run's steps that change nothing; after a new effect
+_PILING_WORK = 2_000_000, 30_000_000  # the `_WORK` of such runs: interpreted, and compiled
+_LATE = 4  # places of a kind of step from which such a run may go on
+_STRICT = 0.5  # the share of its walks that put the actions in a nearly fixed order
+_STEEP = 1e12  # the ratio of the highest weight to the lowest in those
+_FAULTY = 0.02, 0.25  # the share of faults: early in such a run, and once there may be a pile
 
 
 class SpecRun(NamedTuple):
@@ -96,6 +103,7 @@ class _Step(NamedTuple):
     after: Any
     kind: int
     history: int
+    effect: int
 
 
 @dataclass
@@ -132,6 +140,9 @@ class RunDrawer:
         self._numbers: dict[tuple[int, int], int] = {}
         self._kinds: list[_KindCoverage] = []
         self._stale = self._work = 0
+        self._levels = _LEVELS[length >= LONG]
+        self._most_work = _WORK
+        self._history = _HISTORY
 
     def runs(self, plans: Sequence[RunPlan], candidates: int = 1) -> list[SpecRun]:
         """Take some walks with each plan, and keep one for each plan that was used, the best first.
@@ -144,8 +155,8 @@ class RunDrawer:
             self.failing, starts = SpecRun(()), ()
         walks: list[_Walk] = []
         for plan in plans if starts else ():
-            if self._work >= _WORK:
-                return list(map(self._run, islice(self._best(walks), len(plans) // 2)))
+            if self._work >= self._most_work:
+                return list(map(self._run, islice(self._best(walks), max(len(plans) // 2, 1))))
             if self._stale >= _STALE:
                 break
             self._deadline.check()
@@ -181,7 +192,8 @@ class RunDrawer:
         gain = 0.0
         for number, history in {one.kind: one.history for one in walk.steps}.items():
             kind = self._kinds[number]
-            gain += 1 / (1 + kind.kept) ** 2 + _HISTORY * (history & ~kind.kept_history).bit_count()
+            unseen = history & ~kind.kept_history
+            gain += 1 / (1 + kind.kept) ** 2 + self._history * unseen.bit_count()
         return gain
 
     # -- walking -----------------------------------------------------------------------------------
@@ -191,8 +203,11 @@ class RunDrawer:
         if not self._kinds or chance.random() >= _RESUMED:
             return None
         (kind,) = chance.choices(self._kinds, [1 / one.drawn for one in self._kinds])
-        walk, length = chance.choice(kind.places)
+        walk, length = self._place(kind, chance)
         return _Walk(walk.start, walk.steps[: length - chance.randrange(2)])
+
+    def _place(self, kind: _KindCoverage, chance: random.Random) -> tuple[_Walk, int]:
+        return chance.choice(kind.places)
 
     def _extend(self, walk: _Walk, plan: RunPlan, chance: random.Random) -> None:
         held: dict[Hashable, int] = {}
@@ -213,10 +228,9 @@ class RunDrawer:
         if number == len(self._kinds):
             self._kinds.append(_KindCoverage())
         kind, history = self._kinds[number], walk.steps[-1].history if walk.steps else 0
-        levels = _LEVELS[self._length >= LONG]
-        first = 1 << (effect * levels)
-        history |= (history << 1 | first) & ((first << levels) - first)  # its next bit
-        walk.steps.append(_Step(move, after, number, history))
+        first = 1 << (effect * self._levels)
+        history |= (history << 1 | first) & ((first << self._levels) - first)  # its next bit
+        walk.steps.append(_Step(move, after, number, history, effect))
         kind.drawn += 1
         if history & ~kind.drawn_history:
             kind.drawn_history |= history
@@ -227,18 +241,11 @@ class RunDrawer:
         self, walk: _Walk, plan: RunPlan, chance: random.Random, held: dict[Hashable, int]
     ) -> Move | None:
         """Draw an enabled action by weight, then its arguments. Steps are `held` until a time."""
-        stepper, now, state = self._stepper, len(walk.steps), walk.last
-        rarity = _BOUNDED if self._length < LONG else 1
-        # This instance may have actions that the one of the plan has switched off.
-        weights = islice(cycle(plan.weights or _WEIGHTS), len(stepper.actions))
-        times = [
-            chance.expovariate(weight / rarity if action in stepper.bounded else weight)
-            for action, weight in enumerate(weights)
-        ]
+        now = len(walk.steps)
+        state = walk.last
         waiting: list[Move] = []
-        for action in sorted(range(len(times)), key=times.__getitem__):
-            moves = stepper.moves(state, action)
-            self._work += len(moves) * (stepper.words + _MOVE)
+        for action in self._order(plan, chance):
+            moves = self._moves(state, action)
             for move in moves:
                 if move[:2] not in held:
                     is_held = chance.random() < plan.delayed
@@ -249,3 +256,97 @@ class RunDrawer:
                 return move
             waiting += moves
         return min(waiting, key=lambda one: held[one[:2]], default=None)
+
+    def _order(self, plan: RunPlan, chance: random.Random) -> list[int]:
+        """The actions in a random order, in which those of high weight tend to come first."""
+        stepper = self._stepper
+        rarity = _BOUNDED if self._length < LONG else 1
+        # This instance may have actions that the one of the plan has switched off.
+        weights = islice(cycle(plan.weights or _WEIGHTS), len(stepper.actions))
+        times = [
+            chance.expovariate(weight / rarity if action in stepper.bounded else weight)
+            for action, weight in enumerate(weights)
+        ]
+        return sorted(range(len(times)), key=times.__getitem__)
+
+    def _moves(self, state: Any, action: int) -> list[Move]:
+        moves = self._stepper.moves(state, action)
+        self._work += len(moves) * (self._stepper.words + _MOVE)
+        return moves
+
+
+class PilingDrawer(RunDrawer):
+    """Draws runs that pile up more than `threshold` things, such as records or clients.
+
+    They prefer steps that change the state, with arguments that are new. The actions in `faults`
+    come late, since a page or a snapshot is often read only after a crash.
+    """
+
+    def __init__(
+        self,
+        stepper: Stepper,
+        length: int,
+        deadline: Deadline,
+        threshold: int,
+        faults: Collection[str],
+    ) -> None:
+        super().__init__(stepper, length, deadline)
+        self._threshold = threshold
+        self._history = 1  # The height of a pile counts as much as a new kind of step.
+        self._levels = threshold + 2
+        self._most_work = _PILING_WORK[isinstance(stepper, NativeStepper)]
+        self._faults = [at for at, name in enumerate(stepper.actions) if name in faults]
+        self._taken: Counter[Hashable] = Counter()  # the steps of this walk
+        self._counts: Counter[int] = Counter()  # its effects
+        self._times = 0  # that it has had the effect of its last change
+        self._calm = 0  # its steps before faults become likely
+
+    def _place(self, kind: _KindCoverage, chance: random.Random) -> tuple[_Walk, int]:
+        """A late place, since each has set a record, and walks are to climb on from there."""
+        return chance.choice(kind.places[-_LATE:])
+
+    def _extend(self, walk: _Walk, plan: RunPlan, chance: random.Random) -> None:
+        self._taken = Counter(step.move[:2] for step in walk.steps)
+        self._counts = Counter(step.effect for step in walk.steps)
+        self._times = 1 if walk.steps else 0  # A walk is resumed at a rare step.
+        self._calm = chance.randrange(self._length * 3 // 4)
+        if chance.random() < _STRICT:  # One step that clears the pile would spoil the walk.
+            ranks = chance.sample(range(len(self._stepper.actions)), len(self._stepper.actions))
+            plan = plan._replace(weights=tuple(_STEEP ** (rank / len(ranks)) for rank in ranks))
+        super()._extend(walk, plan, chance)
+
+    def _take(self, walk: _Walk, move: Move) -> None:
+        before = walk.last
+        super()._take(walk, move)
+        self._taken[move[:2]] += 1
+        if walk.last != before:
+            self._counts[walk.steps[-1].effect] += 1
+            self._times = self._counts[walk.steps[-1].effect]
+
+    def _move(
+        self, walk: _Walk, plan: RunPlan, chance: random.Random, held: dict[Hashable, int]
+    ) -> Move | None:
+        self._deadline.check()
+        if self._work >= self._most_work:
+            return None
+        if chance.random() < _READS[self._times == 1]:
+            actions = chance.sample(range(len(self._stepper.actions)), len(self._stepper.actions))
+            if move := self._least_taken(walk.last, actions, chance, changes=False):
+                return move
+        others = [action for action in self._order(plan, chance) if action not in self._faults]
+        faults = chance.sample(self._faults, len(self._faults))
+        is_ripe = len(walk.steps) >= self._calm or self._times > self._threshold
+        actions = faults + others if chance.random() < _FAULTY[is_ripe] else others + faults
+        return self._least_taken(walk.last, actions, chance, changes=True)
+
+    def _least_taken(
+        self, state: Any, actions: Sequence[int], chance: random.Random, *, changes: bool
+    ) -> Move | None:
+        """A step of the first action that can change the state, or that can leave it as it is."""
+        for action in actions:
+            moves = self._moves(state, action)
+            moves = [move for move in moves if self._stepper.changes(state, move) == changes]
+            if moves:
+                least = min(self._taken[move[:2]] for move in moves)
+                return chance.choice([move for move in moves if self._taken[move[:2]] == least])
+        return None

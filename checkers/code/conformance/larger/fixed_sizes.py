@@ -35,6 +35,20 @@ def fixed_parameter(shrunk: FailureShrinker, plans: Sequence[RunPlan]) -> str | 
     return next((name for name in raised if _Suspect(shrunk, name).is_fixed(plans)), None)
 
 
+def is_full(shrunk: FailureShrinker) -> bool:
+    """True if the code turns a step away beyond a threshold, which may be its intended capacity."""
+    size = shrunk.size
+    run = shrunk.failure.run
+    if not (size.threshold and run.labels and shrunk.sizes.is_unusual(size)):
+        return False
+    if run.labels[-1].kind not in (Kind.REQUEST, Kind.INTERNAL, Kind.DELIVER):
+        return False
+    if shrunk.failure.declines:
+        return not shrunk.failure.hangs
+    ignored = SpecRun((*run.states[:-1], run.states[-2]), run.labels)
+    return ignored != run and not shrunk.code.failure(shrunk.instance, size.parameters, [ignored])
+
+
 def rests_on_loss(shrunk: FailureShrinker, compared: ComparedVariableCounts) -> bool:
     """True if a failure may only show that the code or its adapter is not made for losses.
 

@@ -16,18 +16,21 @@ from .....language.base.diagnostics import SpecErrors
 from .....language.evaluation.traps import UNSAFE, is_limit
 from .....language.instance import Instance
 from .....language.ir.capacity import CapacityLimitReached, Key
+from .....language.ir.nodes import Kind
 from .....language.retries import with_capacity
 from .....language.values.labels import Trap
 from .....support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
 from .....support.omissions import INTERRUPTION, Omission, OmissionKind
 from .....support.plurals import counted
+from .....traces.formatting import step_text
 from .....traces.trace import Outcome, Trace, TraceMeta
+from ....specs.explorer.states.layout import LayoutError, layout_of
 from ....specs.second_opinion.aliasing import may_differ
 from ..result import DivergenceGroup
 from ..workers import together
-from .drawing import LONG, RunDrawer, RunPlan, SpecRun, drawn_plans
+from .drawing import LONG, PilingDrawer, RunDrawer, RunPlan, SpecRun, drawn_plans
 from .driving import CodeUnderTest, RunCounts, RunFailure
-from .fixed_sizes import fixed_parameter, rests_on_loss
+from .fixed_sizes import fixed_parameter, is_full, rests_on_loss
 from .shrinking import FailureShrinker, followed, smallest_spec_failure
 from .sizes import GROWTHS, InstanceSizes, Parameters, Size
 from .steppers import InterpretedStepper, NativeStepper, Stepper, claims_of
@@ -38,7 +41,10 @@ _SHRINKING = 400  # runs that a failure may cost
 _CANDIDATES = 3  # walks of a compiled spec for each one that the code is driven along
 _INTERPRETED = 3  # the cost of a run without compiled code
 _KEPT = 1000  # steps of the best runs of a size, for other stages
+_PILED = 1000  # steps of the code in a size past its threshold
+_WIDEST = 256  # words of a state in such a size: a wider one takes too long to compile and step
 _WORTH_COMPILING = 400  # steps in one size
+_FAULTS = Kind.CRASH, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION
 
 
 class LargerFinding(NamedTuple):
@@ -94,17 +100,20 @@ def run_larger(
     step_limit: float = 10.0,
     properties: Collection[str] | None = None,
     model: str = "SPEC",
+    threshold: int = 0,
 ) -> LargerRuns:
     """Drive code along random runs of instances that are larger than those with `parameters`.
 
     `make` builds an instance, or raises UsageError. Without `runs`, their number is `RUNS`, or less
     for what is slow. The spec is judged by its invariants and step properties among `properties`
     (None: all); `model` names it in the command that shows its failure. The result depends on
-    `seed`, and not on `workers`.
+    `seed`, and not on `workers`. Some runs pile up more things than the code's `threshold`.
     """
-    sizes = InstanceSizes(lambda given: _watched(make(given)), parameters)
+    sizes = InstanceSizes(lambda given: _watched(make(given)), parameters, threshold)
     code = CodeUnderTest(adapter, flaws, step_limit, deadline)
     cost = _cost(sizes.example, adapter)
+    if cost > _INTERPRETED:
+        sizes.threshold = 0  # Such code has too few runs to spare any.
     plans = drawn_plans(len(sizes.example.ir.actions), runs or RUNS // cost, seed)
     search = _Search(sizes, code, plans, _SHRINKING // min(cost, 10), properties, model)
     with strict_awaiting(adapter):
@@ -237,7 +246,7 @@ class _Search:
                 # One turn is enough for an instance that is no larger.
                 later = (one.parameters for one in sizes[at + 1 :])
                 is_left_out = not sizes[at].raised and sizes[at].parameters in later
-                plans = () if is_left_out else self._plans_of(at)
+                plans = () if is_left_out else self._plans_of(at, sizes)
                 found.append(self._tried(sizes[at], plans, counting))
                 if found[-1].failure or found[-1].stopped:
                     break
@@ -255,10 +264,16 @@ class _Search:
             if result.failure:
                 return
 
-    def _plans_of(self, size: int) -> Sequence[RunPlan]:
-        """The usual sizes divide the plans. A further one is for one parameter, and gets fewer."""
+    def _plans_of(self, at: int, sizes: Sequence[Size]) -> Sequence[RunPlan]:
+        """The usual sizes divide the plans. A further one is for one parameter, and gets fewer.
+
+        The sizes with long runs pay for those past the code's threshold.
+        """
         usual = len(GROWTHS)
-        return self.plans[size % usual :: usual * (1 if size < usual else 2)]
+        plans = self.plans[at % usual :: usual * (1 if at < usual else 2)]
+        if self.sizes.threshold and sizes[at].length > LONG and not sizes[at].threshold:
+            return plans[::2]
+        return plans
 
     def _tried(
         self, size: Size, plans: Sequence[RunPlan], tell: Callable[[int], None]
@@ -269,6 +284,8 @@ class _Search:
             return result
         if (instance := self.sizes.fresh(size.parameters)) is None:
             return _SizeResult(too_large="the spec cannot be built in that size")
+        if size.threshold and self.sizes.example.compiled and _is_wide(instance):
+            return _SizeResult(too_large="its states are too large")
         try:
             drawn = partial(self._drawn, instance, size, plans)
             runs, result.spec_failure = with_capacity(instance, drawn)
@@ -293,6 +310,10 @@ class _Search:
                 if instance.compiled:
                     stepper, candidates = NativeStepper(instance, claims), _CANDIDATES
             plans = plans if candidates > 1 else plans[::_INTERPRETED]
+        if size.threshold:
+            faults = [action.name for action in instance.ir.actions if action.kind in _FAULTS]
+            piling = PilingDrawer(stepper, length, self.code.deadline, size.threshold, faults)
+            return list(_first_steps(piling.runs(plans, _CANDIDATES), _PILED)), piling.failing
         if length >= LONG:  # Few of these are worth the code's time, and they are hard to find.
             plans, candidates = plans[::2], candidates * (2 if candidates > 1 else 1)
         drawer = RunDrawer(stepper, length, self.code.deadline)
@@ -349,12 +370,34 @@ class _Search:
             subject = f"{name}={size.parameters[name]}"
             self._omissions.append(OmissionKind.FIXED_SIZE.of(subject, failure.divergence.reason))
             return None
+        if is_full(shrunk):
+            step = step_text(failure.run.labels[-1])
+            self._omissions.append(OmissionKind.FULL.of(f"{step} with {_options(size)}"))
+            return None
         if difference := with_capacity(instance, lambda: _difference(instance, failure.run)):
             self._omissions.append(OmissionKind.UNCONFIRMED.of(_options(size), difference))
             return None
         if self.code.deadline.is_over:
             self._omissions.append(OmissionKind.UNSHRUNK_FAILURE.of())
         return LargerFinding(instance, _group(instance, size, failure))
+
+
+def _is_wide(instance: Instance) -> bool:
+    """True if an instance is too large to be compiled at once."""
+    if not instance.compiled:
+        return True
+    try:
+        return sum(layout_of(variable.type).size for variable in instance.ir.variables) > _WIDEST
+    except LayoutError:
+        return True
+
+
+def _first_steps(runs: Sequence[SpecRun], steps: int) -> Iterator[SpecRun]:
+    """The first runs, up to the one with which they have so many steps."""
+    for run in runs:
+        if steps > 0:
+            yield run
+        steps -= len(run.labels)
 
 
 def _options(size: Size) -> str:

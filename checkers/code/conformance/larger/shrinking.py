@@ -25,32 +25,49 @@ from .steppers import InterpretedStepper, Move, SpecFailed, claims_of
 _IMITATIONS = 6  # runs with the same actions that are tried in a smaller instance
 
 
-def followed(instance: Instance, run: SpecRun, chance: random.Random | None = None) -> SpecRun:
+def followed(
+    instance: Instance, run: SpecRun, chance: random.Random | None = None, *, is_pile: bool = False
+) -> SpecRun:
     """Take the steps of a run, perhaps of another size, from the initial state most like its own.
 
-    A step that is not possible is left out. With `chance`, a similar one stands for it.
+    A step that is not possible is left out. With `chance`, a similar one stands for it,
+    and in a run that `is_pile` preferably one that the run does not have yet.
     The result has no states if the spec fails on the way.
     """
     with suppress(SpecFailed, CapacityLimitReached):
-        return with_capacity(instance, lambda: _followed(InterpretedStepper(instance), run, chance))
+        return with_capacity(
+            instance, lambda: _followed(InterpretedStepper(instance), run, chance, is_pile=is_pile)
+        )
     return SpecRun(())
 
 
-def _followed(stepper: InterpretedStepper, run: SpecRun, chance: random.Random | None) -> SpecRun:
+def _followed(
+    stepper: InterpretedStepper,
+    run: SpecRun,
+    chance: random.Random | None,
+    *,
+    is_pile: bool = False,
+) -> SpecRun:
     def likeness(start: State) -> int:
         return sum(map(eq, start, run.states[0])) if run.states else 0
 
     states, taken = sorted(stepper.starts(), key=likeness, reverse=True)[:1], []
     for label in run.labels if states else ():
-        moves = stepper.moves(states[-1], stepper.actions.index(label.action))
-        moves = [one for one in moves if not isinstance(one.target, Trap)]
-        same = [one for one in moves if one.arguments == label]
+        same = _sound(stepper.moves_as(states[-1], label))
         if chance and not same:
+            moves = _sound(stepper.moves(states[-1], stepper.actions.index(label.action)))
             same = sorted(moves, key=partial(_distance, label, chance))
+            if is_pile:
+                used = {*run.labels, *taken}
+                same = [move for move in same if move.arguments not in used] or same
         for move in same[:1]:
             taken.append(stepper.label(states[-1], move))
             states.append(stepper.arrive(states[-1], move))
     return SpecRun(tuple(states), tuple(taken))
+
+
+def _sound(moves: list[Move]) -> list[Move]:
+    return [move for move in moves if not isinstance(move.target, Trap)]
 
 
 def _distance(label: Label, chance: random.Random, move: Move) -> float:
@@ -144,7 +161,8 @@ class FailureShrinker:
         instance, last = self.sizes.instance(size.parameters), self.failure
         if instance is None:
             return False
-        run = followed(instance, last.run._replace(labels=tuple(labels)), chance)
+        steps = last.run._replace(labels=tuple(labels))
+        run = followed(instance, steps, chance, is_pile=bool(size.threshold))
         wanted = last.divergence.label
         if not run.states or (wanted and all(one.action != wanted.action for one in run.labels)):
             return False

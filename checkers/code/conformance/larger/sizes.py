@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import copy
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
 from .....language.base.diagnostics import SpecErrors
-from .....language.bound_parameters import size_attributes
+from .....language.bound_parameters import lists_combinations, size_attributes
 from .....language.cpython_fallback import under_cpython
 from .....language.instance import Instance
 from .....support.errors import UsageError
@@ -54,15 +54,22 @@ _LOSSY = Growth(1, 1, 60)
 """With losses: a set of messages shows that one is sent again only if the first has gone."""
 _MORE_VALUES = 6
 """The most that a declared size or a count grows: it multiplies the steps out of each state."""
+_MOST_PAST = 4  # sizes past the code's threshold
+_STEPS_EACH = 6  # steps of a run for each thing that it is to add
+_BESIDE = 4  # the growth of what a size past the threshold is not about
 
 
 class Size(NamedTuple):
-    """The parameters of a larger instance, those of the small one, and the length of its runs."""
+    """The parameters of a larger instance, those of the small one, and the length of its runs.
+
+    With a `threshold`, the runs are to pile up more than so many things.
+    """
 
     parameters: Parameters
     small: Parameters
     length: int
     is_reused: bool = False
+    threshold: int = 0
 
     @property
     def raised(self) -> dict[str, range]:
@@ -76,14 +83,24 @@ class Size(NamedTuple):
 
 
 class InstanceSizes:
-    """Builds the instances of a spec in any size. `ceilings` are the most that the code is for."""
+    """Builds the instances of a spec in any size. `ceilings` are the most that the code is for.
 
-    def __init__(self, make: Callable[[Parameters], Instance], small: Sequence[Parameters]) -> None:
+    `threshold` is the highest count that the code compares with, or 0.
+    """
+
+    def __init__(
+        self,
+        make: Callable[[Parameters], Instance],
+        small: Sequence[Parameters],
+        threshold: int = 0,
+    ) -> None:
         self._make = make
+        self.threshold = threshold
         instances = [make(one) for one in small]
         self.example, spec = instances[0], instances[0].spec
         self._made: _Instances = {frozenset(stored(i.parameters).items()): i for i in instances}
         self._used: _Instances = {}
+        self._valid: dict[frozenset[tuple[str, Setting]], bool] = {}
         self._typed = {
             setting: one.parameters[setting[0]]
             for one in instances
@@ -128,6 +145,12 @@ class InstanceSizes:
 
     def _is_valid(self, parameters: Parameters) -> bool:
         """True if ranges and assumptions allow some parameters. Nothing is translated for it."""
+        key = frozenset(parameters.items())
+        if key not in self._valid:
+            self._valid[key] = self._can_build(parameters)
+        return self._valid[key]
+
+    def _can_build(self, parameters: Parameters) -> bool:
         typed = {name: self._typed.get((name, one), one) for name, one in parameters.items()}
         try:
             assert self.example.spec is not None
@@ -147,28 +170,61 @@ class InstanceSizes:
         lossy = {**small[0], **dict.fromkeys(self.losses, True)}
         if self.losses and self._is_valid(lossy):
             found.append(self._grown(lossy, _LOSSY))
-        return found
+        return [*found, *self._past_threshold(small[0])]
+
+    def _past_threshold(self, small: Parameters) -> Iterator[Size]:
+        """A size in which the bounds pass the code's threshold, and one for each other parameter.
+
+        Amounts never pass it together with their bounds: the spec may have left out a cap on them.
+        """
+        if not self.threshold:
+            return
+        past = max(self.threshold + 1, _TWO_DIGITS.bounds)
+        bounds = {name: past for name in self._bounds if name not in self._counts}
+        growths = [bounds | dict.fromkeys(self.numbers, _BESIDE)]
+        if self.example.spec and not lists_combinations(self.example.spec):
+            growths += [bounds | {name: past} for name in (*self.node_sets, *self._counts)]
+            for name in self.numbers:  # An amount may be used up in portions.
+                more = past * max(abs(int(small[name])), 1)
+                growths.append(dict.fromkeys(bounds, _BESIDE) | {name: more})
+        start = Size(small, small, _STEPS_EACH * past + 30, threshold=past - 1)
+        seen = [small]
+        for more in growths[:_MOST_PAST]:
+            size = self._raised(start, more)
+            if size.parameters not in seen:
+                seen.append(size.parameters)
+                yield size
+
+    def is_unusual(self, size: Size) -> bool:
+        """True if only the sizes past the code's threshold have some parameter so high."""
+        usual = [other.parameters for other in self.chosen() if not other.threshold]
+        highest = {name: max(int(other[name]) for other in usual) for name in size.raised}
+        return any(int(size.parameters[name]) > value for name, value in highest.items())
 
     def has_losses(self, parameters: Parameters) -> bool:
         """True if messages may be lost, which the small instances rule out."""
         return any(parameters[name] for name in self.losses)
 
     def _grown(self, small: Parameters, growth: Growth) -> Size:
-        """Raise all parameters or, if that is not allowed, each as nearly as it is."""
         more = dict.fromkeys(self.node_sets, growth.nodes)
         more |= {name: min(growth.bounds, most) for name, most in self._bounds.items()}
         if growth.only in self._counts:
             more |= {**dict.fromkeys(self._counts, 0), growth.only: growth.bounds}
         numbers = [growth.only] if growth.only else self.numbers
         more |= dict.fromkeys(numbers if growth.numbers else (), growth.numbers)
+        return self._raised(Size(small, small, growth.length, growth.is_reused), more)
+
+    def _raised(self, start: Size, more: Mapping[str, int]) -> Size:
+        """Raise all parameters or, if that is not allowed, each as nearly as it is."""
+        small = start.small
         # Each parameter starts from its highest value in any small instance.
         wanted = {n: max(int(one[n]) for one in self._small) + step for n, step in more.items()}
         for name, ceiling in self.ceilings.items():
             wanted[name] = max(int(small[name]), min(wanted.get(name, 0), ceiling))
-        size = Size({**small, **wanted}, small, growth.length, growth.is_reused)
+        size = start._replace(parameters={**small, **wanted})
         if not wanted or self._is_valid(size.parameters):
             return size
-        size = Size(small, small, growth.length, growth.is_reused)
+        size = start
         for name, value in [*wanted.items()] * 2:  # One parameter may make room for another.
             low = int(small[name])
             # An assumption may ask for an odd number.

@@ -51,6 +51,9 @@ class Stepper(Protocol):
     def moves(self, state: Any, action: int) -> list[Move]:
         """The steps of an action, also those that change nothing. None leave the constraint."""
 
+    def changes(self, state: Any, move: Move) -> bool:
+        """True if a step leads to another state."""
+
     def effect(self, state: Any, move: Move) -> tuple[Hashable, int]:
         """The variables that a step changes and, if they are known, the branches that it takes."""
 
@@ -96,6 +99,18 @@ class InterpretedStepper:
         if is_cut:
             self.bounded.add(action)
         return [Move(action, one.label, one.target) for one in steps]
+
+    def moves_as(self, state: State, label: Label) -> list[Move]:
+        """The steps with a label. The other steps of its action are not computed."""
+        if not self._is_true(self.semantics.allowed, state):
+            return []
+        action = self.actions.index(label.action)
+        steps = self.semantics.taken(state, label)
+        return [Move(action, label, step.target) for step in steps if step.label == label]
+
+    def changes(self, state: State, move: Move) -> bool:
+        """See `Stepper`."""
+        return bool(move.target != state)
 
     def effect(self, state: State, move: Move) -> tuple[Hashable, int]:
         """See `Stepper`."""
@@ -170,6 +185,10 @@ class NativeStepper:
                 "compiled code has a trap that the evaluator lacks"
             ) from None
         return [Move(action, one >> self._shift & self._given, one) for one in targets]
+
+    def changes(self, state: int, move: Move) -> bool:
+        """See `Stepper`."""
+        return self._code.plain(move.target) != state
 
     def effect(self, state: int, move: Move) -> tuple[Hashable, int]:
         """See `Stepper`."""
