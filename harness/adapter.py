@@ -177,6 +177,17 @@ class ForkableSession(Protocol):
 
 
 @runtime_checkable
+class SelectsKey(Protocol):
+    """A session of a `KeyedAdapter`, which can turn to another key of the same running code."""
+
+    def select_key(self, key: int) -> None:
+        """Let `apply` and `project` be about the key with this number. A session starts at 0.
+
+        Every key begins in the spec's initial state. Keep the messages of each key apart.
+        """
+
+
+@runtime_checkable
 class JudgesProperty(Protocol):
     """A session that can check a property on the implementation itself."""
 
@@ -210,6 +221,18 @@ class TrustingAdapter(Protocol):
         Quorate sometimes takes a step that the spec forbids, such as beginning a transaction twice,
         and expects the code to refuse it. If your clients never do that, write
         `trusted = ("begin",)`. An entry can also be a kind of action, such as `Kind.TIMEOUT`.
+        """
+
+
+@runtime_checkable
+class KeyedAdapter(Protocol):
+    """An adapter of code with many independent keys, such as files, where the spec follows one."""
+
+    @property
+    def shared_steps(self) -> Collection[str]:
+        """The actions that may concern any or all keys, such as `("tick", "sweep")`, or `()`.
+
+        Crashes, restarts and partitions always do. The session needs the method `select_key`.
         """
 
 

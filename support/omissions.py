@@ -231,6 +231,11 @@ class OmissionKind(Enum):
     # Of runs in larger instances
     NO_LARGER_INSTANCE = _LIMIT, "larger instances: no size is a parameter", "declare one"
     FIXED_SIZE = _LIMIT, "{} and above, as the code or its adapter has a fixed size", "pass it on"
+    ONE_KEY = (
+        _LIMIT,
+        "a second key beside {}, which needs `shared_steps` and `select_key`",
+        "give the adapter the first, and its session the second",
+    )
     FULL = (
         _DOUBT,
         "the code turns away {}, as if it were full",

@@ -116,6 +116,18 @@ class StepOverlap:
 
 
 @dataclass(frozen=True)
+class KeyedSteps:
+    """Steps that code has taken for `count` keys, each with the number of its key.
+
+    The trace itself is the run of the key that is `failing`.
+    """
+
+    count: int
+    failing: int
+    steps: tuple[tuple[int, Label], ...]
+
+
+@dataclass(frozen=True)
 class TraceMeta:
     """The origin and claim of a trace.
 
@@ -131,6 +143,7 @@ class TraceMeta:
     3. With `trap`, the kind is `bounds` or `assertion`; without one, `note` says what fails.
     4. `forbidden` is a step that the spec does not have after the last state, and code has taken.
     5. With `overlap`, the steps after its start are one order of those that overlapped in the code.
+    6. With `keys`, the code took these steps for one key, among those of others.
     """
 
     model: str
@@ -151,6 +164,7 @@ class TraceMeta:
     overlap: StepOverlap | None = None
     roles: Mapping[str, str] = dataclasses.field(default_factory=dict, compare=False)
     failed_at: SourceLine | None = dataclasses.field(default=None, compare=False)
+    keys: KeyedSteps | None = None
 
     def validate(self) -> None:
         """Raise TraceError unless the invariants hold."""

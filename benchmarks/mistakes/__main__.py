@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from ...support import programs
-from .planting import PROJECTS, changed_lines, lift_time_limit, planted
+from .planting import PROJECTS, changed_lines, declare_keys, lift_time_limit, planted
 
 
 class Score(NamedTuple):
@@ -29,24 +29,37 @@ class Score(NamedTuple):
     rank: int
 
 
+class Setup(NamedTuple):
+    """The changes to each copy: no time limit, and an adapter that follows several keys."""
+
+    is_patient: bool
+    has_keys: bool
+
+
 def _ci(
-    project: Path, mistake: str | None, *options: str, is_patient: bool
+    project: Path, mistake: str | None, *options: str, setup: Setup
 ) -> tuple[int, list[Any], float]:
     """The exit status, the results for implementations, and the seconds."""
     quorate = str(Path(sys.executable).with_name("quorate"))
     with programs.scratch_folder() as folder:
         copy, begun = planted(project, mistake, folder), time.perf_counter()
-        if is_patient:
+        if setup.is_patient:
             lift_time_limit(copy)
+        if setup.has_keys:
+            declare_keys(copy)
         ran = programs.run([quorate, "ci", "--no-cache", "--json", "-", *options], cwd=copy)
     results = json.loads(ran.stdout or "{}").get("implementations", [])
     return ran.returncode, results, time.perf_counter() - begun
 
 
-def _scored(project: Path, patch: Path, *, is_patient: bool) -> Score:
+def _kind(patch: Path) -> str:
+    return patch.read_text(encoding="utf-8").partition("\n")[0].removeprefix("kind:").strip()
+
+
+def _scored(project: Path, patch: Path, setup: Setup) -> Score:
     text = patch.read_text(encoding="utf-8")
-    kind = text.partition("\n")[0].removeprefix("kind:").strip()
-    status, results, seconds = _ci(project, patch.stem, is_patient=is_patient)
+    kind = _kind(patch)
+    status, results, seconds = _ci(project, patch.stem, setup=setup)
     first: Any = next((one for one in results if one["standing"] == "surprising"), {})
     named = [(one["file"], one["line"]) for one in first.get("places", ())]
     rank = next((at for at, one in enumerate(named, 1) if one in changed_lines(text)), 0)
@@ -60,9 +73,10 @@ def _scored(project: Path, patch: Path, *, is_patient: bool) -> Score:
     return Score(kind, status == 1, rank if status == 1 else 0)
 
 
-def _mistakes(projects: Sequence[Path], only: str, *, is_patient: bool) -> bool:
+def _mistakes(projects: Sequence[Path], only: str, wanted: str, setup: Setup) -> bool:
     patches = [(one, x) for one in projects for x in sorted(one.glob(f"mistakes/{only}.patch"))]
-    scores = [_scored(*one, is_patient=is_patient) for one in patches]
+    chosen = [(project, patch) for project, patch in patches if wanted in ("", _kind(patch))]
+    scores = [_scored(project, patch, setup) for project, patch in chosen]
     kinds = {kind: [x for x in scores if x.kind == kind] for kind, *_ in sorted(scores)}
     for kind, some in (*kinds.items(), ("all", scores)):
         ranks = [one.rank for one in some if one.rank]
@@ -73,8 +87,8 @@ def _mistakes(projects: Sequence[Path], only: str, *, is_patient: bool) -> bool:
     return all(one.is_red for one in scores)
 
 
-def _right_code(project: Path, seeds: int, *, is_patient: bool) -> bool:
-    ci = partial(_ci, project, None, is_patient=is_patient)
+def _right_code(project: Path, seeds: int, setup: Setup) -> bool:
+    ci = partial(_ci, project, None, setup=setup)
     runs = {seed: ci("--seed", str(seed)) for seed in range(seeds)}
     alarms = [f"seed {seed}: status {run[0]}" for seed, run in runs.items() if run[0]]
     whole = statistics.median(seconds for *_, seconds in runs.values())
@@ -91,16 +105,19 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--only", default="*", help="a pattern for the names of mistakes")
     parser.add_argument("--seeds", type=int, default=0, help="run the right code with so many")
     parser.add_argument("--patient", action="store_true", help="no time limit, for a busy machine")
+    parser.add_argument("--keys", action="store_true", help="apply each project's keys.patch")
+    parser.add_argument("--kind", default="", help="only the mistakes of this kind")
     given = parser.parse_args(arguments)
+    setup = Setup(is_patient=given.patient, has_keys=given.keys)
     folders = [one.resolve() for one in given.folders or [PROJECTS]]
     found = (x for one in folders for x in (one, *sorted(one.iterdir())))
     projects = [one for one in found if (one / "mistakes").is_dir()]
     if not projects:
         parser.error("no project has a folder `mistakes`")
     if given.seeds:
-        passed = [_right_code(one, given.seeds, is_patient=given.patient) for one in projects]
+        passed = [_right_code(one, given.seeds, setup) for one in projects]
         return int(not all(passed))
-    return int(not _mistakes(projects, given.only, is_patient=given.patient))
+    return int(not _mistakes(projects, given.only, given.kind, setup))
 
 
 if __name__ == "__main__":

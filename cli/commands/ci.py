@@ -211,13 +211,15 @@ def _details(covered: str, judged: Sequence[JobResult]) -> Iterator[ScreenSectio
         yield from (f"  {line}" for line in lines)
         trace = None if drawn and not code else finding.trace()
         if trace is not None and not drawn:
-            yield from [heading(f"  {steps_heading(trace)}")] * bool(trace.meta.overlap)
+            if trace.meta.overlap or trace.meta.keys:
+                yield heading(f"  {steps_heading(trace)}")
             if is_verbose():
                 yield from (Text(), *trace_lines(trace, window().width))
             else:
                 yield partial(_drawn, finding, trace)
             drawn = True
-        if trace is not None and trace.meta.overlap and finding.path:  # quicker than a new search
+        is_searched = trace is not None and (trace.meta.overlap or trace.meta.keys)
+        if trace is not None and is_searched and finding.path:  # quicker than a new search
             yield to_copy("  replay:", replay_command(finding.path, trace.meta.model, code))
         if finding.command:
             yield to_copy("  check again:", finding.command)

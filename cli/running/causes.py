@@ -67,9 +67,9 @@ def cause_of(
     """Run a trace again, up to the step at which the code leaves it, and watch that step.
 
     `against` and `flaws` are as on the command line. No line is found for code that runs in another
-    process.
+    process, or for a run with several keys.
     """
-    if (locator := locator_of(model, against, instance, flaws)) is None:
+    if trace.meta.keys or (locator := locator_of(model, against, instance, flaws)) is None:
         return DivergenceCause()
     if (overlap := trace.meta.overlap) is not None:
         if overlap.lanes[1:] or overlap.moment or trace.meta.processes:

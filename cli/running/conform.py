@@ -6,14 +6,15 @@ import shlex
 from collections.abc import Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass, field, replace
-from functools import cached_property
+from functools import cached_property, partial
 from pathlib import Path
+from types import ModuleType
 from typing import TYPE_CHECKING
 
 from ...checkers.code.stages import CampaignStage
 from ...checkers.result import SecondOpinion
 from ...checkers.specs.string_coverage import untried_in
-from ...harness.adapter import Adapter, Control
+from ...harness.adapter import Adapter, Control, KeyedAdapter
 from ...reports.json_objects import Json, conformance_json
 from ...reports.summaries import ConformanceSummary, DivergenceSummary
 from ...support.errors import UsageError
@@ -258,7 +259,6 @@ def _campaign(
     from ...checkers.code.conformance import CoverageGoal
     from ...checkers.code.conformance.campaign import run_campaign
     from ...checkers.code.conformance.engine import ConformanceOptions
-    from ...checkers.code.conformance.larger.thresholds import threshold_of
     from ...checkers.code.places.unreached import FunctionRecorder, recording_functions
     from .small_instances import InstanceChooser
 
@@ -285,18 +285,36 @@ def _campaign(
     )
     recording: AbstractContextManager[FunctionRecorder] = nullcontext(FunctionRecorder())
     family = _family(model, chosen)
+    module = None
     if not isinstance(adapter, RemoteAdapter):
         module = model.adapter_module(asked.against.removesuffix(CORRECT))
         recording = recording_functions(module, adapter, model.spec)
-        family = replace(family, threshold=threshold_of(module))
+        family = replace(family, threshold=partial(_threshold, module))
     with stdout_is_ours(), recording as recorder:
         found = run_campaign(instances, adapter, options, family)
     result = found.conformance
     unselected = (one.value for one in CampaignStage if asked.stages and one not in asked.stages)
     left_out = *chooser.omissions.values(), *OmissionKind.UNSELECTED_STAGE.each(unselected)
+    if module and CampaignStage.LARGER in result.stages and not isinstance(adapter, KeyedAdapter):
+        left_out = *left_out, *_second_key(module)
     never_ran = () if result.divergences or result.reasons else recorder.never_ran()
     result = replace(result, left_out=(*left_out, *result.left_out), never_ran=never_ran)
     return chosen, replace(found, conformance=result)
+
+
+def _threshold(adapter: ModuleType) -> int:
+    from ...checkers.code.conformance.larger.thresholds import threshold_of
+    from ...checkers.code.mutation.trials import implementation_modules
+
+    return threshold_of(implementation_modules(adapter))
+
+
+def _second_key(adapter: ModuleType) -> list[Omission]:
+    """The limit of an adapter that seems to follow one of many keys."""
+    from ...checkers.code.conformance.larger.keys.constants import followed_key
+
+    key = followed_key(adapter)
+    return [OmissionKind.ONE_KEY.of(f"`{key}`")] if key else []
 
 
 def _family(model: Model, chosen: Sequence[ChosenInstance]) -> InstanceFamily:
@@ -346,6 +364,8 @@ def _named(group: DivergenceGroup, result: Conformance) -> str:
     how = "beyond" if first.beyond else first.outcome.value
     inside = "crash" if result.failed_stage is CampaignStage.CRASHES else "overlap"
     what = how if group.race is None else inside
+    if group.trace.meta.keys is not None:
+        what = f"keys.{what}"
     action = first.label.action if first.label else "start"
     return ".".join([action, what, *first.fields]).replace("_", "-")
 

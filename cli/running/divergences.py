@@ -20,7 +20,7 @@ from ...traces.display.diagram import sketch, steps_heading
 from ...traces.display.fitting import Line
 from ...traces.display.render import trace_lines
 from ...traces.formatting import step_text
-from ...traces.trace import Outcome
+from ...traces.trace import KeyedSteps, Outcome
 from ..catalog.settings import assignments
 from ..terminal.detail import is_verbose
 from ..terminal.screen import ScreenSection, heading, more, to_copy, window
@@ -123,6 +123,8 @@ def _does(group: DivergenceGroup, result: Conformance) -> str:
     if first.label is None:
         return "differs from the spec at the start"
     step = f"step {len(group.trace.labels) + first.beyond}, {step_text(first.label)}"
+    if (keys := group.trace.meta.keys) is not None:
+        step = f"step {len(keys.steps)}, {step_text(first.label)} for key {keys.steps[-1][0]}"
     if first.outcome in (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE):
         return f"could not be judged at {step}{', which the spec forbids' * first.beyond}"
     if first.outcome is Outcome.RAISED:
@@ -186,8 +188,17 @@ def further_details(report: ConformanceReport) -> Iterator[str]:
     yield from dict.fromkeys(f"it also {_does(one, report.result)}" for one in others)
 
 
+def keyed_steps(keys: KeyedSteps | None) -> Iterator[str]:
+    """The steps of a run with several keys, if it is one."""
+    if keys is not None and keys.steps:
+        yield from ("", "the steps, and the key for which each was taken")
+        for number, (key, label) in enumerate(keys.steps, 1):
+            yield f"{number:3}  key {key}: {step_text(label)}"
+
+
 def _timeline(group: DivergenceGroup) -> Iterator[str]:
     """The delays and the table of a race or a crash, with a line that says how to read it."""
+    yield from keyed_steps(group.trace.meta.keys)
     if group.race is not None and (failure := group.race.failure) is not None:
         legend = _TABLE + "; >> marks a delay or a fault" * bool(failure.told)
         for line in group.race.timeline(said=group.first.reason):
@@ -200,6 +211,8 @@ def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterat
     if group.race is not None:  # its table has the steps that overlap
         before = trace.labels[: trace.meta.overlap.start if trace.meta.overlap else 0]
         yield from [f"earlier steps: {', '.join(map(step_text, before))}"] * bool(before)
+        yield from _timeline(group)
+    elif trace.meta.keys is not None:
         yield from _timeline(group)
     elif trace.labels or trace.meta.forbidden:
         yield Text(f"\n{steps_heading(trace)}", style="dim")

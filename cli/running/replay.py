@@ -140,6 +140,8 @@ def _run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
     with stdout_is_ours():
         if adapter is not None and loaded.trace.meta.overlap is not None:
             return _overlapped(loaded, adapter, flaws)
+        if adapter is not None and loaded.trace.meta.keys is not None:
+            return _with_keys(loaded, adapter, flaws)
         instance = loaded.instance
         spec, ir, universe = instance.reference(), instance.ir, instance.universe
         result = replay(loaded.trace, spec, adapter, ir=ir, universe=universe, flaws=flaws)
@@ -164,6 +166,16 @@ def _run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
         if about.flaws and result.outcome in PARTED:
             return replace(result, allowed=_allowed(loaded, result.step))
         return result
+
+
+def _with_keys(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
+    """Take the saved steps of several keys, if the spec still has the trace."""
+    from ...checkers.code.conformance.larger.keys.search import replayed
+
+    ended = _run(loaded, None)
+    if ended.outcome is not Outcome.REPRODUCED:
+        return ended
+    return replayed(loaded.trace, loaded.instance, adapter, flaws)
 
 
 def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:

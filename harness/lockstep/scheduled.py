@@ -281,6 +281,10 @@ class ScheduledSession:
         with watching_first("the initial state"):
             self._now.run(partial(self._now.begin, initial))
 
+    def select_key(self, key: int) -> None:
+        """See `SelectsKey`."""
+        self._now.run(partial(self._now.driver.call, "select_key", key))
+
     def project(self) -> Named:
         """See `Session`. After a step that failed, the state right then."""
         driver = self._now.driver

@@ -40,6 +40,7 @@ from ..adapter import (
     ReportsQuiescence,
     ReportsTornSteps,
     RunningTimer,
+    SelectsKey,
     Session,
     StepRefused,
     TakesInitialState,
@@ -454,6 +455,20 @@ class SessionRun:
             reason = f"project gives {', '.join(unknown)}; the spec's variables are {known}"
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
         return shown
+
+    def select_key(self, key: int) -> None:
+        """Turn the session to a key."""
+        own = self._session if self._scheduled is None else self._scheduled.session
+        if _having(own, "select_key") is None:
+            reason = "the adapter has `shared_steps`, so its session needs a method `select_key`"
+            raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
+        session = cast(SelectsKey, self._session)
+        self._work("select_key", lambda: session.select_key(key))
+
+    @property
+    def result(self) -> object:
+        """The value that the last `apply` has returned, if the session is scheduled."""
+        return None if self._scheduled is None else self._scheduled.result
 
     def running(self) -> tuple[RunningTimer, ...]:
         """The timers that are running, if the session lists them."""

@@ -196,6 +196,8 @@ def _cell(step: Text, notes: Sequence[Text], column: int, space: int) -> list[Te
 def steps_heading(trace: Trace) -> str:
     """The line above a run that code has taken. It says whose values follow, and what overlaps."""
     overlap = trace.meta.overlap
+    if trace.meta.keys is not None:
+        return f"here is the run of key {trace.meta.keys.failing} alone, in the spec:"
     if overlap is None or overlap.fault or not overlap.lanes[1:]:
         return "the steps, and what each changes in the spec"
     last = min(overlap.start + sum(map(len, overlap.lanes)), len(trace.labels))

@@ -15,12 +15,23 @@ from typing import cast
 from ...language.ir.nodes import TrapKind
 from ...language.values.labels import Label, Trap
 from ...support.files import read_text
-from ..trace import PROPERTY_KINDS, Outcome, Setting, StepOverlap, TraceError, TraceMeta, TrapStep
+from ..trace import (
+    PROPERTY_KINDS,
+    KeyedSteps,
+    Outcome,
+    Setting,
+    StepOverlap,
+    TraceError,
+    TraceMeta,
+    TrapStep,
+)
 from .processes import decode_processes
 from .values import Json, fail
 
 FORMAT = "quorate"
 VERSION = 1
+
+_MOST_KEYS = 1000  # that a saved run may ask for
 
 
 @dataclass(frozen=True)
@@ -67,7 +78,30 @@ class ItfDocument:
         if "overlap" in self.meta:
             where = f"{self.path}: #meta, overlap"
             header = replace(header, overlap=_overlap(self.meta["overlap"], where, label))
+        if "keys" in self.meta:
+            where = f"{self.path}: #meta, keys"
+            header = replace(header, keys=_keys(self.meta["keys"], where, label))
         return header
+
+
+def _keys(found: Json, where: str, label: Callable[[Json, str], Label]) -> KeyedSteps:
+    item = object_at(found, where)
+    count = item.get("count")
+    if type(count) is not int or not 0 < count <= _MOST_KEYS:
+        raise fail(f"{where}, count", f"a number from 1 to {_MOST_KEYS}", count)
+
+    def key(number: Json, place: str) -> int:
+        if type(number) is not int or not 0 <= number < count:
+            raise fail(f"{where}, {place}", f"a key from 0 to {count - 1}", number)
+        return number
+
+    if type(listed := item.get("steps")) is not list:
+        raise fail(f"{where}, steps", "a list of steps", listed)
+    steps = []
+    for entry in listed:
+        step = object_at(entry, f"{where}, steps")
+        steps.append((key(step.get("key"), "steps"), label(step.get("step"), f"{where}, steps")))
+    return KeyedSteps(count, key(item.get("failing"), "failing"), tuple(steps))
 
 
 def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> StepOverlap:

@@ -87,6 +87,9 @@ def _encode_meta(meta: TraceMeta, ir: SpecIR, codec: ValueCodec) -> dict[str, Js
         lanes = [[_encode_label(one, ir, codec) for one in lane] for lane in overlap.lanes]
         then = [_encode_label(one, ir, codec) for one in overlap.then]
         item["overlap"] = {**vars(overlap), "lanes": lanes, "then": then}
+    if (keys := meta.keys) is not None:
+        steps = [{"key": key, "step": _encode_label(one, ir, codec)} for key, one in keys.steps]
+        item["keys"] = {"count": keys.count, "failing": keys.failing, "steps": steps}
     if isinstance(ir, SpecOutline):  # Its values describe themselves.
         return item | {UNTYPED: True}
     item["varTypes"] = {one.name: apalache_type(one.type) for one in ir.variables}

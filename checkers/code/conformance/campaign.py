@@ -52,13 +52,13 @@ _OF_TIME = OmissionKind.STOPPED, OmissionKind.CUT_RUNS
 class InstanceFamily:
     """A spec in any size: its name in commands, its builder, and its claims (None: all).
 
-    `threshold` is the highest count that the code compares with, which some sizes are to pass.
+    `threshold` finds the highest count that the code compares with, which some sizes are to pass.
     """
 
     model: str
     make: Callable[[Mapping[str, Setting]], Instance]
     properties: Collection[str] | None
-    threshold: int = 0
+    threshold: Callable[[], int] = lambda: 0
 
 
 @dataclass(frozen=True)
@@ -191,6 +191,8 @@ class _Campaign:
             return False
         if not result.groups or result.groups[0].race is not None:
             return bool(self.reasons) and not result.groups  # A search repeats its own failures.
+        if result.groups[0].trace.meta.keys is not None:
+            return False  # One process takes the runs with several keys.
         from .larger.drawing import SpecRun
         from .larger.driving import CodeUnderTest
 
@@ -330,14 +332,14 @@ class _Campaign:
             step_limit=options.step_limit,
             properties=family.properties,
             model=family.model,
-            threshold=family.threshold,
+            threshold=family.threshold(),
         )
         found = search(runs=self.counts.runs, deadline=deadline)
         if not (found.is_complete or found.steps or INTERRUPTION in found.omissions):
             # Preparing many runs took all the time. A single one needs little preparation.
             found = replace(search(runs=1, deadline=Deadline(deadline.seconds)), is_complete=False)
         sizes = found.reached, found.node_sets
-        self.larger = LargerCoverage(found.runs, found.steps, *sizes, found.actions)
+        self.larger = LargerCoverage(found.runs, found.steps, *sizes, found.actions, found.keys)
         self.tears += found.tears
         self.testers[0].compared.add(found.compared)
         self.omissions += [one for one in found.omissions if one.kind is not OmissionKind.STOPPED]

@@ -33,6 +33,7 @@ REMARKED = (
     OmissionKind.UNSCHEDULED,
     OmissionKind.UNSTARTED_INSTANCE,
     OmissionKind.FIXED_SIZE,
+    OmissionKind.ONE_KEY,
     OmissionKind.NO_CRASH,
     OmissionKind.NO_LOSS,
     OmissionKind.UNSENT_MESSAGE,
@@ -143,6 +144,7 @@ class LargerCoverage:
 
     `reached` has the highest value of each parameter that was raised, and `node_sets` names those
     that count nodes. `actions` counts the steps of each action on which the code agreed.
+    `keys` is the most keys that a run had, or 0 if the adapter follows only one.
     """
 
     runs: int
@@ -150,12 +152,14 @@ class LargerCoverage:
     reached: Mapping[str, int]
     node_sets: tuple[str, ...]
     actions: Mapping[str, int]
+    keys: int = 0
 
     def __str__(self) -> str:
         nodes = " and ".join(f"{self.reached[name]} {name}" for name in self.node_sets)
         bounds = ", ".join(f"{name}={value}" for name, value in self.reached.items())
         sizes = f" with up to {nodes}" if nodes else f" (up to {bounds})"
-        return counted(self.runs, "run") + sizes * bool(bounds)
+        keys = f", and up to {self.keys} keys at once" if self.keys else ""
+        return counted(self.runs, "run") + sizes * bool(bounds) + keys
 
 
 @dataclass(frozen=True)

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
 from operator import methodcaller
-from typing import NamedTuple
+from typing import NamedTuple, Protocol
 
 from .....harness.adapter import Adapter
 from .....harness.lockstep.coverage import ComparedVariableCounts
@@ -31,7 +31,7 @@ from .....support.plurals import counted
 from .....traces.partial_states import Named
 from .....traces.trace import Outcome
 from ..result import Divergence
-from ..timeouts import StopReason, run_with_timeouts
+from ..timeouts import StopReason, W, WalkDriver, run_with_timeouts
 from .drawing import SpecRun
 from .sizes import Parameters
 
@@ -79,6 +79,12 @@ class RunCounts:
         self.compared.add(other.compared)
 
 
+class _Driver(WalkDriver[W], Protocol[W]):
+    @property
+    def failure(self) -> object:
+        """The first failure, or None."""
+
+
 @dataclass(frozen=True)
 class CodeUnderTest:
     """An adapter with its flaws, and the seconds that a call may take."""
@@ -97,18 +103,24 @@ class CodeUnderTest:
         tell: Callable[[int], None] = lambda steps: None,
     ) -> RunFailure | None:
         """Drive runs until one fails. Raises LimitReached and KeyboardInterrupt."""
-        self.deadline.check()
         drive = _RunDriver(self, instance, parameters, done or RunCounts())
+        return drive.stuck() if self.gets_stuck(drive, runs, instance, tell) else drive.failure
+
+    def gets_stuck(
+        self, drive: _Driver[W], runs: Iterable[W], instance: Instance, tell: Callable[[int], None]
+    ) -> bool:
+        """Drive runs, and return True if a call hangs. Raises as `failure` does."""
+        self.deadline.check()
         limit = call_limit(self.patience, self.adapter, instance.processes)
         driven = partial(run_with_timeouts, call_limit=limit, idle_limit=self.patience)
         match driven(drive, runs, deadline=self.deadline, tell=tell):
             case StopReason.STUCK:
-                return drive.stuck()
+                return True
             case StopReason.INTERRUPTED:
                 raise KeyboardInterrupt
             case StopReason.LATE if drive.failure is None:
                 raise LimitReached
-        return drive.failure
+        return False
 
 
 class _RunDriver:

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import NamedTuple
 
-from .....harness.adapter import Adapter, Control
+from .....harness.adapter import Adapter, Control, KeyedAdapter
 from .....harness.coroutines import strict_awaiting
 from .....harness.lockstep.coverage import ComparedVariableCounts
 from .....language.base.diagnostics import SpecErrors
@@ -31,6 +31,7 @@ from ..workers import together
 from .drawing import LONG, PilingDrawer, RunDrawer, RunPlan, SpecRun, drawn_plans
 from .driving import CodeUnderTest, RunCounts, RunFailure
 from .fixed_sizes import fixed_parameter, is_full, rests_on_loss
+from .keys.search import FEW_KEYS, KeyTester, many_keys
 from .shrinking import FailureShrinker, followed, smallest_spec_failure
 from .sizes import GROWTHS, InstanceSizes, Parameters, Size
 from .steppers import InterpretedStepper, NativeStepper, Stepper, claims_of
@@ -41,7 +42,9 @@ _SHRINKING = 400  # runs that a failure may cost
 _CANDIDATES = 3  # walks of a compiled spec for each one that the code is driven along
 _INTERPRETED = 3  # the cost of a run without compiled code
 _KEPT = 1000  # steps of the best runs of a size, for other stages
+_FOR_KEYS = 3  # One in so many plans goes to runs with several keys, which cost twice as much.
 _PILED = 1000  # steps of the code in a size past its threshold
+_PILES = 10  # runs in such a size
 _WIDEST = 256  # words of a state in such a size: a wider one takes too long to compile and step
 _WORTH_COMPILING = 400  # steps in one size
 _FAULTS = Kind.CRASH, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION
@@ -71,6 +74,7 @@ class LargerRuns:
     3. The outcome of a `finding` may also be INCONCLUSIVE, or an error that a small instance has.
     4. `is_complete` is false if the deadline or an interrupt ended the runs.
     5. `agreed` has the best runs of two sizes, if the adapter is scheduled.
+    6. `keys` is the most keys that a run had, if the adapter is a `KeyedAdapter`.
     """
 
     runs: int = 0
@@ -84,6 +88,7 @@ class LargerRuns:
     finding: LargerFinding | None = None
     is_complete: bool = True
     agreed: tuple[AgreedRuns, ...] = ()
+    keys: int = 0
 
 
 def run_larger(
@@ -116,6 +121,10 @@ def run_larger(
         sizes.threshold = 0  # Such code has too few runs to spare any.
     plans = drawn_plans(len(sizes.example.ir.actions), runs or RUNS // cost, seed)
     search = _Search(sizes, code, plans, _SHRINKING // min(cost, 10), properties, model)
+    if isinstance(adapter, KeyedAdapter):
+        usual = len(plans) - len(plans) // _FOR_KEYS
+        search.plans = plans[:usual]
+        search.key_plans = plans[usual::2] or plans
     with strict_awaiting(adapter):
         return search.result(workers, lambda steps: progress(f"larger instances: {steps:,} steps"))
 
@@ -162,17 +171,20 @@ class _Search:
     budget: int
     properties: Collection[str] | None
     model: str
+    key_plans: Sequence[RunPlan] = ()
 
     def __post_init__(self) -> None:
         self._counts, self._driven = RunCounts(), list[Size]()
         self._omissions: list[Omission] = []
+        self._keys = 0
         self._best: list[tuple[Size, _SizeResult]] = []
 
     def result(self, workers: int, tell: Callable[[int], None]) -> LargerRuns:
         """Search, and sum up."""
         finding, is_complete, done = None, False, self._counts
         try:
-            finding, is_complete = self._searched(workers, tell), True
+            finding = self._searched(workers, tell) or self._with_keys(tell)
+            is_complete = True
         except KeyboardInterrupt:
             self._omissions.append(INTERRUPTION)
         except Limit.TIME.reached():
@@ -194,6 +206,7 @@ class _Search:
             finding=finding,
             is_complete=is_complete,
             agreed=() if finding else tuple(self._agreed()),
+            keys=self._keys,
         )
 
     def _agreed(self) -> Iterator[AgreedRuns]:
@@ -223,6 +236,32 @@ class _Search:
                     return finding
                 first += ceilings == self.sizes.ceilings
         return None
+
+    def _with_keys(self, tell: Callable[[int], None]) -> LargerFinding | None:
+        """Take runs of several keys at once, in the first size or else in a small instance."""
+        if not self.key_plans:
+            return None
+        size = self.sizes.chosen()[0]
+        instance = self.sizes.fresh(size.parameters) or self.sizes.example
+        tester = KeyTester(instance, self.code)
+        failure = tester.searched(self.key_plans, self.sizes.threshold, self._counts, tell)
+        if failure is None:
+            self._keys = many_keys(self.sizes.threshold) if self.sizes.threshold else FEW_KEYS
+            return None
+        failure = tester.shrunk(failure)
+        if (small := self.sizes.fresh(size.small)) is not None:
+            smaller = KeyTester(small, replace(self.code, deadline=NO_DEADLINE))
+            if (again := smaller.like(failure)) is not None:
+                tester = smaller
+                failure = again
+        first = failure.divergence
+        if failure.steps.count > FEW_KEYS and first.label and first.outcome is Outcome.STEP_REFUSED:
+            subject = f"{step_text(first.label)} with {failure.steps.count} keys"
+            self._omissions.append(OmissionKind.FULL.of(subject))
+            return None
+        if self.code.deadline.is_over:
+            self._omissions.append(OmissionKind.UNSHRUNK_FAILURE.of())
+        return LargerFinding(tester.instance, tester.group(failure))
 
     def _repeats(self, size: Size, failure: RunFailure) -> bool:
         instance = self.sizes.fresh(size.parameters)
@@ -313,7 +352,8 @@ class _Search:
         if size.threshold:
             faults = [action.name for action in instance.ir.actions if action.kind in _FAULTS]
             piling = PilingDrawer(stepper, length, self.code.deadline, size.threshold, faults)
-            return list(_first_steps(piling.runs(plans, _CANDIDATES), _PILED)), piling.failing
+            best = piling.runs(plans, _CANDIDATES)[:_PILES]
+            return list(_first_steps(best, _PILED)), piling.failing
         if length >= LONG:  # Few of these are worth the code's time, and they are hard to find.
             plans, candidates = plans[::2], candidates * (2 if candidates > 1 else 1)
         drawer = RunDrawer(stepper, length, self.code.deadline)

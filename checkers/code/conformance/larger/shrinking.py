@@ -51,7 +51,8 @@ def _followed(
     def likeness(start: State) -> int:
         return sum(map(eq, start, run.states[0])) if run.states else 0
 
-    states, taken = sorted(stepper.starts(), key=likeness, reverse=True)[:1], []
+    states = sorted(stepper.starts(), key=likeness, reverse=True)[:1]
+    taken: list[Label] = []
     for label in run.labels if states else ():
         same = _sound(stepper.moves_as(states[-1], label))
         if chance and not same:

@@ -185,8 +185,8 @@ class InstanceSizes:
         if self.example.spec and not lists_combinations(self.example.spec):
             growths += [bounds | {name: past} for name in (*self.node_sets, *self._counts)]
             for name in self.numbers:  # An amount may be used up in portions.
-                more = past * max(abs(int(small[name])), 1)
-                growths.append(dict.fromkeys(bounds, _BESIDE) | {name: more})
+                amount = past * max(abs(int(small[name])), 1)
+                growths.append(dict.fromkeys(bounds, _BESIDE) | {name: amount})
         start = Size(small, small, _STEPS_EACH * past + 30, threshold=past - 1)
         seen = [small]
         for more in growths[:_MOST_PAST]:

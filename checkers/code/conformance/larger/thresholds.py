@@ -8,10 +8,8 @@ import sys
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
-from types import ModuleType
 
 from .....language.base.diagnostics import read_source
-from ...mutation.trials import implementation_modules
 
 THRESHOLDS = range(4, 65)
 """The usual sizes pass a lower number, and a run that passes a higher one costs too much."""
@@ -20,10 +18,10 @@ _CAPACITIES = {"maxlen", "maxsize"}
 _SQL_LIMIT = re.compile(r"(?is)\bselect\b.*\blimit\b\s*(\d*)")
 
 
-def threshold_of(adapter: ModuleType) -> int:
-    """The highest threshold in the modules that an adapter imports, or 0 if they have none."""
+def threshold_of(modules: Iterable[str]) -> int:
+    """The highest threshold in the imported modules with these names, or 0 if they have none."""
     trees = []
-    for name in implementation_modules(adapter):
+    for name in modules:
         with suppress(OSError, SyntaxError, ValueError):
             trees.append(ast.parse(read_source(sys.modules[name].__file__ or "")))
     return max(thresholds_in(trees), default=0)

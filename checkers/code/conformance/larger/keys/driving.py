@@ -1,0 +1,164 @@
+"""Drives one session through steps of several keys, and reads every key after each step."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
+from copy import deepcopy
+from typing import NamedTuple
+
+from ......harness.adapter import Control
+from ......harness.lockstep.session_run import (
+    InlineExecutor,
+    ReasonParts,
+    ReplayStopped,
+    SessionRun,
+    with_strings,
+)
+from ......language.instance import Instance
+from ......language.values.core import State
+from ......language.values.labels import Label, Trap
+from ......support.plurals import counted
+from ......traces.partial_states import Named
+from ......traces.trace import KeyedSteps, Outcome, stored
+from ...result import Divergence
+from ..drawing import SpecRun
+from ..driving import CodeUnderTest, RunCounts
+from .judging import KeyHistory, KeyJudge, KeyMismatch, Undecidable
+
+Histories = list[list[KeyHistory]]
+"""For each key, the runs of the spec that explain it."""
+
+
+class KeyedWalk(NamedTuple):
+    """A run to take with so many `keys`, which all begin in the state `start`.
+
+    `steps` yields each key with its step. It gets the histories, which change as it is read,
+    because the code decides which keys take a shared step. Impossible steps are left out.
+    """
+
+    start: State
+    keys: int
+    steps: Callable[[Histories], Iterable[tuple[int, Label]]]
+
+
+class KeyedFailure(NamedTuple):
+    """The steps up to a divergence, and the run of the key that shows it."""
+
+    steps: KeyedSteps
+    run: SpecRun
+    divergence: Divergence
+    hangs: bool = False
+
+
+class KeyDriver:
+    """Drives walks, each in a new session, until one fails. `taken` has the last one's steps."""
+
+    def __init__(
+        self, code: CodeUnderTest, instance: Instance, judge: KeyJudge, done: RunCounts
+    ) -> None:
+        self.calls = InlineExecutor()
+        self.done = done
+        self.given_up = False
+        self.failure: KeyedFailure | None = None
+        self.taken: list[tuple[int, Label]] = []
+        self._code = code
+        self._instance = instance
+        self._judge = judge
+        self._texts = with_strings(instance.ir)
+        self._keys: Histories = []
+
+    def __call__(self, walks: Iterable[KeyedWalk]) -> None:
+        """Drive them."""
+        code = self._code
+        for walk in walks:
+            self.taken = []
+            self._keys = [[self._judge.begun(walk.start)]] * walk.keys
+            session = SessionRun(
+                code.adapter, self._judge.names, self.calls, code.patience, texts=self._texts
+            )
+            try:
+                with suppress(Undecidable):
+                    self._drive(session, walk)
+            except ReplayStopped as stopped:
+                self.failure = self._failed(stopped)
+            except KeyMismatch as mismatch:
+                self.failure = self._mismatched(mismatch)
+            if (problem := session.close()) and not self.failure and not self.given_up:
+                outcome = Outcome.RAISED if session.has_raised else Outcome.ADAPTER_ERROR
+                self.failure = self._failed(ReplayStopped(outcome, problem))
+            self.done.runs += not self.given_up
+            if self.failure or self.given_up:
+                break
+
+    def _drive(self, session: SessionRun, walk: KeyedWalk) -> None:
+        judge = self._judge
+        parameters = stored(self._instance.parameters)
+        session.start(parameters, self._code.flaws, judge.named(walk.start))
+        for key, label in walk.steps(self._keys):
+            if self.given_up:
+                return
+            options = [list(judge.like(own.last, label)) for own in self._keys[key]]
+            if not all(options):
+                continue
+            step = next((step for step in options[0] if step.label == label), options[0][0])
+            assert not isinstance(step.target, Trap)
+            self.taken.append((key, step.label))
+            self.done.steps += 1
+            session.select_key(key)
+            session.take(step.label, judge.named(self._keys[key][0].last), judge.named(step.target))
+            if effects := session.effects():
+                reason = f"beyond the spec's step it did: {', '.join(effects)}"
+                raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, reason)
+            result = session.result
+            views = list(self._views(session))
+            self._keys[:] = judge.judged(self._keys, key, step.label, views, result)
+            self.done.actions[label.action] += 1
+
+    def _views(self, session: SessionRun) -> Iterator[Named]:
+        for key in range(len(self._keys)):
+            session.select_key(key)
+            view = session.project()
+            # `project` may fill the same containers for the next key. The scheduler copies them.
+            yield view if self._code.adapter.control is Control.SCHEDULED else deepcopy(dict(view))
+
+    def _mismatched(self, mismatch: KeyMismatch) -> KeyedFailure:
+        fields = ", ".join(difference.field for difference in mismatch.differences)
+        parts = ReasonParts(
+            f"the states of key {mismatch.key} differ in {fields}", only_states=True
+        )
+        actor, label = self.taken[-1]
+        if mismatch.key != actor:
+            parts = parts._replace(only_states=False)
+        if mismatch.key != actor and label.action not in self._judge.shared:
+            happened = f"a step of key {actor} has changed {fields} of key {mismatch.key}"
+            advice = f"if `{label.action}` is meant for all keys, list it in `shared_steps`"
+            parts = ReasonParts(happened, advice=advice)
+        stopped = ReplayStopped(Outcome.STATE_MISMATCH, parts, mismatch.differences)
+        return self._failure(stopped, mismatch.key, mismatch.run)
+
+    def _failed(self, stopped: ReplayStopped) -> KeyedFailure:
+        key = self.taken[-1][0] if self.taken else 0
+        return self._failure(stopped, key, self._keys[key][0].run)
+
+    def _failure(self, stopped: ReplayStopped, key: int, run: SpecRun) -> KeyedFailure:
+        divergence = Divergence(
+            state=self._keys[key][0].last,
+            label=self.taken[-1][1] if self.taken else None,
+            outcome=stopped.outcome,
+            reason=stopped.reason,
+            differences=stopped.differences,
+            reason_parts=stopped.reason_parts,
+        )
+        return KeyedFailure(KeyedSteps(len(self._keys), key, tuple(self.taken)), run, divergence)
+
+    def stuck(self) -> KeyedFailure:
+        """The failure of a drive whose current call does not return."""
+        seconds = counted(self._code.patience, "second")
+        reason = f"{self.calls.doing} did not return within {seconds}"
+        return self._failed(ReplayStopped(Outcome.INCONCLUSIVE, reason))._replace(hangs=True)
+
+
+def given_steps(start: State, keys: int, steps: Sequence[tuple[int, Label]]) -> KeyedWalk:
+    """The walk with these steps."""
+    return KeyedWalk(start, keys, lambda _: steps)

@@ -1,0 +1,155 @@
+"""Keeps a run of the spec for each key, and decides if the code's view of a key fits its run."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from functools import lru_cache
+from operator import methodcaller
+from typing import Any, NamedTuple
+
+from ......harness.adapter import AnyAdapter
+from ......harness.lockstep.results import SpecResults
+from ......language.instance import Instance
+from ......language.ir.nodes import Kind
+from ......language.retries import AutoCapacityEvaluator
+from ......language.values.core import State
+from ......language.values.labels import Label, Transition, Trap
+from ......traces.differences import FieldDiff, state_differences
+from ......traces.partial_states import Named
+from ..drawing import SpecRun
+
+SHARED_KINDS = Kind.CRASH, Kind.RESTART, Kind.PARTITION, Kind.HEAL
+"""The kinds of step that always concern all keys."""
+_KEPT = 1 << 14  # states whose steps are kept in memory
+_AMBIGUOUS = 16  # the most runs that may explain the view of one key
+
+
+class KeyHistory(NamedTuple):
+    """A run of the spec that explains all that a key has shown, with its `SpecResults` state."""
+
+    run: SpecRun
+    snapshots: Sequence[Any]
+
+    @property
+    def last(self) -> State:
+        """The state that the key is in."""
+        return self.run.states[-1]
+
+
+class KeyMismatch(Exception):
+    """The view of a key fits no run of the spec. `run` is the one that comes nearest."""
+
+    def __init__(self, key: int, run: SpecRun, differences: tuple[FieldDiff, ...]) -> None:
+        super().__init__(key)
+        self.key = key
+        self.run = run
+        self.differences = differences
+
+
+class Undecidable(Exception):
+    """A key has reached a bound of the spec, or too many runs explain it."""
+
+
+class _Fit(NamedTuple):
+    history: KeyHistory
+    differences: tuple[FieldDiff, ...]
+    has_moved: bool
+
+
+class KeyJudge:
+    """Judges steps of several keys. The actions in `shared` may concern any of them.
+
+    A step of one key must leave all others as they are. After a shared step, each key has either
+    taken it or stayed as it was, and at least one has taken it. No key escapes a fault.
+    """
+
+    def __init__(self, instance: Instance, adapter: AnyAdapter, shared: Collection[str]) -> None:
+        actions = instance.ir.actions
+        self.shared = {*shared, *(one.name for one in actions if one.kind in SHARED_KINDS)}
+        self.names = tuple(variable.name for variable in instance.ir.variables)
+        self._evaluator = AutoCapacityEvaluator(instance, instance)
+        self._results = SpecResults.of(instance.reference(), adapter)
+        self.steps = lru_cache(_KEPT)(self._steps)
+
+    def starts(self) -> list[State]:
+        """The initial states."""
+        found = self._evaluator(lambda spec: spec.initial_states())
+        return [state for state in found if not isinstance(state, Trap)]
+
+    def begun(self, state: State) -> KeyHistory:
+        """The history of a key that has taken no step."""
+        snapshots = self._results.start(self.named(state)) if self._results else ()
+        return KeyHistory(SpecRun((state,)), snapshots)
+
+    def named(self, state: State) -> Named:
+        """A state as the adapter gets it."""
+        return dict(zip(self.names, state, strict=True))
+
+    def _steps(self, state: State, action: str) -> tuple[list[Transition], bool]:
+        """The steps of an action, and True if a bound or a failure of the spec hides some."""
+        steps, is_cut = self._evaluator(methodcaller("steps_of", action, state))
+        sound = [step for step in steps if not isinstance(step.target, Trap)]
+        return sound, is_cut or len(sound) < len(steps)
+
+    def like(self, state: State, label: Label) -> Iterator[Transition]:
+        """The steps with the action and the arguments of a label, whatever they choose."""
+        steps, _ = self.steps(state, label.action)
+        return (step for step in steps if step.label.parameters == label.parameters)
+
+    def judged(
+        self,
+        keys: Sequence[Sequence[KeyHistory]],
+        actor: int,
+        label: Label,
+        views: Sequence[Named],
+        result: object,
+    ) -> list[list[KeyHistory]]:
+        """The histories of all keys after a step. Raises KeyMismatch and Undecidable."""
+        is_shared = label.action in self.shared
+        fits: list[list[_Fit]] = []
+        for key, (histories, view) in enumerate(zip(keys, views, strict=True)):
+            fits.append([])
+            for history in histories:
+                moved = []
+                if is_shared or key == actor:
+                    moved = list(self._moved(history, label, view, result))
+                fits[key] += moved
+                if not moved or (is_shared and label.kind not in SHARED_KINDS):
+                    differences = state_differences(self.named(history.last), view)
+                    fits[key].append(_Fit(history, differences, has_moved=False))
+        if not any(fit.has_moved and not fit.differences for own in fits for fit in own):
+            fits[actor] = [fit for fit in fits[actor] if fit.has_moved]
+        try:
+            return [_agreeing(key, own) for key, own in enumerate(fits)]
+        except KeyMismatch:
+            if is_shared and any(self._is_cut(x.last, label) for own in keys for x in own):
+                raise Undecidable from None
+            raise
+
+    def _is_cut(self, state: State, label: Label) -> bool:
+        return self.steps(state, label.action)[1] and not any(self.like(state, label))
+
+    def _moved(
+        self, history: KeyHistory, label: Label, view: Named, result: object
+    ) -> Iterator[_Fit]:
+        for step in self.like(history.last, label):
+            assert not isinstance(step.target, Trap)
+            after = self.named(step.target)
+            differences = state_differences(after, view)
+            snapshots = history.snapshots
+            if self._results is not None and not differences:
+                snapshots, wrong = self._results.step(snapshots, step.label, after, result)
+                # The result of a shared step is that of all keys together, which the spec lacks.
+                differences = () if label.action in self.shared else wrong
+            run = SpecRun((*history.run.states, step.target), (*history.run.labels, step.label))
+            yield _Fit(KeyHistory(run, snapshots), differences, has_moved=True)
+
+
+def _agreeing(key: int, fits: Sequence[_Fit]) -> list[KeyHistory]:
+    histories = {fit.history.last: fit.history for fit in fits if not fit.differences}
+    if not histories:
+        nearest = min(fits, key=lambda fit: len(fit.differences))
+        raise KeyMismatch(key, nearest.history.run, nearest.differences)
+    if len(histories) > _AMBIGUOUS:
+        raise Undecidable
+    return list(histories.values())

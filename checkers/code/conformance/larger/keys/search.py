@@ -1,0 +1,222 @@
+"""Takes random steps of several keys, shrinks a failure, and repeats a saved one."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+from itertools import cycle
+from operator import eq
+
+from ......harness.adapter import Adapter, Control, KeyedAdapter
+from ......harness.coroutines import strict_awaiting
+from ......harness.replay import ALL_AGREE, IMPLEMENTATION, ReplayResult
+from ......language.instance import Instance
+from ......language.values.core import State
+from ......language.values.labels import Label
+from ......support.errors import UsageError
+from ......support.limits import NO_DEADLINE
+from ......support.shrinking import shrink
+from ......support.suggestions import unknown
+from ......traces.trace import KeyedSteps, Outcome, Trace, TraceMeta, stored
+from ...result import DivergenceGroup
+from ..drawing import RunPlan
+from ..driving import CodeUnderTest, RunCounts
+from .driving import Histories, KeyDriver, KeyedFailure, KeyedWalk, given_steps
+from .judging import SHARED_KINDS, KeyJudge
+
+FEW_KEYS = 3
+"""The most keys of a run that is not meant to pass the code's threshold."""
+_FEW_STEPS = 50  # of a run with few keys
+_STEPS_EACH = 5  # steps for each key of a run with many
+_VIEWS = 120  # views of a key that runs with many keys may read, for each plan
+_READS = 0.25  # the share of steps that need not change the state of their key
+_SHARED = 0.5  # the share of shared steps in the last part of a run with many keys
+_STEP_LIMIT = 10.0  # seconds for a call of the session in a replay
+_SHRINKING = 300  # runs that a failure may cost
+
+
+@dataclass
+class KeyTester:
+    """Tests the code of a `KeyedAdapter` in an instance. Raises UsageError for a wrong adapter."""
+
+    instance: Instance
+    code: CodeUnderTest
+
+    def __post_init__(self) -> None:
+        """Check the adapter's declaration."""
+        actions = self.instance.ir.actions
+        self._actions = [action.name for action in actions]
+        self._faults = {action.name for action in actions if action.kind in SHARED_KINDS}
+        shared = getattr(self.code.adapter, "shared_steps", ())
+        names = [shared] if isinstance(shared, str) else shared
+        for name in names:
+            if name not in self._actions:
+                raise unknown("action in `shared_steps`", name, self._actions)
+        if self.instance.processes and self.code.adapter.control is Control.SCHEDULED:
+            raise UsageError("`shared_steps` needs a spec without a `@process`")
+        self._judge = KeyJudge(self.instance, self.code.adapter, names)
+
+    def searched(
+        self, plans: Sequence[RunPlan], threshold: int, done: RunCounts, tell: Callable[[int], None]
+    ) -> KeyedFailure | None:
+        """Take a run with few keys for each plan, and some with more keys than a `threshold`.
+
+        Raises LimitReached and KeyboardInterrupt.
+        """
+        counts = cycle(range(2, FEW_KEYS + 1))
+        walks = [self._walk(plan, next(counts), _FEW_STEPS) for plan in plans]
+        if threshold:
+            keys = many_keys(threshold)
+            length = _STEPS_EACH * keys
+            runs = max(_VIEWS * len(plans) // (keys * length), 1)
+            walks += [self._walk(plan, keys, length) for plan in plans[:runs]]
+        return self._driven(self.code, walks, done, tell).failure
+
+    def repeated(self, start: State, keys: KeyedSteps) -> KeyDriver:
+        """Take saved steps, and return their driver."""
+        return self._driven(self.code, [given_steps(start, keys.count, keys.steps)], RunCounts())
+
+    def like(self, failure: KeyedFailure) -> KeyedFailure | None:
+        """The same failure in this instance, if the steps of another one show it here."""
+        starts = self._judge.starts()
+        start = max(starts, key=lambda state: sum(map(eq, state, failure.run.states[0])))
+        found = None if failure.hangs else self.repeated(start, failure.steps).failure
+        return found if found and _likeness(found) == _likeness(failure) else None
+
+    def shrunk(self, failure: KeyedFailure) -> KeyedFailure:
+        """Leave out steps, and then the keys that have none, while the last step fails alike."""
+        code = replace(self.code, deadline=NO_DEADLINE)
+        budget = 0 if failure.hangs else _SHRINKING
+
+        def tried(steps: Sequence[tuple[int, Label]]) -> tuple[tuple[int, Label], ...] | None:
+            nonlocal failure, budget
+            if budget <= 0 or self.code.deadline.is_over:
+                return None
+            budget -= 1
+            keys = 1 + max([failure.steps.failing, *(key for key, _ in steps)])
+            walk = given_steps(failure.run.states[0], keys, steps)
+            found = self._driven(code, [walk], RunCounts()).failure
+            if found is not None and found.hangs:
+                budget = 0
+            if found is None or _likeness(found) != _likeness(failure):
+                return None
+            failure = found
+            return found.steps.steps
+
+        shrink(failure.steps.steps, tried)
+        used = sorted({failure.steps.failing, *(key for key, _ in failure.steps.steps)})
+        budget += not failure.hangs
+        tried([(used.index(key), label) for key, label in failure.steps.steps])
+        return failure
+
+    def group(self, failure: KeyedFailure) -> DivergenceGroup:
+        """The failure with a trace: the run of its key, and the steps of all keys."""
+        instance = self.instance
+        meta = TraceMeta(
+            model=instance.name,
+            parameters=stored(instance.parameters),
+            flaws=instance.flaws,
+            engine="conform",
+            processes=instance.processes,
+            note=failure.divergence.reason,
+            keys=failure.steps,
+        )
+        trace = Trace(self._judge.names, failure.run.states, failure.run.labels, meta)
+        return DivergenceGroup(failure.divergence, 1, trace)
+
+    def _driven(
+        self,
+        code: CodeUnderTest,
+        walks: Iterable[KeyedWalk],
+        done: RunCounts,
+        tell: Callable[[int], None] = lambda steps: None,
+    ) -> KeyDriver:
+        drive = KeyDriver(code, self.instance, self._judge, done)
+        if code.gets_stuck(drive, walks, self.instance, tell):
+            drive.failure = drive.stuck()
+        return drive
+
+    def _walk(self, plan: RunPlan, keys: int, length: int) -> KeyedWalk:
+        chance = random.Random(f"{plan.seed} {keys}")
+        start = chance.choice(self._judge.starts())
+        return KeyedWalk(start, keys, partial(self._drawn, plan, chance, length))
+
+    def _drawn(
+        self, plan: RunPlan, chance: random.Random, length: int, keys: Histories
+    ) -> Iterator[tuple[int, Label]]:
+        """Draw steps. Among many keys, each gets its turn, and faults wait until all had some."""
+        weights = dict(zip(self._actions, cycle(plan.weights), strict=False))
+        calm = chance.randrange(length * 3 // 4)
+        if len(keys) > FEW_KEYS:
+            calm = length * 3 // 4
+            weights = {name: max(weight, 1) for name, weight in weights.items()}
+        for at in range(length):
+            times = {name: chance.expovariate(weight) for name, weight in weights.items()}
+            actions = sorted(times, key=times.__getitem__)
+            key = chance.randrange(len(keys))
+            is_read = chance.random() < _READS
+            if len(keys) > FEW_KEYS and at < calm:
+                key = at % len(keys)
+                actions.sort(key=lambda name: name in self._judge.shared)
+            elif len(keys) > FEW_KEYS and chance.random() < _SHARED:
+                actions = chance.sample(sorted(self._judge.shared), len(self._judge.shared))
+                is_read = True
+            if at < calm:
+                actions = [name for name in actions if name not in self._faults]
+            if label := self._label(keys[key][0].last, actions, chance, is_read=is_read):
+                yield key, label
+
+    def _label(
+        self, state: State, actions: Sequence[str], chance: random.Random, *, is_read: bool
+    ) -> Label | None:
+        """A step of the first action that has one. Unless it `is_read`, it changes the state."""
+        for action in actions:
+            steps, _ = self._judge.steps(state, action)
+            if not is_read:
+                steps = [step for step in steps if step.target != state]
+            if steps:
+                return chance.choice(steps).label
+        return None
+
+
+def replayed(
+    trace: Trace, instance: Instance, adapter: Adapter, flaws: tuple[str, ...]
+) -> ReplayResult:
+    """Replay a trace with several keys on code. Steps are counted over all keys."""
+    keys = trace.meta.keys
+    assert keys is not None
+    if not isinstance(adapter, KeyedAdapter):
+        raise UsageError("the trace has several keys, so the adapter needs `shared_steps`")
+    tester = KeyTester(instance, CodeUnderTest(adapter, flaws, _STEP_LIMIT, NO_DEADLINE))
+    with strict_awaiting(adapter):
+        drive = tester.repeated(trace.states[0], keys)
+    ended = ReplayResult(
+        outcome=Outcome.REPRODUCED,
+        on=IMPLEMENTATION,
+        step=len(drive.taken),
+        label=drive.taken[-1][1] if drive.taken else None,
+        reason=ALL_AGREE,
+        expected=trace.meta.outcome,
+        steps=drive.done.actions.total(),
+        control=adapter.control,
+    )
+    if drive.failure is not None:
+        first = drive.failure.divergence
+        ended = replace(ended, outcome=first.outcome, differences=first.differences)
+        return replace(ended, reason=first.reason)
+    if ended.steps < len(keys.steps):
+        reason = "the code has served the keys in another order, so some steps were not possible"
+        return replace(ended, outcome=Outcome.INCONCLUSIVE, reason=reason)
+    return ended
+
+
+def many_keys(threshold: int) -> int:
+    """The number of keys in a run that is to pass a threshold. Some of them may stay unused."""
+    return threshold + 2
+
+
+def _likeness(failure: KeyedFailure) -> tuple[str, object]:
+    label = failure.divergence.label
+    return label.action if label else "", failure.divergence.outcome
