@@ -102,4 +102,4 @@ def known(site: sessions.NodeUnderTest) -> core.ParticipantTransaction:
     return transaction
 
 
-adapter = sessions.InProcess(ForwardingSession, simulated=SimulatedForwarding)
+adapter = sessions.InProcess(ForwardingSession, synchronous=True, simulated=SimulatedForwarding)
