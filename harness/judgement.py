@@ -12,6 +12,7 @@ from functools import partial
 from ..support.results import Status, VerdictEnum
 from ..traces.formatting import step_text
 from ..traces.trace import Outcome, TraceMeta
+from .flaw_findings import FlawEvidence, FlawFinding
 from .replay import ReplayResult
 
 
@@ -39,6 +40,10 @@ class ReplayVerdict:
 
 _good = partial(ReplayVerdict, CodeGrade.GOOD)
 _bad = partial(ReplayVerdict, CodeGrade.BAD)
+_open = partial(ReplayVerdict, CodeGrade.OPEN)
+_MISTAKE = "the code has this mistake"
+_PROVES_NOTHING = "reproduced, which proves nothing"
+_UNDECIDED = "undecided for the code"
 NO_MISTAKE = "the code does not have this mistake"
 _AS_IT_SHOULD = "reproduced, as it should be"
 
@@ -53,6 +58,8 @@ def judge_replay(
     """
     if correct is None or result.outcome is correct.outcome is Outcome.REPRODUCED:
         return of_correct(about, correct or result)
+    if has_mistake(correct):
+        return of_correct(about, correct)
     if result.outcome is Outcome.REPRODUCED:
         return _good(_AS_IT_SHOULD, "the code has the flaw switched on")
     if same_end(result, correct):
@@ -69,6 +76,8 @@ def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False
     `accepted` means that the correct design is known to violate the property: a limit of the
     protocol, not a bug.
     """
+    if about.property and result.finding is not None:
+        return _of_finding(about, result, result.finding)
     if result.outcome in _UNTOLD:
         return _untold(result)
     reproduced = result.outcome is Outcome.REPRODUCED
@@ -78,7 +87,7 @@ def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False
             _good("the code does what the spec does in every step") if reproduced else _bad(differs)
         )
     if reproduced and about.flaws and result.blind:
-        return ReplayVerdict(CodeGrade.OPEN, "reproduced, which proves nothing", result.blind)
+        return _open(_PROVES_NOTHING, result.blind)
     if reproduced and accepted and not about.flaws:
         return _good(_AS_IT_SHOULD, "a limit of the protocol, and so of the code")
     if reproduced and result.allowed:
@@ -87,7 +96,7 @@ def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False
     if reproduced:
         design = "flawed design" if about.flaws else "design"
         told = f"it follows the {design} to where {about.property} fails"
-        return _bad("the code has this mistake", told)
+        return _bad(_MISTAKE, told)
     if not about.flaws and result.outcome is not Outcome.NOT_REPRODUCED:
         return _bad(differs)
     if result.allowed:
@@ -96,6 +105,29 @@ def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False
     if result.outcome is Outcome.NOT_REPRODUCED:
         told = result.reason
     return _good(NO_MISTAKE, told)
+
+
+def has_mistake(result: ReplayResult) -> bool:
+    """True if the code was seen to do what a flaw of the trace does."""
+    return result.finding is not None and result.finding.evidence is FlawEvidence.FLAWED
+
+
+def _of_finding(about: TraceMeta, result: ReplayResult, finding: FlawFinding) -> ReplayVerdict:
+    reproduced = result.outcome is Outcome.REPRODUCED
+    match finding.evidence:
+        case FlawEvidence.FLAWED if reproduced:
+            return _bad(_MISTAKE, f"it follows the flawed design to where {about.property} fails")
+        case FlawEvidence.FLAWED:
+            return _bad(_MISTAKE, finding.detail)
+        case _ if result.outcome is Outcome.RAISED:
+            return _untold(result)
+        case FlawEvidence.CORRECT:
+            return _good(NO_MISTAKE, finding.detail)
+        case FlawEvidence.NOT_SHOWN:
+            return _open(_PROVES_NOTHING if reproduced else _UNDECIDED, finding.detail)
+        case _:
+            differs = f"the code differs from the spec {_place(result)}"
+            return _bad(differs, f"{finding.detail}, so the code is not cleared of the mistake")
 
 
 _UNTOLD = (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR, Outcome.DIVERGED_ON_SPEC, Outcome.RAISED)
@@ -112,7 +144,7 @@ def _untold(result: ReplayResult) -> ReplayVerdict:
             told = "the spec no longer has this run, so it says nothing of the code"
             return _bad(told, result.reason)
         case _:
-            return ReplayVerdict(CodeGrade.OPEN, "undecided for the code", result.reason)
+            return _open(_UNDECIDED, result.reason)
 
 
 def _place(result: ReplayResult) -> str:

@@ -7,6 +7,7 @@ spec's. The ways a replay can end are kept apart (`Outcome`); each names the ste
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from copy import deepcopy
 from dataclasses import dataclass, field
 from dataclasses import replace as changed
@@ -30,6 +31,8 @@ from ..traces.trace import OF_RUNS, Outcome, Trace, TraceError
 from . import outside
 from .adapter import AnyAdapter, Control, TrustingAdapter
 from .coroutines import strict_awaiting
+from .designs import compare
+from .flaw_findings import FlawFinding
 from .lockstep.coverage import ComparedVariableCounts, pending_work, shows_anything
 from .lockstep.fair_runs import LassoExitTester
 from .lockstep.session_run import (
@@ -53,6 +56,8 @@ NOTHING_SHOWN = "all steps were taken, but the adapter shows nothing to compare"
 
 PARTED = (Outcome.STATE_MISMATCH, Outcome.STEP_REFUSED, Outcome.UNEXPECTED_EFFECT, Outcome.RAISED)
 """Outcomes of code that does something else than the spec."""
+_WITH_STATE = (Outcome.STATE_MISMATCH, Outcome.STEP_REFUSED, Outcome.UNEXPECTED_EFFECT)
+"""Those of them after which the code can still show its state."""
 _FOLLOWED = (Outcome.REPRODUCED, Outcome.NOT_REPRODUCED)
 """Outcomes of code that has taken all steps."""
 
@@ -71,7 +76,10 @@ class ReplayResult:
     `shown` has the states of an implementation that agreed to the end; `blind` explains why that
     proves nothing (see `unproven`). With `lifted`, steps are those of that run. `omissions` are
     the doubts that hidden state and unfinished work leave; `notes` has them in words too.
-    `reason_parts` are those of `reason`, if the code has stopped the replay.
+    `reason_parts` are those of `reason`, if the code has stopped the replay. `seen` has the code's
+    states for as long as they agreed, twice around a loop, and `stopped_in` is its state after the
+    step on which it has not. `finding` says if the code has the trace's flaws (see `flaws.py`).
+    With `is_judged_by_code`, the claim was checked on the code's own state.
     """
 
     outcome: Outcome
@@ -94,6 +102,10 @@ class ReplayResult:
     lifted: LiftedTrace | None = field(default=None, repr=False, compare=False)
     omissions: tuple[Omission, ...] = ()
     reason_parts: ReasonParts | None = field(default=None, repr=False, compare=False)
+    seen: tuple[Named, ...] = field(default=(), repr=False, compare=False)
+    stopped_in: Named | None = field(default=None, repr=False, compare=False)
+    finding: FlawFinding | None = None
+    is_judged_by_code: bool = field(default=False, repr=False, compare=False)
 
     @property
     def as_expected(self) -> bool:
@@ -159,17 +171,17 @@ def replay(
     code = _CodeReplay(trace, ir, adapter, judge, step_limit, semantics, universe)
     with outside.recording() as record:
         result = code.replay(chosen, LONG_WAIT)
-    result = _omitting(result, record.doubts([outside.Contact.REFUSED]))
+    result = omitting(result, record.doubts([outside.Contact.REFUSED]))
     if result.outcome in _FOLLOWED:
         early = OmissionKind.EARLY_ANSWER.each(sorted(result.compared.early))
-        result = _omitting(result, [*pending_work(result.compared.pending), *early])
+        result = omitting(result, [*pending_work(result.compared.pending), *early])
     if trace.meta.property or result.outcome is not Outcome.REPRODUCED:
         return result
     # This trace claims only that the states agree.
     if not result.compared.times:
         return changed(result, outcome=Outcome.INCONCLUSIVE, reason=NOTHING_SHOWN)
     hidden = result.compared.never_shown(trace.variables)
-    return _omitting(result, OmissionKind.HIDDEN_STATE.each(hidden))
+    return omitting(result, OmissionKind.HIDDEN_STATE.each(hidden))
 
 
 def follow(
@@ -180,10 +192,14 @@ def follow(
     flaws: tuple[str, ...] | None = None,
     step_limit: float = 10.0,
     judge: Judge | None = None,
+    semantics: Semantics | None = None,
 ) -> ReplayResult:
-    """Replay on an implementation only: for a trace that is known to be one of the spec."""
+    """Replay on an implementation only: for a trace that is known to be one of the spec.
+
+    With `semantics`, a forbidden step may trigger another step that the spec allows.
+    """
     chosen = trace.meta.flaws if flaws is None else flaws
-    return _CodeReplay(trace, ir, adapter, judge, step_limit).replay(chosen, 0)
+    return _CodeReplay(trace, ir, adapter, judge, step_limit, semantics).replay(chosen, 0)
 
 
 # -- on the spec ----------------------------------------------------------------------------------
@@ -268,10 +284,14 @@ class _CodeReplay:
     def replay(self, flaws: tuple[str, ...], wait: float) -> ReplayResult:
         """Replay, and give the work that is pending after the last step up to `wait` seconds."""
         run = threaded_run(self.adapter, self.trace, self.ir, self.limit, self.semantics)
+        seen: list[Named] = []
         with strict_awaiting(self.adapter):
             try:
-                result = self._finished(run, self._steps(run, flaws), wait)
-                result = changed(result, compared=run.compared)
+                result = self._finished(run, self._steps(run, flaws, seen), wait)
+                result = changed(result, compared=run.compared, seen=tuple(seen))
+                if result.outcome in _WITH_STATE and run.has_session:
+                    with suppress(ReplayStopped):
+                        result = changed(result, stopped_in=deepcopy(dict(run.project())))
             finally:
                 problem = run.close()
                 run.calls.close()
@@ -291,10 +311,9 @@ class _CodeReplay:
             return self._stopped(last, stopped)
         return result
 
-    def _steps(self, run: SessionRun, flaws: tuple[str, ...]) -> ReplayResult:
+    def _steps(self, run: SessionRun, flaws: tuple[str, ...], seen: list[Named]) -> ReplayResult:
         trace = self.trace
         shown: Named = {}
-        every: list[Named] = []
         for index in range(len(trace.states)):
             try:
                 if index == 0:
@@ -306,19 +325,22 @@ class _CodeReplay:
                         self._tear(run, trace.states[index - 1], trace.labels[index - 1])
             except ReplayStopped as stopped:
                 return self._stopped(index, stopped)
-            every.append(deepcopy(dict(shown)))  # it may be the code that goes on changing it
+            seen.append(deepcopy(dict(shown)))  # it may be the code that goes on changing it
         if trace.meta.forbidden is not None:
             return self._forbidden(run, trace.meta.forbidden)
-        return self._again(run) or changed(self._judged(run, shown, flaws), shown=tuple(every))
+        every = tuple(seen)
+        return self._again(run, seen) or changed(self._judged(run, shown, flaws), shown=every)
 
-    def _again(self, run: SessionRun) -> ReplayResult | None:
+    def _again(self, run: SessionRun, seen: list[Named]) -> ReplayResult | None:
         """Repeat the loop of a lasso, since equal projections can hide a counter. None: agreed."""
         trace = self.trace
         for index in filter(trace.repeats, range(len(trace)) if trace.is_lasso else ()):
+            before, after = trace.named(index - 1), trace.named(index)
             try:
-                run.step(trace.labels[index - 1], trace.named(index - 1), trace.named(index))
+                shown = run.step(trace.labels[index - 1], before, after)
             except ReplayStopped as stopped:
                 return self._stopped(index, stopped, "the second time around the loop: ")
+            seen.append(deepcopy(dict(shown)))
         return None
 
     def _for_ever(self, run: SessionRun, shown: Named, last: int) -> ReplayResult:
@@ -343,7 +365,7 @@ class _CodeReplay:
         reason = f"{agree}, and the implementation has no further step that fairness demands"
         unseen = [one for one in trace.variables if not shows_anything(shown.get(one, IGNORE))]
         doubts = [OmissionKind.HIDDEN_PROGRESS.of(name) for name in unseen]
-        return _omitting(changed(result, reason=reason), doubts)
+        return omitting(changed(result, reason=reason), doubts)
 
     def _tear(self, run: SessionRun, before: State, struck: Label) -> None:
         """Try crashes within the last step again: conformance may have found one of them."""
@@ -393,7 +415,7 @@ class _CodeReplay:
         if told is None and self.judge is not None:
             told = self.judge(shown)
         if told is not None:
-            return self._told(told, last)
+            return changed(self._told(told, last), is_judged_by_code=True)
         if about.property_kind in _OF_WHAT_FOLLOWS and set(flaws) != set(about.flaws):
             reason = (
                 f"all steps agree, but {about.property} is about the steps that can follow, and "
@@ -423,7 +445,7 @@ class _CodeReplay:
         result = self._agreed(Outcome.REPRODUCED, last, reason)
         parts = (part for one in read for part in run.compared.hidden.get(one, ()))
         if hidden := ", ".join([*unseen, *sorted(parts)]):
-            return _omitting(result, [OmissionKind.HIDDEN_INPUT.of(name, hidden)])
+            return omitting(result, [OmissionKind.HIDDEN_INPUT.of(name, hidden)])
         return result
 
     def _agreed(self, outcome: Outcome, last: int, reason: str) -> ReplayResult:
@@ -446,24 +468,14 @@ class _CodeReplay:
 def unproven(trace: Trace, shown: Sequence[Named], correct: Semantics) -> str:
     """Explain why agreement with a flawed design proves nothing about the code; else return "".
 
-    `correct` is the design without the flaw, and leaves the trace at some step. If the adapter's
-    projection there also fits `correct`, the two cannot be distinguished.
+    `correct` is the design without the flaw. If all that the adapter has `shown` fits that design
+    too, the two cannot be distinguished.
     """
-    for index, label in enumerate(trace.labels, start=1):
-        before, here = trace.named(index - 1), shown[index]
-        taken = correct.taken(trace.states[index - 1], label)
-        told = [one.target for one in taken if one.label.is_told_as(label)]
-        targets = [one for one in told if not isinstance(one, Trap)]
-        if trace.states[index] in targets:
-            continue
-        likely = [dict(zip(trace.variables, one, strict=True)) for one in targets] or [before]
-        if all(state_differences(one, here) for one in likely):
-            return ""
-        apart = (one.field for one in state_differences(likely[0], trace.named(index)))
-        return f"the adapter does not show what {step_text(label)} changes: {', '.join(apart)}"
-    return ""
+    found = compare(trace, shown, correct)
+    return "" if found.is_told_apart else found.hidden
 
 
-def _omitting(result: ReplayResult, doubts: list[Omission]) -> ReplayResult:
+def omitting(result: ReplayResult, doubts: list[Omission]) -> ReplayResult:
+    """The result with further doubts."""
     notes, omissions = (*result.notes, *sentences(doubts)), (*result.omissions, *doubts)
     return changed(result, notes=notes, omissions=omissions)

@@ -6,7 +6,7 @@ import builtins
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from ..harness.judgement import ReplayVerdict
+from ..harness.judgement import ReplayVerdict, has_mistake
 from ..harness.replay import IMPLEMENTATION, PARTED, ReplayResult
 from ..language.instance import Instance
 from ..language.ir.nodes import SpecIR
@@ -35,7 +35,7 @@ class ReplayLane:
 
     `parts` is the step at which it diverged. `differences` has the spec's values on the left and
     the code's on the right. `reading` interprets the outcome: diverging from a flawed design is
-    correct. `allowed` is as in `ReplayResult`.
+    correct. `allowed` is as in `ReplayResult`. With `has_mistake`, the code did what a flaw does.
     """
 
     title: str
@@ -47,6 +47,7 @@ class ReplayLane:
     notes: tuple[str, ...]
     reading: ReplayVerdict | None = None
     allowed: bool = False
+    has_mistake: bool = False
 
     def mark(self, number: int) -> str:
         """The status of a step in this replay: `same`, `parts`, or `none` if it was not reached."""
@@ -272,4 +273,5 @@ def _lane(title: str, result: ReplayResult, told: ReplayVerdict | None) -> Repla
         notes=result.notes,
         reading=told,
         allowed=result.allowed,
+        has_mistake=has_mistake(result),
     )

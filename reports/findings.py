@@ -96,8 +96,9 @@ def is_broken(judged: JobResult) -> bool:
 
 def code_violates(name: str, assumed: Sequence[str]) -> str:
     """The words for a claim that the code's state breaks, given the spec's `assumed` variables."""
-    hidden = f" (taking `{'`, `'.join(assumed)}` from the spec)" if assumed else ""
-    return f"the code violates {name}{hidden}"
+    if not assumed:
+        return f"the code violates {name}"
+    return f"the code may violate {name} (false with `{'`, `'.join(assumed)}` as in the spec)"
 
 
 def _cause(judged: JobResult) -> Iterator[str]:

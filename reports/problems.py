@@ -203,13 +203,18 @@ def _follows(judged: JobResult) -> bool:
     return followed and judged.readings[0].mark is CodeGrade.BAD
 
 
+def _broken(judged: JobResult) -> list[str]:
+    """The claims that are false in the code's own state, without values from the spec."""
+    return [name for name, assumed in judged.breaks.items() if not assumed]
+
+
 def broken_by_code(protocol: ProtocolReport) -> dict[str, str]:
     """The claims that an implementation breaks, each with the address of a run that shows it."""
     found: dict[str, str] = {}
     for judged in (judged for code in protocol.code for judged in code.judged):
         run = judged.instance if judged.readings else f"code/{judged.implementation}"
         case = _case_of(protocol, judged)
-        names = [case.judged.violates or ""] if case and _follows(judged) else judged.breaks
+        names = [case.judged.violates or ""] if case and _follows(judged) else _broken(judged)
         found |= dict.fromkeys(names, f"{protocol.name}/{run}")
     return found
 
@@ -219,7 +224,7 @@ def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> Re
     driven = (c.shown for c in protocol.conformed if c.implementation == judged.implementation)
     if not judged.readings and (shown := next(driven, None)):
         told = f"{subject} does not do what the design says{_parting(shown)}."
-        if names := [promise(protocol, name) for name in judged.breaks]:
+        if names := [promise(protocol, name) for name in _broken(judged)]:
             told += f" That breaks the promise {' and '.join(names)}."
         test = judged.evidence
         if isinstance(test, ConformanceSummary) and (race := test.race) is not None:

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from ..checkers.code.conformance import Conformance, ConformanceVerdict
     from ..checkers.code.interleaving import Interleaving
     from ..harness.adapter import Control
+    from ..harness.flaw_findings import FlawEvidence
 
 
 @dataclass(frozen=True)
@@ -147,6 +148,7 @@ class ReplaySummary:
     notes: tuple[str, ...]
     lifted: Mapping[str, Any] | None
     omissions: tuple[Omission, ...]
+    evidence: FlawEvidence | None = None
 
 
 class FlawVerdict(VerdictEnum):

@@ -215,6 +215,11 @@ class OmissionKind(Enum):
         f"if the code has them, {_PROJECT}",
     )
     HIDDEN_INPUT = _DOUBT, "{} also reads what the adapter does not show", "show it in `project`"
+    UNREACHED_FLAW = (
+        _DOUBT,
+        "flaws that act in this trace only after another, and were not tested: {}",
+        "run `quorate conform`",
+    )
     HIDDEN_PROGRESS = _DOUBT, "progress in what the adapter hides would be missed: {}", _PROJECT
     UNCOMPARED_EFFECT = _DOUBT, "effects that were not compared: {}", "map them in the adapter"
     PENDING_WORK = (

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Annotated, Any
 
 from ...checkers.result import INTERRUPTED
+from ...harness.judgement import has_mistake
 from ...harness.replay import SPEC
 from ...support.errors import UsageError
 from ...support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
@@ -39,7 +40,7 @@ class BisectVerdict(VerdictEnum):
 
 @dataclass(frozen=True)
 class BisectStepResult:
-    """The result for one version. `bad` is True if it reproduces the trace, None if unknown."""
+    """The result for one version. `bad` is True if it has the trace's mistake, None if unknown."""
 
     bad: bool | None
     outcome: Outcome
@@ -270,11 +271,17 @@ def _implementation(loaded: LoadedTrace, package: str) -> str:
 def _attempt(loaded: LoadedTrace, against: str) -> BisectStepResult:
     """Replay on one version. The result is unknown if it cannot be installed or driven."""
     try:
-        result = run(loaded, against)
+        result = run(loaded, against, as_it_is=True)
     except UsageError as error:
         return BisectStepResult(None, Outcome.ADAPTER_ERROR, f": {str(error).splitlines()[0]}")
     if result.on == SPEC:
         raise UsageError(f"{loaded.path}: not a run of its spec: {result.reason}")
+    finding = result.finding if loaded.trace.meta.property else None
+    if finding is not None and not finding.is_decisive:
+        where = "" if result.outcome is Outcome.REPRODUCED else f" at step {result.step}"
+        return BisectStepResult(None, result.outcome, f"{where}, not cleared: {finding.detail}")
+    if finding is not None and has_mistake(result) and result.outcome is not Outcome.REPRODUCED:
+        return BisectStepResult(True, result.outcome, f", but bad: {finding.detail}")
     if result.outcome in _UNDECIDED:
         return BisectStepResult(None, result.outcome, f": {result.reason}")
     place = f" at step {result.step}" + (f", {step_text(result.label)}" if result.label else "")

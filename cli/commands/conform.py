@@ -106,7 +106,7 @@ def interrupted(model: str, asked: ConformRequest, json: str | None) -> None:
     about |= {"effects_not_looked_at": [], "crashes_within_steps": 0, "refused_halfway": {}}
     about |= {"not_checked": [], "steps_overlapped": False, "pending": [], "about_the_spec": []}
     about |= {"stages": [], "stage": None, "instances": [], "tried": "", "never_ran": []}
-    about |= {"places": []}
+    about |= {"places": [], "claims": None}
     counts = ("states", "edges", "edges_driven", "wanted", "covered", "steps", "sessions")
     about |= dict.fromkeys((*counts, "attempts", "bounded", "divergences", "cancellations"), 0)
     about |= dict.fromkeys(("graph_seconds", "seconds", "steps_per_second"), 0.0)

@@ -47,8 +47,8 @@ EPILOG = """\
 Exit status: 0 if every trace ends as recorded, so a counterexample gives 0 on code that has its
 mistake; 1 if one does not, as on code that is free of it.
 
-With --fixed, as for a regression test: 0 if the code has none of the mistakes; 1 if it has one,
-differs from the correct spec, or a task or thread raises.
+With --fixed, as for a regression test: 0 if the code does what the correct design does where each
+flaw acts; 1 if it has a mistake, differs from the correct spec, or a task or thread raises.
 
 In both cases: 2 for a wrong command, trace or adapter, 3 inconclusive, 4 internal error.
 """
@@ -144,7 +144,9 @@ def _of_trace(one: ReplayedFile) -> Json:
     if one.summary is None:
         return {"trace": str(one.path), "outcome": one.word, "reason": one.reason}
     code, reading = (one.reading.mark.value, one.reading.text) if one.reading else (None, None)
-    return replay_json(one.summary) | {"code": code, "reading": reading}
+    claims = one.claims.document() if one.claims else None
+    about_code = {"code": code, "reading": reading, "claims": claims}
+    return replay_json(one.summary) | about_code
 
 
 def _status_if_fixed(result: ReplayResult, told: ReplayVerdict | None) -> Status:

@@ -14,7 +14,7 @@ from ...checkers.code.stages import CampaignCounts, CampaignStage
 from ...checkers.errors import SpecProblem
 from ...checkers.result import Verdict
 from ...harness.adapter import Control
-from ...harness.judgement import CodeGrade, ReplayVerdict, judge_replay, of_correct
+from ...harness.judgement import CodeGrade, ReplayVerdict, has_mistake, judge_replay, of_correct
 from ...harness.outside import stall_doubts
 from ...harness.replay import ReplayResult
 from ...language.base.diagnostics import SpecErrors
@@ -304,7 +304,7 @@ def _replayed(case: ConformanceJob, model: Model, trace: Path | ItfDocument) -> 
     surprises = tuple(dict.fromkeys(_surprises(case, readings, flawed, correct)))
     undecided = [one.text for one in readings if one.mark is CodeGrade.OPEN]
     wrong = any(one.mark is CodeGrade.BAD for one in readings)  # expected or not
-    parts = correct.allowed and correct.outcome is not Outcome.REPRODUCED
+    parts = correct.finding is not None and correct.finding.only_differs
     verdict = FlawVerdict.MISTAKEN if wrong else FlawVerdict.CORRECT
     verdict, reason = FlawVerdict.DIFFERS if parts else verdict, ""
     if undecided and not surprises and _said(case.entry, case.code) != "inconclusive":
@@ -340,7 +340,7 @@ def _surprises(
 ) -> Iterator[str]:
     """Yield the replay outcomes that the manifest does not expect."""
     said, known = _said(case.entry, case.code), case.code.mistakes.get(case.entry.name)
-    follows = correct.outcome is Outcome.REPRODUCED
+    follows = correct.outcome is Outcome.REPRODUCED or has_mistake(correct)
     if known is not None and not follows and readings[0].mark is CodeGrade.GOOD:
         yield f"{case.code.name} no longer has this mistake, but its manifest lists it: {known}"
     if (known is None or not follows) and readings[0].mark is CodeGrade.BAD:

@@ -2,58 +2,38 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 
 from ...checkers.code.places.locating import DivergenceLocator, entered, path_like
 from ...checkers.code.places.ownership import ImplementationCode
 from ...harness.coroutines import strict_awaiting
 from ...harness.lockstep.line_tracing import LineTrace
+from ...harness.replay import follow
 from ...language.base.diagnostics import SpecErrors
 from ...language.instance import Instance
-from ...language.ir import types
-from ...language.ir.types import Type
 from ...language.retries import with_capacity
-from ...language.values.core import FrozenBag, FrozenMap, Value
-from ...language.values.domains import is_value
-from ...language.values.frozen_dicts import FrozenDict
 from ...language.values.labels import Trap
-from ...language.values.tuples import field_value
-from ...language.values.universe import Universe
 from ...support.errors import UsageError
 from ...support.omissions import CodeLine as CodeLine
-from ...traces.claims.verification import variables_read
-from ...traces.differences import filled, hides_anything
-from ...traces.display.glossary import summary
-from ...traces.partial_states import IGNORE
 from ...traces.trace import Trace, stored
 from ..catalog.registry import Model
 from ..terminal.outputs import stdout_is_ours
+from .code_claims import ClaimBrokenByCode as ClaimBrokenByCode
+from .code_claims import ClaimsInCode, claims_after, claims_at
 from .instances import CORRECT, implementation, runnable, without_flaws
 
 
 @dataclass(frozen=True)
-class ClaimBrokenByCode:
-    """A claim that is false of the code's state.
-
-    `assumed` are the variables that it reads and the adapter hides, wholly or in part. What is
-    hidden has the spec's values.
-    """
-
-    name: str
-    text: str
-    assumed: tuple[str, ...] = ()
-
-
-@dataclass(frozen=True)
 class DivergenceCause:
-    """The `lines` to look at, best first, the claims that break, and each step's functions."""
+    """The `lines` to look at, best first, the `claims` there, and each step's functions."""
 
     lines: tuple[CodeLine, ...] = ()
     broken: tuple[ClaimBrokenByCode, ...] = ()
     steps: tuple[tuple[CodeLine, ...], ...] = ()
+    claims: ClaimsInCode = field(default_factory=ClaimsInCode)
 
     @property
     def line(self) -> CodeLine | None:
@@ -77,12 +57,12 @@ def cause_of(
         trace = replace(trace, meta=replace(trace.meta, overlap=None))  # One step ran by itself.
     with stdout_is_ours(), strict_awaiting(locator.adapter):
         seen, right = locator.traced(trace), instance
+        claims = _claims(model, locator, trace, seen)
         if trace.meta.flaws and seen.agrees:
             right = without_flaws(model, instance)
             trace = with_capacity(right, partial(_up_to_the_flaw, trace, right))
         lines = locator.suspects(trace, _references(model, right))
-    broken = tuple(_broken(model, instance, seen))
-    return DivergenceCause(lines, broken, tuple(map(entered, seen.visits)))
+    return DivergenceCause(lines, claims.broken, tuple(map(entered, seen.visits)), claims)
 
 
 def locator_of(
@@ -118,57 +98,14 @@ def _up_to_the_flaw(trace: Trace, correct: Instance) -> Trace:
     return trace
 
 
-def _broken(model: Model, instance: Instance, seen: LineTrace) -> Iterator[ClaimBrokenByCode]:
-    """Yield the invariants and claims on steps that hold in the spec, but not in the code."""
-    semantics, before = instance.evaluator(), tuple(seen.before.values())
-    for item in instance.ir.properties:
-        if item.kind.value not in ("always", "step") or (item.kind.of_steps and not seen.label):
-            continue
-        # The code's values need not fit the spec's bounds, so anything may be raised.
-        with suppress(Exception):
-            ours = tuple(seen.expected.values())
-            read = variables_read(item.name, instance.ir)
-            shown = {name: seen.shown.get(name, IGNORE) for name in seen.expected if name in read}
-            theirs = tuple(filled(v, shown.get(n, IGNORE)) for n, v in seen.expected.items())
-            changed = zip(instance.ir.variables, ours, theirs, strict=True)
-            if not all(a is b or _has_form(b, v.type, instance.universe) for v, a, b in changed):
-                continue
-            steps = [(before, one) if item.kind.of_steps else (one, None) for one in (ours, theirs)]
-            if [semantics.holds(item.name, *one) for one in steps] == [True, False]:
-                hidden = (n for n, one in shown.items() if _is_partial(seen.expected[n], one))
-                text = summary(model.definition(item.name).__doc__ or "")
-                yield ClaimBrokenByCode(item.name, text, tuple(hidden))
-
-
-def _has_form(value: Value, kind: Type, universe: Universe) -> bool:
-    """True for a value of a type, whatever its bounds.
-
-    A claim is false of a list in place of a set, or of another class's member, for that alone.
-    """
-
-    def all_have(values: Iterable[Value], inner: Type) -> bool:
-        return all(_has_form(one, inner, universe) for one in values)
-
-    match kind, value:
-        case (types.IntType(), int()) | (types.EnumType("str"), str()) | (types.OptionType(), None):
-            return True
-        case types.OptionType(inner), _:
-            return all_have([value], inner)
-        case types.DictType() | types.MapType(), Mapping():
-            return all_have(value, kind.key) and all_have(value.values(), kind.value)
-        case (
-            (types.SetType(inner), frozenset())
-            | (types.SeqType(inner), tuple())
-            | (types.BagType(inner), Mapping())
-        ):
-            return all_have(value, inner)
-        case types.UnionType(variants), _:
-            return any(all_have([value], one) for one in variants)
-        case types.RecordType(name, fields), _ if type(value) is universe.records[name]:
-            return all(all_have([field_value(value, one)], inner) for one, inner in fields)
-    return is_value(value, kind, universe)
-
-
-def _is_partial(ours: Value, theirs: Value) -> bool:
-    is_total = isinstance(ours, FrozenMap) and not isinstance(ours, FrozenDict | FrozenBag)
-    return hides_anything(theirs) or (is_total and any(key not in theirs for key in ours))
+def _claims(
+    model: Model, locator: DivergenceLocator, trace: Trace, seen: LineTrace
+) -> ClaimsInCode:
+    """Judge the claims in the state in which the code has left a trace."""
+    instance = locator.instance
+    if seen.has_failed:  # After a refusal, the code still has a state.
+        result = follow(trace, locator.adapter, ir=instance.ir, flaws=locator.flaws)
+        return claims_after(model, instance, trace, result)
+    if seen.agrees:
+        return ClaimsInCode()
+    return claims_at(model, instance, trace, len(seen.visits), seen.shown)

@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING
 from rich.text import Text
 
 from ...checkers.code.stages import CampaignStage
-from ...reports.findings import code_violates
 from ...reports.json_objects import Json
 from ...support.omissions import OmissionKind, limits_among
 from ...support.plurals import counted
@@ -46,10 +45,14 @@ def conformance_result(report: ConformanceReport) -> CommandResult[ConformanceRe
 
 
 def conformance_document(report: ConformanceReport) -> Json:
-    """The JSON object of `quorate conform`, with the lines of the decisive divergence."""
+    """The JSON object of `quorate conform`, with the cause of the decisive divergence."""
     group = decisive(report.result)
-    lines = () if group is None else report.cause(group).lines
-    return {**report.document(), "places": [asdict(line) for line in lines]}
+    if group is None:
+        return {**report.document(), "places": [], "claims": None}
+    cause = report.cause(group)
+    diverges = report.result.agreement.status is Status.VIOLATED
+    claims = cause.claims.document() if diverges else None
+    return {**report.document(), "places": [asdict(line) for line in cause.lines], "claims": claims}
 
 
 def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
@@ -165,9 +168,8 @@ def difference_lines(
 
 
 def cause_lines(cause: DivergenceCause) -> Iterator[str]:
-    """The claims that the code's state breaks, and the lines of code."""
-    for one in cause.broken:
-        yield code_violates(one.name, one.assumed) + f": {one.text}" * bool(one.text)
+    """The verdict on the claims in the code's state, and the lines of code."""
+    yield from cause.claims.lines()
     for line in cause.lines:
         yield from line.described()
 

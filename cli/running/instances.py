@@ -71,9 +71,15 @@ def _given(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Any]:
 
 def without_flaws(model: Model, flawed: Instance) -> Instance:
     """The same instance with no flaw switched on, and with as much room."""
-    correct = (build if flawed.compiled else under_python)(model, stored(flawed.parameters), ())
-    correct.grow_like(flawed)
-    return correct
+    return with_flaws(model, flawed, ())
+
+
+def with_flaws(model: Model, instance: Instance, flaws: tuple[str, ...]) -> Instance:
+    """The same instance with these flaws switched on, and with as much capacity."""
+    make = build if instance.compiled else under_python
+    other = make(model, stored(instance.parameters), flaws)
+    other.grow_like(instance)
+    return other
 
 
 def implementation(

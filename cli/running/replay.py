@@ -3,46 +3,36 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
-from functools import partial
 from pathlib import Path
-from typing import TypeVar
 
 from ...checkers.code.lifting.engine import TraceLifter
 from ...harness.adapter import Adapter, Control
+from ...harness.flaws import STUCK, FlawTester
 from ...harness.judgement import ReplayVerdict, judge_replay, of_correct
-from ...harness.replay import IMPLEMENTATION, PARTED, ReplayResult, follow, replay, unproven
+from ...harness.replay import IMPLEMENTATION, ReplayResult, replay
 from ...language.instance import Instance
 from ...language.retries import with_capacity
 from ...reports.summaries import ReplaySummary
 from ...support.errors import UsageError
 from ...support.results import Status
 from ...traces import itf
-from ...traces.claims.continuation import can_continue, escape_path
 from ...traces.claims.lifted import LiftedTrace
-from ...traces.differences import state_differences
 from ...traces.display.glossary import roles_of
 from ...traces.formatting import step_text
 from ...traces.itf.document import ItfDocument, read_document
 from ...traces.itf.retaking import needs_retaking, retaken
-from ...traces.trace import OF_RUNS, Outcome, Trace, TraceError, TraceMeta
+from ...traces.trace import Outcome, Trace, TraceError
 from ..catalog.locations import located
 from ..catalog.named_code import model_reference
 from ..catalog.registry import Model, find
 from ..terminal.outputs import stdout_is_ours
 from .coroutines import model_of_trace
-from .instances import CORRECT, implementation, runnable, under_python, without_flaws
+from .instances import CORRECT, implementation, runnable, under_python, with_flaws
 from .lifts import RefiningImplementation, lift_of
 from .saving import SUFFIX
 from .second_opinion import doubts_along
-
-_OF_STATES = ("always", "step", "sometimes", "sometimes_step", "refinement")
-"""Kinds of claims that the states of a trace decide, whatever the code would do next."""
-_STUCK = ("always_possible", "deadlock")
-"""Kinds of property that are violated by getting stuck."""
-
-R = TypeVar("R")
 
 
 @dataclass(frozen=True)
@@ -57,6 +47,17 @@ class LoadedTrace:
         default_factory=dict, init=False, repr=False, compare=False
     )
     """Searches by the name of their lift: one serves the code with and without the flaws."""
+    designs: dict[frozenset[str], Instance] = field(
+        default_factory=dict, init=False, repr=False, compare=False
+    )
+
+    def design(self, flaws: frozenset[str]) -> Instance:
+        """The trace's instance with these flaws."""
+        if flaws == frozenset(self.trace.meta.flaws):
+            return self.instance
+        if flaws not in self.designs:
+            self.designs[flaws] = with_flaws(self.model, self.instance, tuple(sorted(flaws)))
+        return self.designs[flaws]
 
 
 def load(
@@ -100,11 +101,15 @@ def _own(model: str, path: Path, anywhere: bool) -> Model:
     return code.load()
 
 
-def run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
-    """Replay on the spec and, where one is named, on an implementation. Raises UsageError."""
+def run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) -> ReplayResult:
+    """Replay on the spec and, where one is named, on an implementation. Raises UsageError.
+
+    The result has a `finding` on the trace's flaws if they are switched off in the code. Set
+    `as_it_is` to get one for code that is given the flaws, but has no switches for them.
+    """
     if against is not None and (lift := lift_of(loaded.model, against)):
         return _lifted(loaded, lift, against.removeprefix(lift.entry.name))
-    result = with_capacity(loaded.instance, lambda: _run(loaded, against))
+    result = with_capacity(loaded.instance, lambda: _run(loaded, against, as_it_is=as_it_is))
     if against is not None:
         return result
     doubts = doubts_along(loaded.model, loaded.instance, loaded.trace)
@@ -127,13 +132,7 @@ def _lifted(loaded: LoadedTrace, lift: RefiningImplementation, suffix: str) -> R
     return replace(result, expected=ended.expected, lifted=found)
 
 
-def _correct(loaded: LoadedTrace, work: Callable[[Instance], R]) -> R:
-    """Do some work on the trace's instance without flaws."""
-    correct = without_flaws(loaded.model, loaded.instance)
-    return with_capacity(correct, lambda: work(correct))
-
-
-def _run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
+def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) -> ReplayResult:
     adapter, flaws = None, loaded.trace.meta.flaws
     if against is not None:
         adapter, flaws = implementation(loaded.model, against, flaws)
@@ -148,23 +147,15 @@ def _run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
         if adapter is None or result.on != IMPLEMENTATION:
             return result
         about = loaded.trace.meta
-        if flaws:  # Code without a switch for them follows a run that gets stuck, too.
-            is_stuck = about.property_kind in (*_STUCK, *OF_RUNS)
-            if is_stuck and result.outcome is Outcome.REPRODUCED:
-                further = _gone_on(loaded, adapter, result, flaws)
-                return further if further.outcome is Outcome.NOT_REPRODUCED else result
+        if not about.flaws:
             return result
-        if about.property_kind in _STUCK and result.outcome is Outcome.INCONCLUSIVE:
-            return _gone_on(loaded, adapter, result)
-        followed = result.outcome in (Outcome.REPRODUCED, Outcome.INCONCLUSIVE)
-        if about.property_kind in OF_RUNS and about.flaws and followed:
-            result = _gone_on(loaded, adapter, result)
-        if about.flaws and result.outcome is Outcome.REPRODUCED:
-            blind = _correct(loaded, partial(_blind, loaded.trace, result))
-            same = not blind and about.property_kind in _OF_STATES and _allowed(loaded, result.step)
-            return replace(result, blind=blind, allowed=same)
-        if about.flaws and result.outcome in PARTED:
-            return replace(result, allowed=_allowed(loaded, result.step))
+        tester = FlawTester(loaded.design, adapter, flaws)
+        if as_it_is or not flaws:
+            return tester.judged(loaded.trace, result)
+        # Code without a switch for the flaws follows a run that gets stuck, too.
+        if about.property_kind in STUCK and result.outcome is Outcome.REPRODUCED:
+            further = tester.judged(loaded.trace, result)
+            return further if further.outcome is Outcome.NOT_REPRODUCED else result
         return result
 
 
@@ -205,19 +196,6 @@ def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -
     return replace(ended, reason=first.reason, notes=notes)
 
 
-def _blind(trace: Trace, result: ReplayResult, correct: Instance) -> str:
-    """Explain why code without the flaws may follow the whole trace too; else return ""."""
-    semantics = correct.evaluator()
-    if trace.meta.property_kind in _OF_STATES:
-        ended = replay(trace, semantics, ir=correct.ir, universe=correct.universe)
-        if ended.outcome is Outcome.NOT_REPRODUCED:
-            return (
-                "the design without the flaw takes the same steps; the flaw acts only in how "
-                f"{trace.meta.property} is judged"
-            )
-    return unproven(trace, result.shown, semantics)
-
-
 def read(loaded: LoadedTrace, result: ReplayResult, against: str | None) -> ReplayVerdict | None:
     """Interpret a replay as a verdict on the code; None if the code was not reached.
 
@@ -237,45 +215,6 @@ def accepted(loaded: LoadedTrace) -> bool:
     entries = manifest.instances if manifest else ()
     known = [one.violates for one in entries if one.name == about.instance and not one.flaws]
     return bool(about.property) and not about.flaws and about.property in known
-
-
-def _allowed(loaded: LoadedTrace, step: int) -> bool:
-    """Return True if the spec without flaws also allows the trace up to and including `step`."""
-    trace = loaded.trace
-    if step >= len(trace):  # the one that has no next state
-        return False
-    states, labels = trace.states[: step + 1], trace.labels[:step]
-    path = Trace(trace.variables, states, labels, TraceMeta(trace.meta.model))
-    ended = _correct(loaded, lambda i: replay(path, i.reference(), ir=i.ir, universe=i.universe))
-    return ended.outcome is Outcome.REPRODUCED
-
-
-def _gone_on(
-    loaded: LoadedTrace, adapter: Adapter, result: ReplayResult, flaws: tuple[str, ...] = ()
-) -> ReplayResult:
-    """For a flaw that gets the design stuck, test if the code goes on as the correct design."""
-    trace = loaded.trace
-    correct = without_flaws(loaded.model, loaded.instance)
-    longer = with_capacity(correct, lambda: _continued(trace, correct))
-    if longer is None:
-        return result
-    followed = follow(longer, adapter, ir=correct.ir, flaws=flaws)
-    if followed.outcome is not Outcome.REPRODUCED:
-        note = f"nor does it go on as the spec without flaws does: {followed.reason}"
-        return replace(result, notes=(*result.notes, note))
-    if trace.is_lasso and not state_differences(longer.named(-2), followed.shown[-1]):
-        hidden = f"the adapter does not show what {step_text(longer.labels[-1])} changes"
-        return replace(result, outcome=Outcome.INCONCLUSIVE, reason=hidden)
-    steps = ", ".join(step_text(one) for one in longer.labels[len(trace.labels) :])
-    to = f" to {trace.meta.property}" if trace.meta.property_kind == "always_possible" else ""
-    reason = f"all steps agree, but the implementation goes on{to}: {steps}"
-    return replace(result, outcome=Outcome.NOT_REPRODUCED, reason=reason)
-
-
-def _continued(trace: Trace, correct: Instance) -> Trace | None:
-    if trace.meta.property_kind in OF_RUNS:
-        return escape_path(trace, correct.evaluator(), correct.ir, correct.universe)
-    return can_continue(trace, correct.evaluator(), correct.ir)
 
 
 def status_of(result: ReplayResult) -> Status:
@@ -312,6 +251,7 @@ def summarise(loaded: LoadedTrace, result: ReplayResult, against: str | None) ->
         notes=result.notes,
         lifted=result.lifted.document() if result.lifted else None,
         omissions=located(loaded.model, result.omissions),
+        evidence=result.finding.evidence if result.finding else None,
     )
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 
 from rich.text import Text
@@ -27,7 +27,8 @@ from ..catalog.settings import assignments, non_defaults
 from ..terminal.detail import is_quiet, is_verbose
 from ..terminal.screen import ScreenSection, more, verdict, window
 from .causes import cause_of
-from .divergences import cause_lines, difference_lines
+from .code_claims import ClaimsInCode, claims_after
+from .divergences import difference_lines
 from .instances import CORRECT
 from .replay import LoadedTrace, summarise
 
@@ -48,6 +49,15 @@ class FinishedReplay:
     reading: ReplayVerdict | None
     status: Status
 
+    @cached_property
+    def claims(self) -> ClaimsInCode | None:
+        """The claims in the code's state, if it has left the trace and that is a fault."""
+        is_bad = self.reading is not None and self.reading.mark is CodeGrade.BAD
+        if not (is_bad and self.result.outcome in PARTED):
+            return None
+        loaded = self.loaded
+        return claims_after(loaded.model, loaded.instance, loaded.trace, self.result)
+
 
 @dataclass(frozen=True)
 class ReplayedFile:
@@ -64,6 +74,7 @@ class ReplayedFile:
     summary: ReplaySummary | None = None
     reading: ReplayVerdict | None = None
     details: tuple[ScreenSection, ...] = ()
+    claims: ClaimsInCode | None = None
 
 
 def outcome_of(one: FinishedReplay, *, alone: bool, first_wrong: bool) -> ReplayedFile:
@@ -86,7 +97,7 @@ def outcome_of(one: FinishedReplay, *, alone: bool, first_wrong: bool) -> Replay
         parts = [path, Text("  ") + clipped(head, window().width - 2)]
     summary = summarise(one.loaded, one.result, one.against)
     return ReplayedFile(
-        one.loaded.path, one.status, reason, word, summary, one.reading, tuple(parts)
+        one.loaded.path, one.status, reason, word, summary, one.reading, tuple(parts), one.claims
     )
 
 
@@ -159,12 +170,14 @@ def _one(replayed: FinishedReplay) -> Iterator[Line]:
 
 
 def _cause(replayed: FinishedReplay) -> Iterator[str]:
-    """The line at which the code leaves the trace, where that is a fault."""
-    loaded, result, reading = replayed.loaded, replayed.result, replayed.reading
-    parted = result.outcome in PARTED and result.lifted is None
-    if parted and replayed.against and reading is not None and reading.mark is CodeGrade.BAD:
-        about = loaded.model, replayed.against, loaded.instance
-        yield from cause_lines(cause_of(*about, loaded.trace, loaded.trace.meta.flaws))
+    """The claims and the line at which the code leaves the trace, where that is a fault."""
+    loaded = replayed.loaded
+    if replayed.claims is None or not replayed.against or replayed.result.lifted is not None:
+        return
+    yield from replayed.claims.lines()
+    about = loaded.model, replayed.against, loaded.instance
+    for line in cause_of(*about, loaded.trace, loaded.trace.meta.flaws).lines:
+        yield from line.described()
 
 
 def _steps(replayed: FinishedReplay) -> Iterator[ScreenSection]:

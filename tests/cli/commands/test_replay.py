@@ -113,7 +113,7 @@ def test_the_first_line_says_what_is_wrong_with_the_code(
     ran = quorate("replay", stolen, "--against", f"{write(tmp_path, 'closed.py', closed)}:Adapter")
     first = ran.out.splitlines()[0]  # not that it has no mistake: it never came to that step
     assert first.startswith("the code differs from the spec at step 1, take(")
-    assert first.endswith(": the design without the flaw takes this step, too")
+    assert first.endswith("takes this step, too, so the code is not cleared of the mistake")
     refuses = ADAPTER.replace("if self.holders and not self.steal", "if self.holders or self.steal")
     against = f"{write(tmp_path, 'half.py', refuses)}:Adapter"
     ran = quorate("replay", stolen, "--against", against, "--json", "-")

@@ -262,13 +262,13 @@ def test_code_that_goes_on_has_no_deadlock(quorate: Quorate) -> None:
     assert told.endswith("goes on: release(client1)")
 
 
-def test_a_known_mistake_that_cannot_be_told_is_not_said_to_be_gone(quorate: Quorate) -> None:
+def test_code_that_refuses_the_way_out_still_has_its_known_mistake(quorate: Quorate) -> None:
     put(REFUSES, 'expected = "diverges"\nbecause = "x"\nmistakes = { stuck = "x" }\n' + STUCK)
     write(Path(), "specs/lock.py", KEPT)
     ran = quorate("ci", "--json", "out.json")
     found = json.loads(Path("out.json").read_text())["implementations"]
     stuck = next(one for one in found if one["instance"] == "stuck")
-    assert stuck["result"]["verdict"] == "inconclusive"
+    assert stuck["result"]["verdict"] == "mistaken"
     assert "no longer has this mistake" not in ran.out
 
 

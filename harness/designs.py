@@ -1,0 +1,160 @@
+"""Takes the steps of a trace in another design: the same spec with other flaws.
+
+The two designs may differ long before an adapter shows it. So the other design keeps states of its
+own, and goes on for as long as they fit what the code has shown.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+from typing import NamedTuple
+
+from ..language.semantics import Semantics
+from ..language.values.core import State
+from ..language.values.labels import Label, Trap
+from ..traces.differences import state_differences
+from ..traces.formatting import step_text
+from ..traces.partial_states import Named
+from ..traces.trace import Trace
+
+_MOST_RUNS = 50  # that the other design is followed in, where it has choices
+
+
+class Alternative(NamedTuple):
+    """A run of the other design. If it `refuses` the latest step, the run ends before that step.
+
+    With `is_cut`, it is only a bound of the instance or a failure that keeps it from that step.
+    """
+
+    run: Trace
+    refuses: bool = False
+    is_cut: bool = False
+
+    @property
+    def state(self) -> Named:
+        """The state after the latest step."""
+        return self.run.named(-1)
+
+
+@dataclass(frozen=True)
+class Comparison:
+    """Another design beside a trace, up to the first step that tells them apart on the code.
+
+    1. With `is_told_apart`, the code's state after `step` fits none of the `alternatives`.
+    2. Otherwise `step` is the one that the code has not agreed on, or else the last one.
+    3. `hidden` names the first difference that the adapter has not shown, if there is one.
+    4. `refused` has the steps that the code took without a visible change, although the other
+       design refuses them, each with the run of that design before it.
+    5. With `is_cut`, a hidden difference has led the other design to a bound at `step`.
+    """
+
+    step: int
+    alternatives: tuple[Alternative, ...]
+    is_told_apart: bool = False
+    hidden: str = ""
+    refused: tuple[tuple[int, Trace], ...] = ()
+    is_cut: bool = False
+
+
+def compare(trace: Trace, seen: Sequence[Named], other: Semantics) -> Comparison:
+    """Follow a trace in the `other` design. `seen` are the code's states that agreed with it."""
+    found = Comparison(0, _starts(trace, other))
+    for step in range(len(trace)):
+        if step:
+            runs = [alternative.run for alternative in found.alternatives]
+            found = replace(found, step=step, alternatives=_after(runs, trace, step, other))
+        if found.hidden and all(alternative.is_cut for alternative in found.alternatives):
+            return replace(found, is_cut=True)
+        if step == len(seen):
+            break
+        fitting = [a for a in found.alternatives if not state_differences(a.state, seen[step])]
+        if not fitting:
+            return replace(found, is_told_apart=True)
+        nearest = fitting[0]
+        found = replace(found, alternatives=tuple(fitting[:_MOST_RUNS]))
+        if nearest.refuses:
+            found = replace(found, refused=(*found.refused, (step, nearest.run)))
+        if not found.hidden and nearest.run.states[-1] != trace.states[step]:
+            found = replace(found, hidden=_hidden(trace, step, nearest))
+    return found
+
+
+def _starts(trace: Trace, other: Semantics) -> tuple[Alternative, ...]:
+    states = [state for state in other.initial_states() if not isinstance(state, Trap)]
+    if trace.states[0] in states:
+        states = [trace.states[0]]
+    meta = replace(trace.meta, property="", property_kind="", engine="", trap=None, forbidden=None)
+    starts = (Alternative(Trace(trace.variables, (state,), (), meta)) for state in states)
+    return _nearest_first(starts, trace.named(0))
+
+
+def _after(
+    runs: Iterable[Trace], trace: Trace, step: int, other: Semantics
+) -> tuple[Alternative, ...]:
+    """The other design's answers to a step. It makes the trace's choices if it has them."""
+    label = trace.labels[step - 1]
+    found: dict[State, Alternative] = {}
+    for run in runs:
+        taken = [
+            (transition.label, transition.target)
+            for transition in other.taken(run.states[-1], label)
+            if not isinstance(transition.target, Trap)
+        ]
+        same = [(own, target) for own, target in taken if target == trace.states[step]]
+        told = [(own, target) for own, target in taken if own.is_told_as(label)]
+        for own, target in same or told or taken:
+            found.setdefault(target, Alternative(extended(run, own, target)))
+        if not taken:
+            is_cut = _is_cut(run.states[-1], label, other)
+            found.setdefault(run.states[-1], Alternative(run, refuses=True, is_cut=is_cut))
+    return _nearest_first(found.values(), trace.named(step))
+
+
+def _is_cut(state: State, label: Label, other: Semantics) -> bool:
+    return replace(label, choices=()) in other.cut(state) or bool(other.taken(state, label))
+
+
+def _nearest_first(alternatives: Iterable[Alternative], state: Named) -> tuple[Alternative, ...]:
+    return tuple(sorted(alternatives, key=lambda a: len(state_differences(a.state, state))))
+
+
+def _hidden(trace: Trace, step: int, alternative: Alternative) -> str:
+    apart = state_differences(alternative.state, trace.named(step))
+    fields = ", ".join(difference.field for difference in apart)
+    what = f"{step_text(trace.labels[step - 1])} changes" if step else "differs at the start"
+    return f"the adapter does not show what {what}: {fields}"
+
+
+def extended(run: Trace, label: Label, target: State) -> Trace:
+    """A run with one more step."""
+    return replace(run, states=(*run.states, target), labels=(*run.labels, label))
+
+
+def retaken(trace: Trace, other: Semantics) -> Trace:
+    """The trace's steps in the other design, up to the first that it refuses.
+
+    The result has the trace's claim, unchecked, only if it has all the steps.
+    """
+    run = _starts(trace, other)[0].run
+    for step in range(1, len(trace)):
+        nearest = _after([run], trace, step, other)[0]
+        if nearest.refuses:
+            return run
+        run = nearest.run
+    return with_claim(run, trace)
+
+
+def with_claim(run: Trace, trace: Trace) -> Trace:
+    """A run with the claim and the loop of a trace, if it has as many steps and closes the loop."""
+    claimed = replace(run, meta=trace.meta, loop=trace.loop)
+    return claimed if len(run) == len(trace) and claimed.is_lasso == trace.is_lasso else run
+
+
+def twice_around(trace: Trace) -> Trace:
+    """A lasso with its loop written out twice, as a replay takes it. Other traces are unchanged."""
+    if trace.loop is None or not trace.is_lasso:
+        return trace
+    states = (*trace.states, *trace.states[trace.loop + 1 :])
+    labels = (*trace.labels, *trace.labels[trace.loop :])
+    return replace(trace, states=states, labels=labels, loop=None)

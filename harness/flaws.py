@@ -1,0 +1,413 @@
+"""Decides if code has the mistake of a counterexample, from what a replay has seen.
+
+The step that counts is the first at which the flawed and the correct design differ in something
+that the adapter shows. To leave the flawed trace clears nothing: the code has to follow the correct
+design through that step, which a session of its own tests.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import TypeVar
+
+from ..language.instance import Instance
+from ..language.retries import with_capacity
+from ..language.semantics import Semantics
+from ..language.values.core import State
+from ..language.values.labels import Label, Transition, Trap
+from ..support.omissions import OmissionKind
+from ..traces.claims.continuation import can_continue, escape_path
+from ..traces.claims.verification import variables_read, verify_claim
+from ..traces.differences import state_differences
+from ..traces.formatting import step_text
+from ..traces.partial_states import Named
+from ..traces.trace import OF_RUNS, Outcome, Trace
+from .adapter import AnyAdapter, TrustingAdapter
+from .designs import Alternative, Comparison, compare, extended, retaken, twice_around, with_claim
+from .flaw_findings import FlawEvidence, FlawFinding
+from .lockstep.line_tracing import Mismatch, mismatches
+from .lockstep.session_run import BY_ENVIRONMENT
+from .replay import PARTED, ReplayResult, follow, omitting
+
+STUCK = ("always_possible", "deadlock", *OF_RUNS)
+"""Kinds of claim that are violated by a dead end or a loop."""
+_OF_STATES = ("always", "step", "sometimes", "sometimes_step", "refinement")
+"""Kinds of claim that the states of a trace decide, whatever the code would do next."""
+_NEITHER = "it does neither what the flawed design does, nor what the correct one does"
+_MOST_TRIED = 3  # runs of a design that are tried on the code for one step
+
+Flaws = frozenset[str]
+T = TypeVar("T")
+
+
+@dataclass(frozen=True)
+class FlawTester:
+    """Tests code for the flaws of traces.
+
+    `design` gives the traces' instance with other flaws. `switches` are passed to the adapter.
+    """
+
+    design: Callable[[Flaws], Instance]
+    adapter: AnyAdapter
+    switches: tuple[str, ...] = ()
+
+    def judged(self, trace: Trace, result: ReplayResult) -> ReplayResult:
+        """Add the finding to the result of a replay that has reached the code."""
+        flaws = frozenset(trace.meta.flaws)
+        whole = self._pair(trace, flaws, frozenset()).judged(result)
+        if len(flaws) == 1 or result.outcome is Outcome.ADAPTER_ERROR:
+            return whole
+        needed = frozenset(name for name in flaws if not self._fails(trace, flaws - {name}))
+        findings = {
+            name: self._of_flaw(trace, result, name, needed) for name in sorted(needed or flaws)
+        }
+        return _combined(whole, findings)
+
+    def _pair(self, trace: Trace, flawed: Flaws, correct: Flaws) -> _DesignPair:
+        return _DesignPair(self, trace, self.design(flawed), self.design(correct))
+
+    def _fails(self, trace: Trace, flaws: Flaws) -> bool:
+        """True if the trace's steps lead to its violation in the design with these flaws."""
+        return bool(self._in_design(trace, flaws).meta.property)
+
+    def _in_design(self, trace: Trace, flaws: Flaws) -> Trace:
+        """The trace's steps in another design, with its claim if that is true there as well."""
+        design = self.design(flaws)
+        run = _on(design, partial(retaken, trace))
+        if run.meta.property and _claim_is_true(run, design):
+            return run
+        meta = replace(run.meta, property="", property_kind="", trap=None)
+        return replace(run, meta=meta, loop=None)
+
+    def _of_flaw(
+        self, trace: Trace, result: ReplayResult, name: str, needed: Flaws
+    ) -> FlawFinding | None:
+        """Test for one of several flaws. None if it changes no step that the code can get to.
+
+        The code may lack the other flaws, so the steps are also taken in designs without them.
+        """
+        every = frozenset(trace.meta.flaws)
+        finding = None
+        for flaws in dict.fromkeys([every, needed | {name}, frozenset([name])]):
+            run = trace if flaws == every else self._in_design(trace, flaws)
+            pair = self._pair(run, flaws, flaws - {name})
+            if not pair.designs_differ():
+                finding = None
+                continue
+            followed = result if run is trace else self.follow(run, pair.flawed)
+            finding = pair.judged(followed).finding
+            if finding is not None and finding.is_decisive:
+                break
+        return finding
+
+    def follow(self, run: Trace, design: Instance) -> ReplayResult:
+        """Take the steps of a design's run in a new session, whatever the run claims."""
+        meta = replace(run.meta, property="", property_kind="", trap=None)
+        steps = partial(follow, replace(run, meta=meta), self.adapter, flaws=self.switches)
+        return with_capacity(design, lambda: steps(ir=design.ir, semantics=design.reference()))
+
+
+def _on(design: Instance, work: Callable[[Semantics], T]) -> T:
+    return with_capacity(design, lambda: work(design.evaluator()))
+
+
+def _taken(design: Instance, state: State, label: Label) -> Sequence[Transition]:
+    return _on(design, lambda semantics: semantics.taken(state, label))
+
+
+def _combined(whole: ReplayResult, findings: dict[str, FlawFinding | None]) -> ReplayResult:
+    """The result for several flaws. `whole` compares the design that has all with the correct."""
+    found = {name: finding for name, finding in findings.items() if finding is not None}
+    for name, finding in found.items():
+        if finding.evidence is FlawEvidence.FLAWED:
+            named = replace(finding, detail=f"{finding.detail} ({name})")
+            return replace(whole, finding=named, allowed=False, blind="")
+    for finding in found.values():
+        if not finding.is_decisive:
+            return replace(whole, finding=finding)
+    if not found:
+        return whole
+    unseen = OmissionKind.UNREACHED_FLAW.each(name for name in findings if name not in found)
+    cleared = replace(whole, finding=next(iter(found.values())), allowed=False)
+    return omitting(cleared, list(unseen))
+
+
+def _claim_is_true(trace: Trace, design: Instance) -> bool | None:
+    return _on(design, lambda own: verify_claim(trace, own, design.ir, design.universe).answer)
+
+
+@dataclass(frozen=True)
+class _DesignPair:
+    """A trace of the `flawed` design, and the `correct` design to compare the code with."""
+
+    tester: FlawTester
+    trace: Trace
+    flawed: Instance
+    correct: Instance
+
+    def designs_differ(self) -> bool:
+        """True if the correct design lacks a step of the trace, or its violation."""
+        run = _on(self.correct, partial(retaken, self.trace))
+        if run.states != self.trace.states:
+            return True
+        return bool(self.trace.meta.property) and not _claim_is_true(self.trace, self.correct)
+
+    def judged(self, result: ReplayResult) -> ReplayResult:
+        """Add the finding to a replay of the trace. There is none if the replay has broken off."""
+        steps = twice_around(self.trace)
+        if result.outcome is Outcome.ADAPTER_ERROR:
+            return result
+        found = _on(self.correct, partial(compare, steps, result.seen))
+        if (assumed := self._broken_assumption(steps, found)) is not None:
+            is_hidden = assumed[1].states[-1] != steps.states[assumed[0] - 1]
+            return _not_shown(result, found.hidden) if is_hidden else self._exposed(result)
+        if (step := self._step_of_flaw(steps, found)) is not None:
+            return _with(result, FlawEvidence.FLAWED, _as_flawed(steps, step))
+        if found.is_cut or found.is_told_apart:
+            return _not_shown(result, found.hidden)
+        if len(result.seen) < len(steps):
+            return self._left(steps, result, found) if result.outcome in PARTED else result
+        if result.outcome in PARTED:  # by work that went on after the last step
+            return _left_earlier(result)
+        return result if result.outcome is Outcome.RAISED else self._followed(result, found)
+
+    def _broken_assumption(self, steps: Trace, found: Comparison) -> tuple[int, Trace] | None:
+        """The first step that the correct design refuses, if no code is expected to refuse it."""
+        refused = list(found.refused)
+        if found.is_told_apart and found.alternatives[0].refuses:
+            refused.append((found.step, found.alternatives[0].run))
+        if not refused:
+            return None
+        adapter, label = self.tester.adapter, steps.labels[refused[0][0] - 1]
+        trusted = adapter.trusted if isinstance(adapter, TrustingAdapter) else ()
+        return refused[0] if {label.action, label.kind} & {*trusted, *BY_ENVIRONMENT} else None
+
+    def _exposed(self, result: ReplayResult) -> ReplayResult:
+        """Judge code whose environment has broken an assumption of the correct design.
+
+        That design does not say what to do then. So the code is cleared only if it leaves the
+        trace by keeping the variables of the claim from changing, and agrees in all others.
+        """
+        if result.outcome is Outcome.REPRODUCED:
+            return _with(result, FlawEvidence.FLAWED, "it follows the flawed design to the end")
+        if result.outcome is Outcome.NOT_REPRODUCED:
+            return _with(result, FlawEvidence.CORRECT, result.reason)
+        if result.outcome not in PARTED:
+            return result
+        if result.outcome is Outcome.STATE_MISMATCH and result.stopped_in is not None:
+            read = variables_read(self.trace.meta.property, self.flawed.ir)
+            before = self.trace.named(result.step - 1)
+            spared = self.trace.named(result.step) | {name: before[name] for name in read}
+            if read and not state_differences(spared, result.stopped_in):
+                return _cleared(result)
+        detail = "it has taken a step that only the flaw allows, and then leaves the trace"
+        return _with(result, FlawEvidence.NEITHER, detail)
+
+    def _step_of_flaw(self, steps: Trace, found: Comparison) -> int | None:
+        """The step, among those that agreed, at which the code was seen to be flawed."""
+        for step, run in found.refused:
+            for other in self._counterparts(steps, step, run):
+                followed = self.tester.follow(other, self.correct)
+                if followed.outcome is Outcome.STEP_REFUSED and followed.step == len(run):
+                    return step
+        if not found.is_told_apart:
+            return None
+        # An adapter may take from the spec's states what it hides, and then follows either design.
+        if found.hidden and self._does(steps, found.step, found.alternatives[0]):
+            return None
+        return found.step
+
+    def _counterparts(self, steps: Trace, step: int, run: Trace) -> list[Trace]:
+        """Extend the correct design's run by the steps that it has in place of a refused one.
+
+        They reveal a hidden difference, such as the message that was sent in place of another.
+        """
+        label, before = steps.labels[step - 1], steps.states[step - 1]
+        if run.states[-1] == before:
+            return []
+        enabled = _on(self.correct, lambda semantics: semantics.successors(run.states[-1]))
+        own = [
+            extended(run, transition.label, transition.target)
+            for transition in enabled
+            if transition.label.kind is label.kind
+            and not isinstance(transition.target, Trap)
+            and not _taken(self.flawed, before, transition.label)
+        ]
+        alike = [other for other in own if other.labels[-1].action == label.action]
+        return (alike or own)[:_MOST_TRIED]
+
+    # The code has left the trace
+
+    def _left(self, steps: Trace, result: ReplayResult, found: Comparison) -> ReplayResult:
+        step, shown = found.step, result.stopped_in
+        flawed = steps.named(step)
+        states = [alternative.state for alternative in found.alternatives]
+        refuses = any(alternative.refuses for alternative in found.alternatives)
+        if not (found.hidden or refuses) and flawed in states:
+            return _left_earlier(result)
+        if shown is not None and result.outcome is not Outcome.STEP_REFUSED:
+            if all(_sides_with(shown, flawed, state) for state in states):
+                return _with(result, FlawEvidence.FLAWED, _as_flawed(steps, step))
+            looks_alike = all(_look_alike(shown, flawed, state) for state in states)
+            if looks_alike and result.outcome is Outcome.STATE_MISMATCH:
+                return _left_earlier(result)
+        tried = found.alternatives[:_MOST_TRIED]
+        if any(self._does(steps, step, alternative) for alternative in tried):
+            # Code that has taken a refused step may be flawed, and refuse this one by accident.
+            is_doubtful = found.refused and (refuses or result.outcome is Outcome.STEP_REFUSED)
+            return _not_shown(result, found.hidden) if is_doubtful else _cleared(result)
+        if result.outcome is Outcome.STEP_REFUSED and not refuses:
+            return _left_earlier(result)
+        return _with(result, FlawEvidence.NEITHER, _NEITHER)
+
+    def _does(self, steps: Trace, step: int, alternative: Alternative) -> bool:
+        """True if the code does what the correct design does at a step."""
+        if not alternative.refuses:
+            return self._follows(alternative.run)
+        # A refusal alone may have any cause, such as a message that the code has never answered.
+        others = self._counterparts(steps, step, alternative.run)
+        refuses = self._refuses(alternative.run, steps.labels[step - 1])
+        return refuses and all(map(self._follows, others))
+
+    def _follows(self, run: Trace) -> bool:
+        return self.tester.follow(run, self.correct).outcome is Outcome.REPRODUCED
+
+    def _refuses(self, run: Trace, label: Label) -> bool:
+        """True if nothing comes of a step after a run of the correct design."""
+        attempt = replace(run, meta=replace(run.meta, forbidden=label))
+        tried = self.tester.follow(attempt, self.correct)
+        return tried.outcome is Outcome.REPRODUCED or bool(tried.compared.halfway)
+
+    # The code has followed the trace
+
+    def _followed(self, result: ReplayResult, found: Comparison) -> ReplayResult:
+        about, run = self.trace.meta, found.alternatives[0].run
+        if found.hidden:
+            # The adapter may compare more than it shows, as when `effects` reads the next state.
+            followed = self.tester.follow(run, self.correct)
+            if followed.outcome is Outcome.UNEXPECTED_EFFECT:
+                where = _place(followed.step, followed.label)
+                detail = f"it follows the flawed design, and leaves the correct one {where}"
+                return _with(result, FlawEvidence.FLAWED, detail)
+        if about.property_kind in STUCK:
+            result = self._way_out(result, run)
+        if result.finding is not None:
+            return result
+        if found.hidden:
+            return _not_shown(result, found.hidden)
+        if result.outcome is Outcome.NOT_REPRODUCED:  # The session has judged the claim itself.
+            return _with(result, FlawEvidence.CORRECT, result.reason)
+        if result.outcome is not Outcome.REPRODUCED or about.property_kind not in _OF_STATES:
+            return result
+        if _claim_is_true(self.trace, self.correct) is not False:
+            return replace(result, allowed=True)
+        if result.is_judged_by_code:
+            return _with(result, FlawEvidence.FLAWED, result.reason)
+        blind = (
+            "the design without the flaw takes the same steps; the flaw acts only in how "
+            f"{about.property} is judged"
+        )
+        return replace(_with(result, FlawEvidence.NOT_SHOWN, blind), blind=blind)
+
+    def _way_out(self, result: ReplayResult, run: Trace) -> ReplayResult:
+        """Test if the code goes on as the correct design does, where the flawed one is stuck."""
+        length = len(self.trace)
+        stuck = replace(run, states=run.states[:length], labels=run.labels[: length - 1])
+        stuck = with_claim(stuck, self.trace)
+        if not self.trace.is_lasso:
+            stuck = replace(stuck, meta=self.trace.meta)
+        longer = with_capacity(self.correct, partial(_continued, stuck, self.correct))
+        if longer is None:
+            return result
+        followed = self.tester.follow(longer, self.correct)
+        found = _on(self.flawed, partial(compare, longer, followed.seen))
+        if followed.outcome is not Outcome.REPRODUCED:
+            note = f"nor does it go on as the spec without flaws does: {followed.reason}"
+            result = replace(result, notes=(*result.notes, note))
+            if not self._stays_stuck(longer, followed, found):
+                return result
+            return _with(result, FlawEvidence.FLAWED, _as_flawed(longer, found.step))
+        if not found.is_told_apart:
+            hidden = found.hidden or "the adapter does not show the correct design's way out"
+            return _not_shown(replace(result, outcome=Outcome.INCONCLUSIVE, reason=hidden), hidden)
+        about = self.trace.meta
+        steps = ", ".join(map(step_text, longer.labels[len(stuck.labels) :]))
+        goal = f" to {about.property}" if about.property_kind == "always_possible" else ""
+        reason = f"all steps agree, but the implementation goes on{goal}: {steps}"
+        result = replace(result, outcome=Outcome.NOT_REPRODUCED, reason=reason)
+        return _with(result, FlawEvidence.CORRECT, reason)
+
+    def _stays_stuck(self, way_out: Trace, followed: ReplayResult, found: Comparison) -> bool:
+        """True if the code has left the way out by doing what the flawed design does."""
+        shown = followed.stopped_in
+        if found.is_told_apart or shown is None or len(followed.seen) == len(way_out):
+            return False
+        if followed.outcome is Outcome.STEP_REFUSED:
+            return all(alternative.refuses for alternative in found.alternatives)
+        correct = way_out.named(found.step)
+        return any(_sides_with(shown, other.state, correct) for other in found.alternatives)
+
+
+def _continued(trace: Trace, correct: Instance) -> Trace | None:
+    semantics = correct.evaluator()
+    if not trace.meta.property:
+        return None
+    if trace.meta.property_kind in OF_RUNS:
+        return escape_path(trace, semantics, correct.ir, correct.universe)
+    return can_continue(trace, semantics, correct.ir)
+
+
+def _sides_with(shown: Named, flawed: Named, correct: Named) -> bool:
+    """True if the code has the flawed design's values where the two designs differ."""
+    from_flawed, from_correct = mismatches(flawed, shown), mismatches(correct, shown)
+    return any(_only(from_correct, from_flawed)) and not any(_only(from_flawed, from_correct))
+
+
+def _only(these: frozenset[Mismatch], those: frozenset[Mismatch]) -> Iterator[Mismatch]:
+    """The mismatches with one state at places where there is none with the other."""
+    for mismatch in these - those:
+        places = (other.field for other in those if not (other.is_element and mismatch.is_element))
+        if not any(_overlap(mismatch.field, place) for place in places):
+            yield mismatch
+
+
+def _overlap(field: str, other: str) -> bool:
+    """True if two fields are the same, or one is a part of the other."""
+    shorter, longer = sorted((field, other), key=len)
+    return longer == shorter or longer.startswith((f"{shorter}[", f"{shorter}."))
+
+
+def _look_alike(shown: Named, flawed: Named, correct: Named) -> bool:
+    """True if two states are equal in all that the adapter shows."""
+    return state_differences(flawed, shown) == state_differences(correct, shown)
+
+
+def _with(result: ReplayResult, evidence: FlawEvidence, detail: str) -> ReplayResult:
+    return replace(result, finding=FlawFinding(evidence, detail))
+
+
+def _cleared(result: ReplayResult) -> ReplayResult:
+    detail = f"it diverges from the flawed design {_place(result.step, result.label)}"
+    return _with(result, FlawEvidence.CORRECT, detail)
+
+
+def _left_earlier(result: ReplayResult) -> ReplayResult:
+    detail = "the design without the flaw takes this step, too"
+    return replace(_with(result, FlawEvidence.LEFT_EARLIER, detail), allowed=True)
+
+
+def _not_shown(result: ReplayResult, hidden: str) -> ReplayResult:
+    hidden = hidden or "the adapter does not show what a step that only the flaw allows changes"
+    detail = f"{hidden}; report that in `project`"
+    return replace(_with(result, FlawEvidence.NOT_SHOWN, detail), blind=hidden)
+
+
+def _as_flawed(steps: Trace, step: int) -> str:
+    label = steps.labels[step - 1] if step else None
+    return f"it does what the flawed design does {_place(step, label)}"
+
+
+def _place(step: int, label: Label | None) -> str:
+    return f"at step {step}" + (f", {step_text(label)}" if label else "")
