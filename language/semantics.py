@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Protocol
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from typing import NamedTuple, Protocol
 
+from .base.kinds import Kind, PropertyKind
 from .values.core import State, Value
 from .values.labels import Label, Transition, Trap
 
@@ -59,3 +61,67 @@ class Semantics(Protocol):
 
     def abstract(self, refinement_name: str, state: State) -> State:
         """The state of the abstract spec that a refinement maps a state to. Raises `Trapped`."""
+
+
+SAFETY = PropertyKind.ALWAYS, PropertyKind.STEP
+"""The kinds of property that one state or one step can violate."""
+
+
+@dataclass(frozen=True)
+class VariableRoles:
+    """The parts that variables play in a spec.
+
+    A safety property reads the `claimed` variables. The `history` variables are those of them that
+    only record what has happened: no step reads them, except to extend them. The guards of
+    deliveries read the `network`.
+    """
+
+    claimed: frozenset[str]
+    history: frozenset[str]
+    network: frozenset[str]
+
+
+class StepOutcome(NamedTuple):
+    """A step with its next state or trap, and the value that its action returns."""
+
+    label: Label
+    target: State | Trap
+    result: Value = None
+
+
+class ObservableSemantics(Semantics, Protocol):
+    """A `Semantics` with all that is needed to compare it with observed code.
+
+    Code knows no `within`, so `outcomes` and `unbounded_steps` ignore those bounds.
+    """
+
+    @property
+    def variables(self) -> Sequence[str]:
+        """The names of the variables, in the order of a state's values."""
+
+    @property
+    def actions(self) -> Mapping[str, Kind]:
+        """The kind of each action."""
+
+    @property
+    def safety(self) -> Mapping[str, PropertyKind]:
+        """The invariants and the step properties."""
+
+    @property
+    def roles(self) -> VariableRoles:
+        """The parts that the variables play."""
+
+    def returns(self, action: str) -> bool:
+        """True if an action has a result."""
+
+    def outcomes(self, state: State, label: Label) -> Sequence[StepOutcome]:
+        """The steps with the label's action and parameters, whatever they choose."""
+
+    def unbounded_steps(self, state: State, actions: Collection[str]) -> Sequence[Transition]:
+        """The steps of some actions."""
+
+    def combined(self, state: State, other: State, names: Collection[str]) -> State | None:
+        """A state with some variables of another; None if those cannot be taken apart."""
+
+    def assigned(self, state: State, values: Mapping[str, Value]) -> State | None:
+        """A state with new values in some variables; None if their types do not allow those."""

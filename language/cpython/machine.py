@@ -209,13 +209,17 @@ class SpecMachine(PropertyEvaluator):
             found = self.arguments(rule).binding_of([value for _, value in label.parameters])
         return [step for one in found for step in self.taken(rule, state, one)]
 
+    def result(self) -> Value:
+        """The value that the action has returned. It is valid within `on_end`."""
+        return self.objects.view(plain_result(self._returned))
+
     def with_results(self, state: Snapshot, label: Label) -> list[tuple[MachineStep, Value]]:
         """The steps that a label can denote, each with the value that its action returns."""
         found: list[tuple[MachineStep, Value]] = []
 
         def note(step: MachineStep) -> None:
             if step.label.is_told_as(label):
-                found.append((step, self.objects.view(plain_result(self._returned))))
+                found.append((step, self.result()))
 
         self.on_end = note
         try:

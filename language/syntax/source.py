@@ -114,6 +114,10 @@ class SourceCache:
             node = self._opened[key]
         return flattened(node, self.parts) if self.parts else node, file
 
+    def written(self, code: CodeType) -> ast.FunctionDef | None:
+        """The syntax of a function without the compiler's rewrites. Raises SourceError."""
+        return self._file(code.co_filename).functions.get(code.co_firstlineno)
+
     def attribute(self, owner: type, name: str | None) -> SourceSpan | None:
         """The place where a class body declares a name (or the class, for None)."""
         found = self.class_body(owner)
