@@ -1,0 +1,10 @@
+"""The judge: decides whether a spec explains a history of code. It runs none of that code.
+
+`steps` has the spec's side, and `calls` reads the calls out of a history. `explanations` lets them
+take effect in every order, and `judging` holds the results against the observations. `messages`
+and `half_steps` have what a fault may leave behind, and `processes` follows free runs.
+"""
+
+from .judging import Judge, Judgement
+
+__all__ = ["Judge", "Judgement"]

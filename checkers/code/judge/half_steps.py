@@ -1,0 +1,66 @@
+"""Half a step: a state that the spec cannot reach, but which may do no harm."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from itertools import islice
+
+from ....language.base.kinds import PropertyKind
+from ....language.values.core import State
+from ....language.values.labels import Label, Trap, Trapped
+from ....traces.differences import filled, state_differences
+from ....traces.partial_states import Named
+from .steps import SpecSteps
+
+_ONWARD = 30_000  # states that are searched from half a step
+
+
+def half_of(
+    spec: SpecSteps, label: Label, undone: State, observed: Named, written: Collection[str]
+) -> State | None:
+    """The observed state as one of the spec, if a retry of the step completes it.
+
+    It differs from the state `undone` in the `written` variables. Properties must read those,
+    since otherwise nothing could show a harm.
+    """
+    semantics = spec.semantics
+    retried = spec.ends(undone, [label])
+    if not retried or not semantics.roles.claimed.issuperset(written):
+        return None
+    done = spec.named(retried[0])
+    whole = {name for name in written if not state_differences({name: done[name]}, observed)}
+    old = spec.named(undone)
+    try:
+        partial = {name: filled(old[name], observed[name]) for name in {*written} - whole}
+    except TypeError:  # The adapter hides a part of it.
+        return None
+    state = semantics.combined(undone, retried[0], whole)
+    if state is not None and partial:
+        state = semantics.assigned(state, partial)
+    if state is None:
+        return None
+    completed = spec.ends(state, [label])
+    return state if list(map(tuple, completed)) == list(map(tuple, retried)) else None
+
+
+def finds_harm(spec: SpecSteps, halves: Sequence[State]) -> bool:
+    """True if a property fails near one of the states, or the spec cannot go on there."""
+    semantics = spec.semantics
+    of_steps = [name for name, kind in semantics.safety.items() if kind is PropertyKind.STEP]
+    states = list(dict.fromkeys(halves))
+    seen = set(states)
+    for state in islice(states, _ONWARD):
+        try:
+            if not spec.is_safe(state):
+                return True
+            for step in semantics.successors(state) if semantics.allowed(state) else ():
+                if isinstance(step.target, Trap):
+                    return True
+                if not all(semantics.holds(name, state, step.target) for name in of_steps):
+                    return True
+                if step.target not in seen:
+                    seen.add(step.target)
+                    states.append(step.target)
+        except Trapped:
+            return True
+    return False

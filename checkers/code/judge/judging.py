@@ -1,0 +1,240 @@
+"""Holds the observations of a history against the ways in which its calls can have taken effect."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+from typing import NamedTuple
+
+from ....harness.history import Call, FreeRun, History, Observation, Reboot
+from ....harness.lockstep.coverage import hidden_parts
+from ....language.semantics import ObservableSemantics
+from ....language.values.core import State
+from ....language.values.labels import Label, Trap
+from ....traces.differences import FieldDiff, state_differences
+from ....traces.partial_states import IGNORE, Named
+from .explanations import Explanation, OrderSearch
+from .half_steps import finds_harm, half_of
+from .messages import only_lacks
+from .processes import ProcessFollower
+from .steps import SpecSteps
+
+
+@dataclass(frozen=True)
+class Judgement:
+    """The answer to the question whether a spec explains a history.
+
+    1. `order` has the steps that explain it, or those that come nearest. Then `differences` says
+       how the first unexplained observation differs from their last state.
+    2. It `is_exact` if each step has happened wholly or not at all, and no message was lost.
+    3. It passes only because the `excused` variables may lag, although the host may store them.
+    4. It `is_undecided` if the spec does not have the path, or too many states to tell.
+    """
+
+    is_explained: bool
+    order: tuple[Label, ...] = ()
+    differences: tuple[FieldDiff, ...] = ()
+    is_exact: bool = False
+    excused: tuple[str, ...] = ()
+    is_undecided: bool = False
+
+    def __bool__(self) -> bool:
+        return self.is_explained
+
+
+class _Comparison(NamedTuple):
+    """An explanation beside an observation: the `wrong` variables, and those that may differ."""
+
+    explanation: Explanation
+    wrong: dict[str, tuple[FieldDiff, ...]]
+    lagging: frozenset[str] = frozenset()
+    lost: frozenset[str] = frozenset()
+
+    @property
+    def is_exact(self) -> bool:
+        return self.explanation.is_whole and not (self.lost or self.explanation.unrecorded)
+
+    @property
+    def differences(self) -> tuple[FieldDiff, ...]:
+        return tuple(difference for some in self.wrong.values() for difference in some)
+
+
+class Judge:
+    """Judges histories by one instance of a spec."""
+
+    def __init__(self, semantics: ObservableSemantics) -> None:
+        self._spec = SpecSteps(semantics)
+        _ = semantics.roles  # They may be read from files, which a run would intercept.
+        self._followers: dict[frozenset[str], ProcessFollower] = {}
+
+    def returns(self, action: str) -> bool:
+        """True if an action has a result."""
+        return self._spec.semantics.returns(action)
+
+    def judge(self, history: History) -> Judgement:
+        """Decide if some order of the spec's steps gives the history's answers and observations."""
+        if not self._spec.starts(history):
+            return Judgement(is_explained=False, is_undecided=True)
+        match history.events:
+            case [FreeRun() as run]:
+                return self._of_free_run(history, run)
+        search = OrderSearch(self._spec, history, thorough=False)
+        found = self._judged(history, search)
+        if search.interrupted and (found.excused or not found):
+            return self._judged(history, OrderSearch(self._spec, history, thorough=True))
+        return found
+
+    def can_leave(self, history: History, orders: Iterable[Sequence[Label]]) -> bool:
+        """True if one of some orders of steps leaves the spec's types, after a history's path."""
+        for order in orders:
+            states: Iterable[State] = self._spec.starts(history)
+            for label in order:
+                ends = []
+                for state in states:
+                    ends += [x.target for x in self._spec.outcomes(state, label)] or [state]
+                if any(isinstance(end, Trap) for end in ends):
+                    return True
+                states = {end for end in ends if not isinstance(end, Trap)}
+        return False
+
+    def half(self, history: History) -> History | None:
+        """The history in the spec's own values, if it ends in half a step that a retry completes.
+
+        Its last event is the first observation after its fault.
+        """
+        if (state := self._half(history)) is None:
+            return None
+        return replace(history, events=[*history.events[:-1], Observation(self._spec.named(state))])
+
+    def _half(self, history: History) -> State | None:
+        search = OrderSearch(self._spec, history, thorough=False)
+        last = history.events[-1]
+        if len(search.interrupted) != 1 or not isinstance(last, Observation):
+            return None
+        (struck,) = search.interrupted
+        for start in search.starts:
+            for ending in search.placed(Explanation(start), search.calls):
+                if len(ending.order) < len(search.calls):  # without the step
+                    written = self._compared(ending, last.state, history).wrong.keys()
+                    if not written.isdisjoint(history.messages):
+                        return None
+                    return half_of(self._spec, struck.label, ending.state, last.state, written)
+        return None
+
+    def are_harmful(self, halves: Sequence[History]) -> bool:
+        """True if the spec can violate a property after one of these halves of a step."""
+        states = [self._half(history) for history in halves]
+        return None in states or finds_harm(self._spec, [x for x in states if x is not None])
+
+    def _of_free_run(self, history: History, run: FreeRun) -> Judgement:
+        if run.actions not in self._followers:
+            self._followers[run.actions] = ProcessFollower(self._spec, run.actions)
+        follows = self._followers[run.actions].follows(self._spec.starts(history), run)
+        return Judgement(bool(follows), is_exact=bool(follows), is_undecided=follows is None)
+
+    def _judged(self, history: History, search: OrderSearch) -> Judgement:
+        explanations = list(map(Explanation, search.starts))
+        found = Judgement(is_explained=True, is_exact=True)
+        last_look = -1
+        for at, event in enumerate(history.events):
+            if not isinstance(event, Observation):
+                continue
+            if at and isinstance(reboot := history.events[at - 1], Reboot):
+                lost = self._lost_in(reboot, history, last_look, event.state)
+                return replace(found, is_explained=not lost, differences=lost)
+            calls = [call for call in search.calls if last_look < call.ended <= at]
+            placed = (end for start in explanations for end in search.placed(start, calls))
+            compared = [self._compared(x, event.state, history) for x in dict.fromkeys(placed)]
+            compared = [x for x in compared if x.wrong or self._is_sound(x.explanation)]
+            if not (fitting := [x for x in compared if not x.wrong]):
+                return _nearest(compared)
+            best = [x for x in fitting if x.is_exact] or fitting
+            shortest = min((x.explanation.order for x in best), key=len)
+            excused = _excused(fitting, search)
+            found = Judgement(True, shortest, is_exact=best[0].is_exact, excused=excused)
+            explanations = [self._settled(x, event.state, search) for x in best]
+            last_look = at
+        return found
+
+    def _compared(self, explanation: Explanation, observed: Named, history: History) -> _Comparison:
+        if explanation.is_beyond:
+            return _Comparison(explanation, {})
+        wrong = {}
+        lagging = set()
+        lost = set()
+        for name, value in self._spec.named(explanation.state).items():
+            if not (found := state_differences({name: value}, observed)):
+                continue
+            may_lose = explanation.is_lossy and name in history.messages
+            if name in explanation.free:
+                lagging.add(name)
+            elif may_lose and only_lacks(value, observed[name], explanation.taken):
+                lost.add(name)
+            else:
+                wrong[name] = found
+        return _Comparison(explanation, wrong, frozenset(lagging), frozenset(lost))
+
+    def _is_sound(self, explanation: Explanation) -> bool:
+        """False if the invariants need the record that an explanation leaves out."""
+        return not explanation.unrecorded or self._spec.is_safe(explanation.state)
+
+    def _settled(self, fit: _Comparison, observed: Named, search: OrderSearch) -> Explanation:
+        """An explanation after its observation. From here on, no more messages get lost."""
+        explanation = fit.explanation
+        if not explanation.is_lossy:
+            return explanation
+        callers = [call.caller for call in search.interrupted if call.caller is not None]
+        outside = frozenset[str]().union(*(x.before | x.after for x in callers))
+        hidden = set()
+        if len(explanation.sides) == 2:
+            hidden = {x for x in self._spec.changes(*explanation.sides) if _hides(observed, x)}
+        return Explanation(
+            explanation.state,
+            explanation.order,
+            free=explanation.free | fit.lost | outside,
+            is_whole=fit.is_exact,
+            unsure=outside | hidden,
+            sides=explanation.sides,
+        )
+
+    def _lost_in(
+        self, reboot: Reboot, history: History, last_look: int, observed: Named
+    ) -> tuple[FieldDiff, ...]:
+        """The changes of the first call that the spec's reboot keeps, and the code's does not."""
+        spec = self._spec
+        first = next(event for event in history.events if isinstance(event, Call))
+        start = spec.starts(history)[0]
+        done = next(iter(spec.ends(start, [first.label])), start)
+        durable = spec.changes(start, done)
+        for state in (start, done):
+            for label in reboot.steps:
+                after = next(iter(spec.ends(state, [label])), state)
+                durable -= spec.changes(state, after)
+                state = after
+        before = history.events[last_look]
+        assert isinstance(before, Observation)
+        kept = {name: before.state[name] for name in sorted(durable) if name in before.state}
+        return state_differences(kept, observed)
+
+
+def _nearest(compared: Sequence[_Comparison]) -> Judgement:
+    """The failure, with the order of whole steps whose state is most like the code's."""
+    whole = (comparison for comparison in compared if comparison.explanation.is_whole)
+    nearest = min(whole, key=lambda comparison: len(comparison.differences), default=None)
+    if nearest is None:
+        return Judgement(is_explained=False)
+    return Judgement(False, nearest.explanation.order, nearest.differences)
+
+
+def _excused(fitting: Sequence[_Comparison], search: OrderSearch) -> tuple[str, ...]:
+    """The fewest variables that must differ, of those that may be the host's own."""
+    if not search.interrupted:
+        return ()
+    harmless = search.networks.union(*(x.caller.recorded for x in search.interrupted if x.caller))
+    every = ((fit.lagging | fit.lost | fit.explanation.unrecorded) - harmless for fit in fitting)
+    fewest = min(every, key=len)
+    return tuple(sorted(fewest))
+
+
+def _hides(observed: Named, name: str) -> bool:
+    return observed.get(name, IGNORE) is IGNORE or any(hidden_parts(observed[name], name))

@@ -1,0 +1,76 @@
+"""The spec as the judge sees it: states by their variables, and steps that are computed once."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from functools import lru_cache
+
+from ....harness.history import History
+from ....language.base.kinds import PropertyKind
+from ....language.semantics import ObservableSemantics, StepOutcome
+from ....language.values.core import State
+from ....language.values.labels import Label, Trap, Trapped
+from ....traces.differences import state_differences
+from ....traces.partial_states import Named
+
+_KEPT = 1 << 16  # results of each kind
+
+
+class SpecSteps:
+    """Remembers the answers of a semantics."""
+
+    def __init__(self, semantics: ObservableSemantics) -> None:
+        self.semantics = semantics
+        self._outcomes = lru_cache(_KEPT)(semantics.outcomes)
+        self._arrivals = lru_cache(_KEPT)(self._arrive)
+        self.successors = lru_cache(_KEPT)(semantics.successors)
+        self._initial = tuple(x for x in semantics.initial_states() if not isinstance(x, Trap))
+
+    def named(self, state: State) -> Named:
+        """A state by its variables."""
+        return dict(zip(self.semantics.variables, state, strict=True))
+
+    def changes(self, before: State, after: State) -> frozenset[str]:
+        """The variables in which two states differ."""
+        every = zip(self.semantics.variables, before, after, strict=True)
+        return frozenset(name for name, old, new in every if old != new)
+
+    def outcomes(self, state: State, label: Label) -> Sequence[StepOutcome]:
+        """The steps of a call, whatever they choose. Those with the label's choices come first."""
+        outcomes = self._outcomes(state, Label(label.action, label.kind, label.parameters))
+        return sorted(outcomes, key=lambda outcome: outcome.label.choices != label.choices)
+
+    def ends(self, state: State, labels: Iterable[Label]) -> list[State]:
+        """The states that some steps lead to."""
+        states = [state]
+        for label in labels:
+            targets = (step.target for start in states for step in self.outcomes(start, label))
+            states = list(dict.fromkeys(x for x in targets if not isinstance(x, Trap)))
+        return states
+
+    def starts(self, history: History) -> tuple[State, ...]:
+        """The states at the end of a history's path. Its values may fit several."""
+        states = self._arrivals(self._initial, None, tuple(history.initial.items()))
+        for label, after in history.path:
+            states = self._arrivals(states, label, tuple(after.items()))
+        return states
+
+    def _arrive(
+        self, states: tuple[State, ...], label: Label | None, values: tuple[tuple[str, object], ...]
+    ) -> tuple[State, ...]:
+        labels = [] if label is None else [label]
+        ends = dict.fromkeys(end for state in states for end in self.ends(state, labels))
+        return tuple(end for end in ends if self.shows(end, dict(values)))
+
+    def shows(self, state: State, observed: Named) -> bool:
+        """True if a state agrees with all that was observed."""
+        return not state_differences(self.named(state), observed)
+
+    def is_safe(self, state: State) -> bool:
+        """True if the invariants hold in a state."""
+        safety = self.semantics.safety
+        invariants = (name for name, kind in safety.items() if kind is PropertyKind.ALWAYS)
+        try:
+            return all(self.semantics.holds(name, state) for name in invariants)
+        except Trapped:
+            return False
