@@ -7,6 +7,7 @@ from .. import moved  # noqa: F401 - keeps old import paths working
 from ..traces import Label, Setting
 from ..traces.partial_states import IGNORE, Named, any_of
 from .adapter import Adapter, Control, NondeterministicStep, Session, StepRefused
+from .host import Host
 from .log_map import LogMap
 
 if TYPE_CHECKING:
@@ -16,6 +17,7 @@ __all__ = [
     "IGNORE",
     "Adapter",
     "Control",
+    "Host",
     "Label",
     "LogMap",
     "Named",

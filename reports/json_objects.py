@@ -86,9 +86,11 @@ def conformance_json(test: ConformanceSummary) -> Json:
         "actions": {name: {"driven": d, "edges": e} for name, (d, e) in result.actions.items()},
         "least_steps": result.least,
         "refused_halfway": dict(result.halfway),
-        "steps_overlapped": bool(overlaps and overlaps.cases),
+        "steps_overlapped": bool(overlaps and overlaps.cases and overlaps.search.schedules),
         "overlaps": overlaps
-        and _attributes(overlaps, "cases", "left_out", "same_node") | overlaps.search.document(),
+        and _attributes(overlaps, "cases", "left_out", "same_node")
+        | overlaps.search.document()
+        | {"uninterrupted": overlaps.search.trivial},
         "effects_not_looked_at": list(result.overlooked),
         "crashes_within_steps": result.tears,
         "steps_per_second": result.steps / result.seconds if result.seconds > 0 else 0.0,

@@ -15,6 +15,7 @@ _EXPLORE = "let `quorate check --engine explore` run to its end"
 _LONGER = "raise `code_time` in [tool.quorate], or run `quorate conform` with a higher --time-limit"
 _LOSSY = "add an instance with `lossy = true`"
 _COPIED = "declare them as Set, Seq or Map"
+_DECLARE = "declare the hosts in the adapter, with `Host`"
 _PROJECT = "return them from `project`"
 _FAKE = "put a fake in the place of what the code waits for, or test it with `quorate stress`"
 
@@ -189,8 +190,49 @@ class OmissionKind(Enum):
     UNSPLIT_CALL = (
         _DOUBT,
         "these functions write twice, and no crash was tried between the writes: {}",
-        "if the function runs on the node, make it a method of an object that the restart replaces",
+        f"if the function runs on the node, {_DECLARE}",
     )
+    UNSEEN_WRITE = (
+        _DOUBT,
+        "no crash was tried before some writes, which Quorate noticed only afterwards: {}",
+        "write with `open`, `os` or a statement of `sqlite3`, in a folder that the run makes",
+    )
+    UNSYNCED_COMMIT = (
+        _DOUBT,
+        "a power loss can undo commits to SQLite, and that was not tried: {}",
+        "use `synchronous = FULL` with a journal on disk, or `power_loss = False` in the adapter",
+    )
+    INFERRED_NODE = (
+        _LIMIT,
+        "the adapter declares no hosts, so the node was taken to be {}",
+        _DECLARE,
+    )
+    UNOWNED_STEP = (
+        _DOUBT,
+        "no crash was tried inside these steps, as their work seems to be no node's: {}",
+        f"{_DECLARE}, also for a process that never crashes",
+    )
+    SKIPPED_POINT = (
+        _DOUBT,
+        "no crash was tried at some points of these steps, as they seem to be another's: {}",
+        _DECLARE,
+    )
+    HOSTLESS_WORK = (
+        _DOUBT,
+        "these steps wait or write outside every host, where no crash was tried: {}",
+        "call and start that code inside `with Host(name):`, even if it never crashes",
+    )
+    UNCRASHED_HOST = (
+        _DOUBT,
+        "these crashes were never tried inside a step, as they crash no host that takes one: {}",
+        "call `Host(name).crash()` in that step, and the host's code inside `with Host(name):`",
+    )
+    UNINTERRUPTED = (
+        _DOUBT,
+        "no race was tested, because no step waited while another one began",
+        "set `threaded = True` in the adapter if the code blocks, or let fake stores await",
+    )
+    UNRUN_STAGE = _DOUBT, "stages that could not run: {}", "use `Control.SCHEDULED` in the adapter"
     OPEN_TRANSACTION = (
         _DOUBT,
         "these steps write to SQLite and do not commit, so a real crash would undo them: {}",
@@ -199,7 +241,7 @@ class OmissionKind(Enum):
     UNPLACED_CRASH = (
         _DOUBT,
         "these crashes were never tried inside a step, as the node's code was not recognised: {}",
-        "let the adapter replace the node's object when it crashes or restarts",
+        _DECLARE,
     )
     UNDRIVEN_ACTION = _DOUBT, "actions never taken by the code: {}", "enable them in the instance"
     UNDECIDED_STEP = (
@@ -320,10 +362,7 @@ class OmissionKind(Enum):
     UNFOLLOWED_WRITE = (
         _DOUBT,
         "crashes lost nothing of some files: {}",
-        (
-            "write with `open` or `os`, in a folder that the run makes and the restart reads;"
-            " if only SQLite writes files, an adapter can set `power_loss = False`"
-        ),
+        "write with `open` or `os`, in a folder that the run makes and the restart reads",
     )
     REFUSED_CONNECTION = _DOUBT, "{}", "start that server within the program"
     UNREACHED_SERVER = (

@@ -103,6 +103,7 @@ class StepOverlap:
     2. The other lanes begin at that `moment` of the first step, counted from 1; else with it.
     3. At that moment a `fault` may strike the first step instead: `crash` or `cancel`.
     4. The steps of `then` follow once all has ended. `messages` are the variables of the network.
+    5. The moments are the step's awaits, or else the points of a `resource`, such as `files`.
     """
 
     start: int
@@ -113,6 +114,7 @@ class StepOverlap:
     fault: str = ""
     then: tuple[Label, ...] = ()
     messages: tuple[str, ...] = ()
+    resource: str = ""
 
 
 @dataclass(frozen=True)

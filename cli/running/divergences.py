@@ -259,7 +259,7 @@ def _random_runs(result: Conformance) -> Iterator[str]:
 
 def _schedules(result: Conformance) -> Iterator[str]:
     overlaps = result.overlaps
-    if overlaps is not None and overlaps.cases:
+    if overlaps is not None and overlaps.cases and overlaps.search.schedules:
         search, cases = overlaps.search, counted(overlaps.cases, "combination")
         runs = f"{counted(search.schedules, 'schedule')} ({search.different:,} without repeats)"
         yield f"steps overlapped in {runs}, for {cases} of a starting state and steps"

@@ -16,8 +16,7 @@ from .frames import await_stack, innermost_line, is_own
 from .plain_hosts import as_host, named
 from .schedule import CANCEL, CRASH, DEATHS, PARTITION, RESET, ScheduleDecision
 from .scheduler import TASK_GROUP, HostDied, TaskGroup
-from .sockets import SimulatedNetwork, SocketEndpoint
-from .sqlite_locks import close_connections
+from .sockets import SimulatedNetwork
 from .threads import current_group, local
 
 Call = Callable[[], Coroutine[Any, Any, Any]]
@@ -43,6 +42,7 @@ class FaultTargets:
         """The number of moments within turns at which a host could crash."""
         self.met: set[str] = set()
         """The named functions that were started as tasks."""
+        loop.hosts.on_point = lambda _, point: self.reach(point.text)
 
     def _names(self, coroutine: Any, *kinds: str) -> bool:
         """True if one of these faults was asked for the function of a coroutine."""
@@ -104,28 +104,6 @@ class FaultTargets:
                 return await life
             await asyncio.sleep(self.downtimes[group])
             life = self._live(call, name, life.get_loop())
-
-    def kill(self, group: TaskGroup) -> None:
-        """Stop a group as `kill -9` does: no `finally` runs, and its sockets are closed."""
-        loop, group.dead, group.held = self.loop, True, False
-        self.close([one for one in self._network.open.values() if one.group is group])
-        if group.before_wait is not None:
-            return
-        loop.parks = True
-        for timer in loop._scheduled:
-            if timer._context.get(TASK_GROUP) is group:
-                timer.cancel()
-        for thread in loop.threads.alive.values():
-            if thread.group is group and thread.name == thread.actor:  # a job is a request sent
-                thread.group = TaskGroup(group.name, held=True)
-
-    def close(self, sockets: list[SocketEndpoint]) -> None:
-        """Close the sockets of a process that has died."""
-        for one in sockets:
-            self.loop._remove_reader(one.fileno())
-            self.loop._remove_writer(one.fileno())
-            one.last_fd = one.fileno()
-            Context().run(one.close)
 
     def started(self, task: Any, context: Context | None) -> None:
         """Note the group of a new task."""
@@ -202,16 +180,15 @@ class FaultTargets:
             self._offer(group, "as it returns")
 
     def _crash(self, decision: ScheduleDecision, moment: str) -> None:
-        files, (group, died) = self._scheduler.files, self._up[decision.target]
+        group, died = self._up[decision.target]
         self._hosts.pop(group.name, None)
-        self.kill(group)
-        close_connections(self._scheduler, group)
+        lost = self.loop.hosts.crash(group)
         self.downtimes[group] = decision.seconds
         died.set_result(None)
-        text = f"{group.name} dies{moment}{files.release(group)}, and is down"
+        text = f"{group.name} dies{moment}{lost}, and is down"
         self._scheduler.take(decision, text)
         if decision.kind == CRASH:
-            files.forget(files.exposed(lambda one: one.host is group), self._scheduler.chooser)
+            self.loop.hosts.lose_power(group, 0)
 
 
 def _call_of(coroutine: CoroutineType[Any, Any, Any]) -> Call:

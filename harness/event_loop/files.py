@@ -9,23 +9,26 @@ import stat
 import sys
 import tempfile
 import weakref
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import Any, NamedTuple
 
+from ...support.omissions import Omission, OmissionKind
 from ...support.plurals import counted
 from .disk import Change, Disk, Entry, Inode, Naming, Place, Write
 from .frames import Line, await_stack, caller, innermost_line, program_frames
-from .schedule import mortal_functions
+from .resources import Point, PointKind
+from .schedule import FORGET, Schedule, ScheduleDecision, mortal_functions
 from .scheduler import DelayChooser, HostDied, Scheduler, TaskGroup, here, unscheduled
-from .sqlite_commits import CommitWatcher
-from .threads import actor, current_group, local
+from .threads import actor, local
 
+FILES = "files"
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT
 _TMPFILE = getattr(os, "O_TMPFILE", -1)
 _LARGE_BUFFERS = io.DEFAULT_BUFFER_SIZE > 8192  # from Python 3.14
 _TOP = "the run's folder"
+_LATEST = 8  # changes that are also lost one by one
 
 
 class _Descriptor(NamedTuple):
@@ -39,36 +42,50 @@ class _Descriptor(NamedTuple):
 
 
 class FileWatcher:
-    """The file operations of one run. Each method takes the real function and its arguments.
+    """The file operations of one run, as a `Resource`.
 
-    The real function runs with the scheduler switched off, and so does all of `disk`.
+    An operation takes the real function and its arguments. That function runs with the scheduler
+    switched off, and so does all of `disk`.
     """
 
     def __init__(self, loop: Any) -> None:
         self.disk, self._loop, self._scheduler = Disk(), loop, loop.scheduler
         self.is_on = bool(mortal_functions(self._scheduler.chooser.schedule.faults))
-        self.host: Callable[[], TaskGroup | None] = current_group
-        self.reach: Callable[[str], None] = loop.faults.reach
-        """Is told of each moment at which a host may crash, and raises HostDied if it does."""
+        self.host: Callable[[], TaskGroup | None] = lambda: loop.hosts.owner(FILES)
         self.outside: dict[str, None] = {}
         """The lines at which hosts have written outside the run's folders."""
         self.opened: set[Place] = set()
         self.changed: set[Inode] = set()
         """The files that hosts have opened and changed."""
-        self.connections: dict[int, TaskGroup | None] = {}
-        """The host of each connection to SQLite, by its `id`."""
-        self.commits: CommitWatcher | None = None
-        """Is told of the commits to SQLite, while a crash may come before one."""
+        self.delegated: set[str] = set()
+        """The names of the files whose writes another resource announces."""
         self._open: dict[int, _Descriptor] = {}
         self._dead: dict[int, _Descriptor] = {}
         self._abandoned: list[Any] = []  # if they were freed, Python would warn
 
     def omissions(self) -> list[str]:
-        """Describe the writes that a crash could not lose."""
-        behind = "was written past `open` and `os`, as by mmap or a C library such as SQLite"
+        """Describe the writes that went past the interception."""
+        how = "as by mmap or a C library such as SQLite"
+        return self._unfollowed(list(self.disk.unfollowed), how)
+
+    def _unfollowed(self, names: list[str], how: str) -> list[str]:
+        found = [f"{name} was written past `open` and `os`, {how}" for name in names]
         outside = "a host writes outside the folders that the run has made"
-        found = [f"{name} {behind}" for name in self.disk.unfollowed]
         return found + [f"{outside} ({line})" for line in self.outside]
+
+    def doubts(self, *, power_loss: bool) -> list[Omission]:
+        """See `Resource`."""
+        with unscheduled():
+            self.disk.verify_all()
+        names = [x for x in self.disk.unfollowed if os.path.basename(x) not in self.delegated]
+        kind = OmissionKind.UNFOLLOWED_WRITE if power_loss else OmissionKind.UNSEEN_WRITE
+        return kind.each(self._unfollowed(names, "as by mmap or a C library"))
+
+    def watch(self, *, is_on: bool) -> None:
+        """Forget which files were used. Operations are announced whenever they are followed."""
+        if is_on:
+            self.opened = set()
+            self.changed = set()
 
     def awaiting(self) -> list[Line]:
         """The lines of the task that waits for the running job, or none outside a job."""
@@ -82,13 +99,12 @@ class FileWatcher:
 
     # -- bookkeeping -------------------------------------------------------------------------------
 
-    def _before(self, what: str) -> str:
+    def _before(self, what: str, kind: PointKind = PointKind.WRITE) -> str:
         """Offer a crash before an operation, and return the words for that."""
         if (host := self.host()) is None:
             return ""
-        if host.dead:
-            raise HostDied
-        self.reach(f"before {(text := f'{what} ({self.line()})')}")
+        text = f"{what} ({self.line()})"
+        self._loop.hosts.announce(host, Point(kind, FILES, f"before {text}"))
         return text
 
     def _record(self, change: Change) -> None:
@@ -150,6 +166,8 @@ class FileWatcher:
             self.disk.inodes.pop((status.st_dev, status.st_ino), None)
         elif inode is not None and flags & os.O_TRUNC:
             self._record(Write(inode, text))
+        if inode is None and host is not None and host.is_called:  # It only has to be closed.
+            inode = Inode(status.st_mode, os.path.basename(os.fsdecode(path)))
         if inode is not None and host is not None:
             self._dead.pop(fd, None)
             self._open[fd] = _Descriptor(host, status, inode, self.line())
@@ -209,8 +227,9 @@ class FileWatcher:
     def _written(self, fd: int, write: Write) -> None:
         self._record(write)
         if fcntl.fcntl(fd, fcntl.F_GETFL) & (os.O_SYNC | os.O_DSYNC):
-            if write.host is not None:
-                self.reach(f"within {write.text}")
+            if isinstance(write.host, TaskGroup):
+                point = Point(PointKind.SYNC, FILES, f"within {write.text}")
+                self._loop.hosts.announce(write.host, point)
             self.disk.sync_write(write)
 
     def copy(self, real: Any, *args: Any, at: int = 0, **options: Any) -> Any:
@@ -239,7 +258,8 @@ class FileWatcher:
         """`os.fsync` and `os.fdatasync`. The real disk need not hurry."""
         number = fd.fileno() if hasattr(fd, "fileno") else fd
         if (inode := self._inode(number) if isinstance(number, int) else None) is not None:
-            self._before(f"the sync of {inode if inode.parent and inode.parent.parent else _TOP}")
+            name = inode if inode.parent and inode.parent.parent else _TOP
+            self._before(f"the sync of {name}", PointKind.SYNC)
             self.disk.sync(inode)
         elif (host := self.host()) is not None and host.dead:
             raise HostDied
@@ -248,7 +268,7 @@ class FileWatcher:
 
     def sync_all(self, _: Any) -> None:
         """`os.sync`."""
-        self._before("the sync of all files")
+        self._before("the sync of all files", PointKind.SYNC)
         self.disk.settle(lambda _: True)
 
     def control(self, real: Any, fd: Any, command: int, *args: Any) -> Any:
@@ -336,6 +356,20 @@ class FileWatcher:
             self.disk.verify_all()
         return self.disk.with_dependents(is_wanted)
 
+    def lose_power(self, host: TaskGroup, way: int) -> int:
+        """See `Resource`."""
+        return self.lose(lambda change: change.host is host, way)
+
+    def lose(self, is_wanted: Callable[[Change], bool], way: int) -> int:
+        """The same for some unsynced changes, whoever has made them."""
+        exposed = self.exposed(is_wanted)
+        ways = list(_ways(exposed))
+        chooser = self._scheduler.chooser
+        if 0 < way <= len(ways):
+            chooser = DelayChooser(Schedule(tuple(ways[way - 1])))
+        self.forget(exposed, chooser)
+        return len(ways)
+
     def forget(self, changes: list[Change], chooser: DelayChooser) -> None:
         """Lose those of the changes that are chosen. The others last."""
         scheduler = self._scheduler
@@ -400,6 +434,16 @@ def _routed(real: Any, method: Any, scheduler: Scheduler, /, *args: Any, **optio
         return real(*args, **options)
     with unscheduled():
         return method(scheduler.files, real, *args, **options)
+
+
+def _ways(changes: Sequence[Change]) -> Iterator[list[ScheduleDecision]]:
+    """Each late change lost or torn by itself, and then all lost."""
+    for change in changes[::-1][:_LATEST]:
+        yield [ScheduleDecision(change.key, FORGET)]
+        if isinstance(change, Write) and change.data[1:]:
+            yield [ScheduleDecision(change.key, FORGET, kept=len(change.data) // 2)]
+    if changes[1:]:
+        yield [ScheduleDecision(change.key, FORGET) for change in changes]
 
 
 def _shown(entry: Entry) -> str:

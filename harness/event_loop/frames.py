@@ -65,7 +65,8 @@ def innermost_line(lines: list[Line]) -> str:
 
 def caller() -> str:
     """The program's line that led to this call."""
-    lines = thread_stack(sys._getframe())
+    # With this frame among them, a cycle would keep the program's variables, and their locks.
+    lines = thread_stack(sys._getframe(1))
     entered = [at for at, (frame, _) in enumerate(lines) if frame.f_code.co_name == "_run_once"]
     return innermost_line(lines[entered[-1] if entered else 0 :])
 

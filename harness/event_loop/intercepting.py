@@ -33,13 +33,14 @@ from typing import Any
 
 from ..user_errors import is_own
 from . import switching, threads
+from .databases import sqlite_functions
 from .files import file_functions
 from .program_loops import make_loop, run_loop
 from .scheduler import Scheduler, here
 from .set_order import hash_by_number
 from .sockets import FIRST_FD, SimulatedSocket, SocketEndpoint, is_local
 from .sqlite_commits import sqlite_methods
-from .sqlite_locks import sleeping_virtually, sqlite_functions
+from .sqlite_locks import reporting_commits, sleeping_virtually
 
 __tracebackhide__ = True  # for pytest
 _MISSING, _HEAP_TYPE = object(), 1 << 9
@@ -160,6 +161,7 @@ def _install() -> None:
     for owner, name, method in sqlite_methods():
         _put(_dictionary(owner), name, method)
     _undo.enter_context(sleeping_virtually())
+    _undo.enter_context(reporting_commits())
     hash_by_number(_set)
     _undo.callback(_forget_methods)
     _forget_methods()

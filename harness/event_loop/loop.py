@@ -23,9 +23,11 @@ from typing import Any
 from .. import outside
 from ..user_errors import is_own, place
 from . import threads
+from .databases import SqliteDatabases
 from .faults import FaultTargets
 from .files import FileWatcher
 from .frames import IN_PYTHON, await_stack, function_name, innermost_line, program_lines
+from .hosts import Hosts
 from .schedule import STALL
 from .scheduler import (
     NEVER,
@@ -141,8 +143,11 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.scheduler = Scheduler(chooser)
         self.network = self.scheduler.network = SimulatedNetwork(self.scheduler)
         self.threads = threads.ThreadScheduler(self.scheduler, self.raised)
+        self.hosts = Hosts(self)
         self.faults = self.scheduler.faults = FaultTargets(self.network, self)
         self.files = self.scheduler.files = FileWatcher(self)
+        self.databases = self.scheduler.databases = SqliteDatabases(self)
+        self.hosts.resources += self.databases, self.files
         self.tasks: dict[DeterministicTask, None] = {}
         """The tasks that are not done."""
         self.killed: list[DeterministicTask] = []

@@ -6,20 +6,15 @@ In a threaded service, so are the points of its threads.
 from __future__ import annotations
 
 import asyncio
-import gc
-import inspect
-from collections.abc import Callable, Iterator
-from contextlib import suppress
-from itertools import pairwise
+from collections.abc import Callable, Collection, Iterator
 from typing import Any
 
 from ..user_errors import is_foreign
-from .frames import Line, await_chain, await_stack
+from .frames import Line, await_stack
+from .hosts import detach, task_of
 from .loop import SimulatedLoop
-from .set_order import NumberedFuture
+from .scheduler import TaskGroup
 from .threads import ScheduledThread, wait
-
-_LOCKS = asyncio.Lock, asyncio.Semaphore, asyncio.Condition
 
 
 class StepMoments:
@@ -85,7 +80,7 @@ class StepMoments:
             self.has_run = bool(due)
         self._stopped.clear()
         ready = self._loop._ready
-        turns = [at for at, one in enumerate(ready) if _task_of(one) in due]
+        turns = [at for at, one in enumerate(ready) if task_of(one) in due]
         for at in reversed(turns[1:]):
             ready.insert(at, asyncio.Handle(self._within_turn, (), self._loop))
 
@@ -98,7 +93,7 @@ class StepMoments:
         self._tell(self._count)
 
     def _due(self) -> Iterator[Any]:
-        tasks = map(_task_of, self._loop._ready)
+        tasks = map(task_of, self._loop._ready)
         return (one for one in tasks if one is not None and one not in self.others)
 
     def working(self) -> list[Any]:
@@ -125,50 +120,36 @@ class StepMoments:
         tasks = [one for one in working if isinstance(one, asyncio.Task)]
         for thread in {*working} - {*tasks}:
             thread.is_held = True
-        for handle in loop._ready:
-            if _task_of(handle) in tasks:
-                handle.cancel()
+        detach(loop, tasks)
         for timer in list[Any](loop._scheduled):
             is_sleep = getattr(timer._callback, "__module__", "") == "asyncio.futures"
             if id(timer) not in self._timers and not is_sleep:
                 timer.cancel()
-        for task in list[Any](tasks):
-            if (awaited := task._fut_waiter) is not None:
-                for callback, _ in awaited._callbacks or ():
-                    if getattr(callback, "__self__", None) is task:
-                        awaited.remove_done_callback(callback)
-        self._held |= dict.fromkeys(tasks)
+        self._held |= dict.fromkeys(working)
 
     def kill(self) -> None:
-        """Stop the working tasks as `kill -9` does: no `finally` runs, no job and no timer.
-
-        To those who wait for them they look cancelled, and their locks and new sockets are free.
-        Within a turn, the jobs that were handed to threads win the race with the crash.
-        """
+        """Crash a host that has the working tasks and threads, and the step's new sockets."""
+        host = TaskGroup("the node", is_called=True)
         self.hold()
-        loop, tasks = self._loop, list(self._held)
-        loop.faults.close([one for fd, one in loop.network.open.items() if fd not in self._sockets])
-        for task in tasks:
-            if not self.is_within_turn:
-                loop.threads.dropped.add(task.label)
-            if type(task._fut_waiter) in (asyncio.Future, NumberedFuture):
-                task._fut_waiter.cancel()  # so that no lock or queue picks it
-        for task in tasks:
-            asyncio.Future.cancel(task)
-            for lock in _held(task.get_coro()):
-                with suppress(RuntimeError, ValueError):  # it has not got that one yet
-                    lock.release()
-        for real, holder in self._service.holders.items() if self._service else ():
-            if holder is not None and holder.is_held:
-                with suppress(RuntimeError):  # it is free already
-                    real.release()
-        loop.killed += tasks
-        loop._asyncgens.clear()  # some are theirs, and must not be wound up
+        self.give_held_to(host)
+        for fd, socket in self._loop.network.open.items():
+            if fd not in self._sockets:
+                socket.group = host
+        self._loop.hosts.crash(host, jobs_run=self.is_within_turn)
 
+    def give_held_to(self, host: TaskGroup) -> None:
+        """Make the tasks and threads that are held a host's, so that they die with it."""
+        for held in self._held:
+            held.group = host
 
-def _task_of(handle: Any) -> Any:
-    owner = getattr(handle._callback, "__self__", None)
-    return owner if isinstance(owner, asyncio.Task) else None
+    def has_work(self, within: float, besides: Collection[object] = ()) -> bool:
+        """True if a task, a thread or a timer of the step is at work, or will be within a time."""
+        soon = self._loop.scheduler.now + within
+        timers = (x for x in self._loop._scheduled if id(x) not in self._timers)
+        if any(timer.when() < soon and not timer.cancelled() for timer in timers):
+            return True
+        working = (x for x in self.working() if getattr(x, "task", x) not in besides)
+        return any(_stack(x) for x in working) or any(x not in besides for x in self._due())
 
 
 def _stack(one: Any) -> list[Line]:
@@ -177,16 +158,3 @@ def _stack(one: Any) -> list[Line]:
 
 def _places(one: Any) -> list[tuple[object, int]]:
     return [(frame.f_code, line) for frame, line in _stack(one)]
-
-
-def _held(coroutine: Any) -> Iterator[Any]:
-    """The locks whose `async with` a coroutine is in, also through a generator's context."""
-    chain = [*await_chain(coroutine)]
-    wanted = [frame.f_locals.get("self") for _, frame in chain]  # it waits for these
-    for one, following in pairwise([*gc.get_referents(*(one for one, _ in chain)), None]):
-        if (inspect.ismethod(one) or inspect.isfunction(one)) and one.__name__ == "__aexit__":
-            owner = getattr(one, "__self__", following)  # Python 3.14 keeps the two apart.
-            if isinstance(owner, _LOCKS) and not any(owner is other for other in wanted):
-                yield owner
-            elif inspect.isasyncgen(generator := getattr(owner, "gen", None)):
-                yield from _held(generator)

@@ -85,6 +85,8 @@ class TaskGroup:
     """Is set for a plain host, whose threads are unwound when it dies. Raises HostDied."""
     sleepers: int = 0
     """The number of its threads that wait within SQLite, where they cannot be stopped."""
+    is_called: bool = False
+    """True if a session calls its code directly, and so shares futures and locks with it."""
 
 
 TASK_GROUP: ContextVar[TaskGroup | None] = ContextVar("task group", default=None)
@@ -169,6 +171,8 @@ class Scheduler:
     """The `FaultTargets`."""
     files: Any
     """The `FileWatcher`."""
+    databases: Any
+    """The `SqliteDatabases`."""
     has_waited_long = False
     """True once SQLite has waited a second for a lock. A failure may then be its time-out."""
     network: Any
@@ -177,6 +181,8 @@ class Scheduler:
     """The run's first loop."""
     is_recorded = False
     """True if the run is made to be shown."""
+    is_trivial = False
+    """True if the program has found that its schedule could not matter."""
     outcome: Any = None
     """Anything that the program wants to tell whoever started the run."""
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import inspect
-from collections.abc import Collection, Coroutine, Mapping
-from contextlib import suppress
+from collections.abc import Collection, Coroutine, Iterator, Mapping
+from contextlib import contextmanager, suppress
 from contextvars import copy_context
 from copy import deepcopy
 from enum import Enum
@@ -44,8 +44,11 @@ class SessionDriver:
 
     session: Any = None
     seen: Named | None = None
-    files: Any = None
-    """Follows the files of the nodes, in a run in which a crash can lose some."""
+    points: Any = None
+    """The `CrashPoints` of a run with a crash."""
+    applying = 0
+    """The number of calls of `apply` that have begun and not ended."""
+    have_steps_overlapped = False
 
     def __init__(self, loop: SimulatedLoop) -> None:
         self.loop = loop
@@ -69,11 +72,24 @@ class SessionDriver:
     async def call(self, method: str, *args: Any) -> Any:
         """Call a method of the session. A plain `apply` of threaded code gets a thread."""
         call = partial(getattr(self.session, method), *args)
-        is_apart = self.loop.threads.service and method == "apply"
-        found = (
-            await in_thread(call) if is_apart and not inspect.iscoroutinefunction(call) else call()
-        )
-        return await found if _is_awaitable(found) else found
+        if method != "apply":
+            found = call()
+            return await found if _is_awaitable(found) else found
+        if self.loop.threads.service and not inspect.iscoroutinefunction(call):
+            found = await in_thread(self._applying()(call))
+            return await found if _is_awaitable(found) else found
+        with self._applying():
+            found = call()
+            return await found if _is_awaitable(found) else found
+
+    @contextmanager
+    def _applying(self) -> Iterator[None]:
+        self.have_steps_overlapped |= self.applying > 0
+        self.applying += 1
+        try:
+            yield
+        finally:
+            self.applying -= 1
 
     async def begin(self, initial: Named) -> None:
         """Put the session into its initial state."""

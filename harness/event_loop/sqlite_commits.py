@@ -9,7 +9,7 @@ from functools import wraps
 from typing import Any
 
 from .scheduler import here
-from .sqlite_locks import close_by_id, sqlite_module
+from .sqlite_locks import sqlite_module
 
 _FLAGS = re.IGNORECASE | re.DOTALL
 _COMMENTS = r"(?:[\s;]|--[^\n]*+|/\*.*?\*/)*+"
@@ -34,38 +34,31 @@ _BEGIN, _CHANGE = " begin", " change"  # no savepoint has such a name
 
 
 class CommitWatcher:
-    """Calls `tell` before each statement, with True if that commits, and knows what is unfinished.
+    """Knows what one host has left unfinished.
 
+    It calls `tell` before each statement, with the connection, and True if the statement commits.
     The methods that are named like SQLite's take the real one, the object and the arguments.
     """
 
-    def __init__(self, tell: Callable[[bool], None]) -> None:
+    def __init__(self, tell: Callable[[Any, bool], None]) -> None:
         self._tell = tell
         self._transactions: dict[Any, _Transaction] = {}
         self.has_written = False
+        self.used: set[int] = set()
         self.opened: set[int] = set()
-        """The `id` of each connection that the code has opened meanwhile."""
+        """The `id` of each connection that the code has used meanwhile, and has opened."""
 
     def unfinished(self) -> list[Any]:
         """The connections with a transaction that the code has worked in, and has not ended."""
-        return [one for one in self._transactions if _is_in_transaction(one)]
+        return [one for one in self._transactions if is_in_transaction(one)]
 
     def has_uncommitted_writes(self) -> bool:
         """True if one of those transactions is not empty."""
         return any(_CHANGE in self._transactions[one] for one in self.unfinished())
 
-    def roll_back(self) -> None:
-        """End the unfinished transactions, as the death of their process does."""
-        for one in self.unfinished():
-            try:
-                sqlite_module().Connection.rollback(one)
-                if _autocommit(one) is True:  # then `rollback` does nothing
-                    one.autocommit = _LEGACY
-                    sqlite_module().Connection.rollback(one)
-                    one.autocommit = True
-                self._transactions.pop(one, None)
-            except sqlite_module().ProgrammingError:  # another thread's
-                close_by_id({id(one)} & self.opened)
+    def forget(self, connection: Any) -> None:
+        """Note that a transaction was rolled back from outside."""
+        self._transactions.pop(connection, None)
 
     def _open(self, connection: Any) -> _Transaction:
         if not connection.in_transaction:
@@ -78,7 +71,8 @@ class CommitWatcher:
         commits = not after and bool((_COMMIT if before else _ANY_WRITE).match(sql))
         if commits and before:
             self._transactions[connection] = before
-        self._tell(commits)
+        self.used.add(id(connection))
+        self._tell(connection, commits)
         if after and after != before:
             self._transactions[connection] = after
         self.has_written |= commits or (after != before and (not before or _CHANGE in after))
@@ -94,12 +88,12 @@ class CommitWatcher:
         try:
             yield
         except sqlite_module().Error:
-            if connection in self._transactions and _is_in_transaction(connection):
+            if connection in self._transactions and is_in_transaction(connection):
                 has_changed = connection.total_changes > rows
                 self._transactions[connection] = before + (_CHANGE,) * has_changed
             raise
         finally:
-            if not _is_in_transaction(connection):
+            if not is_in_transaction(connection):
                 self._transactions.pop(connection, None)
 
     def commit(self, real: Any, connection: Any, *failure: Any) -> Any:
@@ -125,6 +119,12 @@ class CommitWatcher:
             self._reach(connection, "COMMIT", self._open(connection))
         with self._following(connection):
             real(connection, mode)
+
+    def blobopen(self, real: Any, connection: Any, *args: Any, **options: Any) -> Any:
+        """`blobopen`. The commit that closing a blob may cause is no point."""
+        self.used.add(id(connection))
+        self._tell(connection, False)
+        return real(connection, *args, **options)
 
     def execute(self, real: Any, cursor: Any, sql: str, *args: Any) -> Any:
         """`execute`."""
@@ -167,7 +167,8 @@ def _autocommit(connection: Any) -> int:
     return getattr(connection, "autocommit", _LEGACY)
 
 
-def _is_in_transaction(connection: Any) -> bool:
+def is_in_transaction(connection: Any) -> bool:
+    """True for an open connection with an open transaction."""
     with suppress(sqlite_module().ProgrammingError):  # closed
         return bool(connection.in_transaction)
     return False
@@ -208,6 +209,7 @@ def sqlite_methods() -> Iterator[tuple[type, str, object]]:
         real = vars(connection)[name]
         setter = _routed(real.__set__, CommitWatcher.set_mode)
         yield connection, name, property(real.__get__, setter, real.__delete__)
+    yield connection, "blobopen", _routed(vars(connection)["blobopen"], CommitWatcher.blobopen)
     for name in ("execute", "executemany", "executescript"):
         yield cursor, name, _routed(vars(cursor)[name], getattr(CommitWatcher, name))
         yield connection, name, _routed(vars(connection)[name], _on_new_cursor)
@@ -219,8 +221,14 @@ def _on_new_cursor(_: CommitWatcher, real: Any, connection: Any, *args: Any) -> 
 
 def _routed(real: Any, method: Callable[..., Any]) -> Callable[..., Any]:
     @wraps(real)
-    def routed(*args: Any) -> Any:
-        watcher = here.scheduler and here.scheduler.files.commits
-        return method(watcher, real, *args) if watcher else real(*args)
+    def routed(*args: Any, **options: Any) -> Any:
+        if (scheduler := here.scheduler) is None or not scheduler.files.is_on:
+            return real(*args, **options)
+        if (watcher := scheduler.databases.watcher()) is not None:
+            result = method(watcher, real, *args, **options)
+        else:
+            result = real(*args, **options)
+        scheduler.databases.note(result)
+        return result
 
     return routed

@@ -1,4 +1,4 @@
-"""Lets SQLite wait for a lock in virtual time, and takes its locks from a host that has died.
+"""Reaches into SQLite: for its waits, its commits, and the locks of a host that has died.
 
 SQLite sleeps through a function of its file system layer, `xSleep`, which is replaced here. So it
 still decides by itself when to wait, for how long, and when waiting would be a deadlock.
@@ -7,17 +7,19 @@ still decides by itself when to wait, for how long, and when waiting would be a 
 from __future__ import annotations
 
 import ctypes
-import gc
+import os
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from contextlib import contextmanager, suppress
-from functools import cache, partial
+from functools import cache
 from typing import Any
 
 from . import threads
-from .scheduler import HostDied, Scheduler, TaskGroup, here
+from .scheduler import TaskGroup, here, unscheduled
 
 _Sleep = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_int)
+_CommitHook = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p)
+_Extension = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_void_p, ctypes.c_void_p)
 _FIRST_SLEEP, _LONG_WAIT = 1000, 1_000_000  # microseconds
 _waited = threading.local()
 
@@ -40,12 +42,20 @@ def sqlite_module() -> Any:
 
 
 @cache
+def _library() -> ctypes.CDLL | None:
+    """SQLite's functions in C. None if this Python hides them."""
+    with suppress(OSError):
+        library = ctypes.CDLL(getattr(sqlite_module(), "__file__", None))
+        return library if hasattr(library, "sqlite3_vfs_find") else None
+    return None
+
+
+@cache
 def _file_system() -> tuple[Any, Any] | None:
-    """SQLite's default layer and a new `xSleep`. None if this Python hides the library."""
-    try:
-        find = ctypes.CDLL(getattr(sqlite_module(), "__file__", None)).sqlite3_vfs_find
-    except (OSError, AttributeError):
+    """SQLite's default layer and a new `xSleep`."""
+    if (library := _library()) is None:
         return None
+    find = library.sqlite3_vfs_find
     find.restype = ctypes.POINTER(_FileSystem)
     system = find(None).contents
     real = _Sleep(system.sleep)
@@ -79,40 +89,89 @@ def sleeping_virtually() -> Iterator[None]:
         system.sleep = real
 
 
-def sqlite_functions() -> dict[Any, Callable[..., Any]]:
-    """The functions to intercept, each with one that takes the scheduler and then the arguments."""
-    sqlite = sqlite_module()
-    return {sqlite.connect: partial(_connect, sqlite.connect)} if sqlite else {}
+@cache
+def _commit_reports() -> tuple[Any, Any] | None:
+    """The library, and an extension that has SQLite report each commit of a new connection."""
+    if (library := _library()) is None:
+        return None
+    library.sqlite3_db_filename.argtypes = ctypes.c_void_p, ctypes.c_char_p
+    library.sqlite3_db_filename.restype = ctypes.c_char_p
+    library.sqlite3_commit_hook.argtypes = ctypes.c_void_p, _CommitHook, ctypes.c_void_p
+
+    def committed(_: int) -> int:
+        if here.scheduler is not None:
+            here.scheduler.databases.committed()
+        return 0
+
+    hook = _CommitHook(committed)
+
+    def opened(connection: int, *_: int) -> int:
+        if here.scheduler is not None and here.scheduler.files.is_on:
+            library.sqlite3_commit_hook(connection, hook, None)
+            if path := library.sqlite3_db_filename(connection, b"main"):
+                here.scheduler.databases.opened(os.fsdecode(path))
+        return 0
+
+    return library, _Extension(opened)
 
 
-def _connect(real: Any, scheduler: Scheduler, /, database: Any, *args: Any, **options: Any) -> Any:
-    if scheduler.files.is_on and (host := threads.current_group()) is not None and host.dead:
-        raise HostDied
-    connection = real(database, *args, **options)
-    if scheduler.files.commits is not None:
-        scheduler.files.commits.opened.add(id(connection))
-    if scheduler.files.is_on:
-        is_file = not any(word in str(database) for word in (":memory:", "mode=memory"))
-        scheduler.files.connections[id(connection)] = threads.current_group() if is_file else None
-    return connection
-
-
-def close_connections(scheduler: Scheduler, host: TaskGroup) -> None:
-    """Close the databases that a host has opened, and so roll back its transactions."""
-    close_by_id({key for key, one in scheduler.files.connections.items() if one is host})
-
-
-def close_by_id(mine: set[int]) -> None:
-    """Close some connections, whichever threads they belong to."""
-    if not mine:
+@contextmanager
+def reporting_commits() -> Iterator[None]:
+    """Tell the run's databases of each commit, whatever has caused it."""
+    if (found := _commit_reports()) is None:
+        yield
         return
-    # They are looked for, since a reference would keep a dropped one open.
-    sqlite, objects = sqlite_module(), gc.get_objects()
-    cursors = [one for one in objects if issubclass(type(one), sqlite.Cursor)]
-    for one in objects:
-        if id(one) in mine and issubclass(type(one), sqlite.Connection):
-            sqlite.Connection.__init__(one, ":memory:")  # else only its own thread may close it
-            for cursor in cursors:
-                if cursor.connection is one:
-                    cursor.close()
-            sqlite.Connection.close(one)
+    library, extension = found
+    library.sqlite3_auto_extension(extension)
+    try:
+        yield
+    finally:
+        library.sqlite3_cancel_auto_extension(extension)
+
+
+def is_locked(error: BaseException | None) -> bool:
+    """True if SQLite has refused a lock, whichever library has wrapped its error."""
+    sqlite = sqlite_module()
+    seen = set()
+    while sqlite and error is not None and id(error) not in seen:
+        code = getattr(error, "sqlite_errorcode", 0) & 0xFF  # without the extended part
+        if code in (sqlite.SQLITE_BUSY, sqlite.SQLITE_LOCKED):
+            return True
+        seen.add(id(error))
+        error = error.__cause__ or error.__context__
+    return False
+
+
+def abort(connection: Any, readers: Iterable[Any]) -> None:
+    """Undo all that a connection has begun, and free its locks. It stays open.
+
+    `readers` are its cursors and blobs, which hold a lock until they are finished.
+    Raises ProgrammingError if the connection is closed, or belongs to another thread.
+    """
+    sqlite = sqlite_module()
+    with unscheduled():
+        if has_begun := not connection.in_transaction:
+            sqlite.Cursor(connection).execute("BEGIN")  # else the end of a blob would commit
+        for reader in readers:
+            with suppress(sqlite.Error):  # It is closed, or it is being unwound.
+                if isinstance(reader, sqlite.Blob):
+                    reader.close()
+                else:
+                    sqlite.Cursor.execute(reader, "")
+        if has_begun or getattr(connection, "autocommit", None) is True:  # `rollback` does nothing
+            sqlite.Cursor(connection).execute("ROLLBACK")
+        else:
+            sqlite.Connection.rollback(connection)
+
+
+def close(connection: Any, readers: Collection[Any]) -> None:
+    """Close a connection without a commit, whichever thread it belongs to."""
+    sqlite = sqlite_module()
+    with suppress(sqlite.Error):
+        abort(connection, readers)
+    with unscheduled():
+        sqlite.Connection.__init__(connection, ":memory:")  # else only its own thread may close it
+    for reader in readers:
+        with suppress(sqlite.Error):
+            reader.close()
+    sqlite.Connection.close(connection)

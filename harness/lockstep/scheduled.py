@@ -186,7 +186,7 @@ class _ReplayAttempt:
             was, now = (table.read(one, arguments) for one in (step.before, step.after))
             is_its = not (targets and arguments) or any(one in targets for one in arguments)
             if was != now or (crashes and is_its and now == table.initial):
-                self.loop.faults.kill(self.processes.pop((name, arguments))[0])
+                self.loop.hosts.crash(self.processes.pop((name, arguments))[0])
 
     async def gets_stuck(self) -> bool:
         """Let all processes go; True if one of them waits for ever."""

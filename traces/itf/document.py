@@ -124,8 +124,29 @@ def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> St
     if type(messages) is not list or not all(type(one) is str for one in messages):
         raise fail(f"{where}, messages", "a list of variables", messages)
     last = tuple(label(one, f"{where}, then") for one in then)
-    about = cast(int, start), steps, item.get("strict") is True, schedule
-    return StepOverlap(*about, cast(int, moment), fault, last, tuple(messages))
+    resource, number = _point(item, cast(int, moment), where)
+    return StepOverlap(
+        start=cast(int, start),
+        lanes=steps,
+        strict=item.get("strict") is True,
+        schedule=schedule,
+        moment=number,
+        fault=fault,
+        then=last,
+        messages=tuple(messages),
+        resource=resource,
+    )
+
+
+def _point(item: Mapping[str, Json], moment: int, where: str) -> tuple[str, int]:
+    """The resource of a moment, and its number there. Without the key, ranges stand for them."""
+    if "resource" not in item:
+        for name, offset in (("sqlite", 20_000), ("files", 10_000)):
+            if moment > offset:
+                return name, moment - offset
+    if type(resource := item.get("resource", "")) is not str:
+        raise fail(f"{where}, resource", "a name", resource)
+    return resource, moment
 
 
 def _trap(item: Mapping[str, Json], where: str) -> Trap:

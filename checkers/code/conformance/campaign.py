@@ -156,6 +156,7 @@ class _Campaign:
     larger_starts: list[_StartStates] = field(default_factory=list)
     crash_notes: list[Omission] = field(default_factory=list)
     striking: set[str] = field(default_factory=set)
+    struck: set[str] = field(default_factory=set)
     can_leave_unsent: bool = False
     tears: int = 0
     faults: int = 0  # of the stage `crashes` alone
@@ -247,7 +248,7 @@ class _Campaign:
             (CampaignStage.CRASHES, self._crash, counts.crashes, CRASHES),
             (CampaignStage.OVERLAPS, self._overlap, schedules, SCHEDULES),
         ]
-        is_open = self.adapter.control is Control.SCHEDULED and self.testers[0].instance.spec
+        is_open = self.adapter.control is Control.SCHEDULED
         searches = [one for one in searches if is_open and one[0] in chosen]
         for stage, search, given, usual in searches:
             most = given or usual - usual // _IN_LARGER * has_larger
@@ -365,7 +366,8 @@ class _Campaign:
             self.tears += found.crashes
             self.cancellations += found.cancellations
             self.faults += found.crashes + found.cancellations
-            self.crash_notes += found.omissions
+            self.crash_notes += *found.omissions, *found.nodes
+            self.struck |= found.struck
             self.striking |= found.striking
             self.can_leave_unsent |= found.can_leave_unsent
             if group is not None:
@@ -373,12 +375,17 @@ class _Campaign:
 
     def _note_crashes(self) -> None:
         """Say what the crashes of all instances have left out."""
+        met = {  # in another instance
+            OmissionKind.UNPLACED_CRASH: self.striking,
+            OmissionKind.UNCRASHED_HOST: self.striking,
+            OmissionKind.UNOWNED_STEP: self.struck,
+        }
         for one in {(one.kind, one.subject): one for one in self.crash_notes}.values():
             if one.kind is OmissionKind.STOPPED:
                 self._note_late("crashes inside steps", self.faults)
             elif one.kind is OmissionKind.UNREPEATED_FAILURE:
                 self.reasons.append(str(one))
-            elif not (one.kind is OmissionKind.UNPLACED_CRASH and one.subject in self.striking):
+            elif one.subject not in met.get(one.kind, ()):
                 self.omissions.append(one)
         self.omissions += [OmissionKind.OTHER_MOMENTS.of()] * bool(self.striking)
         is_tried = self.striking or self.crash_notes or any(map(_crashes_in, self.testers))
@@ -399,7 +406,7 @@ class _Campaign:
             tester = OverlapTester(instance, self.adapter, self.options.flaws)
             own, options = self._allowance("overlapping steps", deadline, parts)
             found, group = tester.searched(states, max(left // parts, 1), own.remaining, **options)
-            left -= found.search.schedules
+            left -= found.search.schedules + found.search.trivial
             self.overlaps.append(found)
             if group is not None:
                 self.finding = _Finding(CampaignStage.OVERLAPS, about, instance, group)
@@ -444,6 +451,17 @@ class _Campaign:
 
     # -- the result --------------------------------------------------------------------------------
 
+    def _unrun_stages(self, result: Conformance) -> list[Omission]:
+        """The stages that the user has named, and that the adapter does not allow."""
+        stages = self.options.stages
+        are_usual = {*stages, CampaignStage.LARGER} == set(CampaignStage)
+        if are_usual or self.adapter.control is Control.SCHEDULED:
+            return []
+        impossible = {CampaignStage.OVERLAPS}
+        if not result.can_tear:
+            impossible.add(CampaignStage.CRASHES)
+        return OmissionKind.UNRUN_STAGE.each(x.value for x in stages if x in impossible)
+
     def _result(self) -> CampaignResult:
         """Add up what the stages have done."""
         named = [one for one in self.testers if one.explored.is_named]
@@ -477,6 +495,7 @@ class _Campaign:
             failed_stage=CampaignStage.TRANSITIONS if failed else None,
             left_out=tuple(dict.fromkeys(self.omissions)),
         )
+        result = replace(result, left_out=(*result.left_out, *self._unrun_stages(result)))
         if result.is_untried and not (failed or self.finding or result.reasons):
             result = replace(result, reasons=("the selected stages have nothing to try",))
         if (found := self.finding) is None:

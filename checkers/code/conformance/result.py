@@ -35,6 +35,7 @@ REMARKED = (
     OmissionKind.FIXED_SIZE,
     OmissionKind.ONE_KEY,
     OmissionKind.NO_CRASH,
+    OmissionKind.INFERRED_NODE,
     OmissionKind.NO_LOSS,
     OmissionKind.UNSENT_MESSAGE,
     OmissionKind.UNCALLED_FUNCTION,
@@ -186,6 +187,10 @@ class CrashCoverage:
     striking: frozenset[str] = frozenset()
     can_leave_unsent: bool = False
     """True if a crash has struck within a step that sends a message."""
+    nodes: tuple[Omission, ...] = ()
+    """The guesses for the node of each crash, if the adapter declares no hosts."""
+    struck: frozenset[str] = frozenset()
+    """The actions that a crash has struck."""
 
 
 @dataclass(frozen=True)
@@ -336,7 +341,9 @@ class Conformance:
         if self.control is not Control.SCHEDULED:
             yield OmissionKind.UNSCHEDULED.of("crashes inside steps and " * (not self.can_tear))
         overlaps = self.overlaps
-        if overlaps is None or not overlaps.cases:
+        if overlaps is not None and overlaps.search.trivial and not overlaps.search.schedules:
+            yield OmissionKind.UNINTERRUPTED.of()
+        elif overlaps is None or not overlaps.cases:
             yield OmissionKind.NO_OVERLAP.of()
         else:
             yield OmissionKind.SAMPLE.of("other schedules of overlapping steps")

@@ -56,7 +56,7 @@ def total_overlaps(parts: Sequence[OverlapCoverage]) -> OverlapCoverage | None:
     searches = [one.search for one in parts]
     search = replace(
         searches[-1],
-        **_sums(searches, ("schedules", "different", "seconds")),
+        **_sums(searches, ("schedules", "different", "trivial", "seconds")),
         omissions=tuple(dict.fromkeys(each for one in searches for each in one.omissions)),
     )
     unjudged = (pair for pair in parts[0].unjudged if all(pair in one.unjudged for one in parts))

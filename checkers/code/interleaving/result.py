@@ -107,6 +107,8 @@ class Interleaving:
     coverage: ThreadCoverage | None = None
     first: ScheduledRun | None = None
     """The run without delays, or that of a saved schedule."""
+    trivial: int = 0
+    """The runs among the `schedules` in which the program has found nothing to interleave."""
 
     def __bool__(self) -> bool:
         return self.verdict is InterleavingVerdict.NOTHING_FOUND

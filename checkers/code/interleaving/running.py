@@ -67,6 +67,7 @@ class ScheduledRun:
     outcome: Any = None
     """The value that the program has left in `Scheduler.outcome`."""
     processor_seconds: float = 0.0
+    is_trivial: bool = False
     unreached: tuple[str, ...] = ()
     """The addresses among those `refused` at which a real server listens."""
 
@@ -181,6 +182,7 @@ def run(
         unread=tuple(loop.unread or ()),
         outcome=scheduler.outcome,
         processor_seconds=time.process_time() - used,
+        is_trivial=scheduler.is_trivial,
         unreached=tuple(loop.network.unreached()),
     )
     with ending_within(max(limit - found.seconds, 0) + OVERTIME):

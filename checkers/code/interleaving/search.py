@@ -150,6 +150,7 @@ class _ScheduleBatchResult:
     """The outcome of some runs. The last of them is `failed`, if one is."""
 
     runs: int = 0
+    trivial: int = 0
     digests: set[int] = field(default_factory=set)
     faults: Counter[str] = field(default_factory=Counter)
     omissions: Counter[Omission] = field(default_factory=Counter)
@@ -160,6 +161,7 @@ class _ScheduleBatchResult:
 
     def add(self, other: _ScheduleBatchResult) -> None:
         self.runs += other.runs
+        self.trivial += other.trivial
         self.digests |= other.digests
         self.faults += other.faults
         self.omissions.update(other.omissions)  # it keeps those without a count
@@ -268,7 +270,10 @@ class _ScheduleSearch:
 
     def _count(self, tally: _ScheduleBatchResult, found: ScheduledRun) -> None:
         tally.runs += 1
-        tally.digests.add(found.digest)
+        if found.is_trivial:
+            tally.trivial += 1
+        else:
+            tally.digests.add(found.digest)
         tally.faults.update(one.kind for one in found.schedule.decisions if one.kind in FAULTS)
         tally.functions |= found.functions
         for line in found.threads[:1]:
@@ -562,6 +567,7 @@ class _ScheduleSearch:
             as_limits(omissions) if failure else tuple(omissions),
             None if failure or obstacle else tally.coverage,
             first=self.first,
+            trivial=tally.trivial,
         )
 
     def _unreached(self) -> Iterator[Omission]:

@@ -1,9 +1,12 @@
-"""Things that happen within a step, on the scheduled loop, with the spec as the oracle.
+"""Things that happen within a step, on the scheduled loop. Each run yields a history for the judge.
 
-`sampling` picks `cases` in the `states` of a graph or of runs, and `probing` runs a step alone to
-find its awaits. `running` lets other steps begin there, and `judging` asks if some order of the
-spec's steps explains the result. `crashes` has `trials` crash a node or cancel a request there, and
-`atomicity` asks if the step has happened wholly or not at all. `runner` has what both share.
+`sampling` picks `cases` in the `states` of a graph or of runs. `running` searches for races, and
+`lanes` runs the steps of one. `crashes` has `trials` crash a host or cancel a request at one of the
+`points` of a step. `runner` has what both share.
+
+A step first runs alone, to find its points: in `declared` if the adapter declares its hosts. For
+other adapters, `probing`, `writes` and `power_loss` infer the node. That inference is a fallback
+and gets no more rules.
 """
 
 from __future__ import annotations

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from operator import methodcaller
 from typing import NamedTuple
 
+from .....harness.event_loop.resources import Moment
 from .....harness.event_loop.schedule import CRASH
+from .....harness.history import History
 from .....language.instance import Instance
 from .....language.ir.nodes import Kind
 from .....language.retries import AutoCapacityEvaluator
@@ -47,6 +49,7 @@ class OverlapCase:
     5. `moment`, `fault`, `then` and `messages` are those of `StepOverlap`.
     6. `kinds` number how the first step, and the pair, look in the spec.
     7. A restart `is_shown` if at that moment the adapter shows the node as up.
+    8. It `is_interrupted` unless its run has shown that the steps merely follow each other.
     """
 
     states: tuple[State, ...]
@@ -54,14 +57,15 @@ class OverlapCase:
     lanes: Lanes
     strict: bool = True
     is_blind: bool = False
-    moment: int = 0
+    moment: Moment = field(default_factory=Moment)
     fault: str = ""
     then: tuple[Label, ...] = ()
     messages: tuple[str, ...] = ()
     kinds: tuple[int, ...] = ()
     is_shown: bool = True
+    is_interrupted: bool = field(default=True, compare=False)
     loss: int = 0
-    """The way in which the crash loses unsynced changes; see `NodeFiles.lose`."""
+    """The way in which the crash loses unsynced changes; see `Resource.lose_power`."""
 
     @classmethod
     def of(cls, trace: Trace) -> OverlapCase:
@@ -70,7 +74,7 @@ class OverlapCase:
         assert saved is not None
         way = trace.states[: saved.start + 1], trace.labels[: saved.start]
         case = cls(*way, saved.lanes, saved.strict, then=saved.then, messages=saved.messages)
-        return replace(case, moment=saved.moment, fault=saved.fault)
+        return replace(case, moment=Moment(saved.resource, saved.moment), fault=saved.fault)
 
     def at(self, sent: OverlapCase) -> OverlapCase:
         """A worker's case with the states that it was sent. Under CPython, copies have no steps."""
@@ -141,14 +145,15 @@ class LabelFollower:
             states = [after for one in states for _, after in self._next(one, label)]
         return list(map(self.named, states))
 
-    def labels(self, state: State) -> list[Label]:
-        """The steps out of a state."""
-        return [one.label for one in self._semantics(methodcaller("successors", state))]
-
     def steps(self, states: Sequence[State], labels: Sequence[Label]) -> list[OverlappingStep]:
         """The steps of a path."""
         named = list(map(self.named, states))
         return list(map(OverlappingStep, labels, named, named[1:]))
+
+    def history(self, case: OverlapCase) -> History:
+        """The history of a case before its first call."""
+        initial, *later = map(self.named, case.states)
+        return History(initial, tuple(zip(case.labels, later, strict=True)), case.messages)
 
     def lane(self, state: State, labels: Sequence[Label]) -> list[OverlappingStep]:
         """The steps of a lane, as if it ran alone."""

@@ -1,4 +1,4 @@
-"""Crashes a node at each await of its steps, or cancels a request there."""
+"""Crashes a host at each point of its steps, or cancels a request at each await."""
 
 from __future__ import annotations
 
@@ -9,11 +9,12 @@ from functools import partial
 from itertools import count
 from typing import NamedTuple
 
-from .....harness.adapter import CancellableAdapter
+from .....harness.adapter import CancellableAdapter, StepRefused, is_trusted
+from .....harness.event_loop.resources import Moment
 from .....harness.event_loop.schedule import CANCEL, CRASH
 from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import SessionDriver
-from .....language.values.core import State
+from .....harness.history import History
 from .....support.limits import NO_DEADLINE, Deadline
 from .....support.omissions import Omission, OmissionKind
 from .....traces.differences import state_differences
@@ -21,30 +22,52 @@ from .....traces.display.glossary import roles_of
 from .....traces.formatting import step_text
 from .....traces.trace import Trace
 from ...interleaving import Interleaving
+from ...interleaving.alarm import BLOCKS
 from ..graph import SpecGraph
 from ..result import CrashCoverage, DivergenceGroup
-from .atomicity import HarmSearch
 from .cases import OverlapCase
-from .probing import StepProbe, StepProber
+from .declared import HostProber
+from .probes import InferredNode, StepMoment, StepProbe
+from .probing import StepProber
 from .runner import CaseRunner
 from .sampling import OverlapSampler
 from .states import SampledStates, sampled
-from .trials import CrashInStep, FaultTrial, TrialSubjects
+from .trials import CrashInStep, FaultTrial
+
+_UNJUDGED = AbortKind.ESCAPED, AbortKind.OUT_OF_TIME, AbortKind.STUCK, AbortKind.ENDLESS
 
 
 class _FaultRun(NamedTuple):
     """A fault at one moment, with the `callees` of that. `ending` is None if all is well."""
 
-    moment: int
+    moment: Moment
     callees: frozenset[str]
     ending: AbortKind | None
     text: str
-    half: State | None
+    half: History | None = None
     loss: int = 0
-    unfollowed: tuple[str, ...] = ()
-    excused: tuple[str, ...] = ()
-    unsplit: tuple[str, ...] = ()
-    leaves_open: bool = False
+
+    def fails_like(self, other: _FaultRun) -> bool:
+        """True if it fails at the same moment and in the same way, or less mildly."""
+        if self.half is not None and (other.half is None or self.half.events != other.half.events):
+            return False
+        return self._replace(text="", half=None) == other._replace(text="", half=None)
+
+
+class _StruckStep(NamedTuple):
+    """All runs of a case. It has no `probe` if the step failed even without a fault."""
+
+    probe: StepProbe | None
+    runs: list[_FaultRun]
+    doubts: list[Omission]
+
+    @property
+    def node(self) -> InferredNode:
+        return (self.probe and self.probe.inferred) or InferredNode()
+
+
+Results = Sequence[tuple[OverlapCase, _StruckStep]]
+Runs = Sequence[tuple[OverlapCase, _FaultRun]]
 
 
 @dataclass
@@ -52,10 +75,6 @@ class CrashTester(CaseRunner):
     """Strikes steps with crashes and, if the adapter is `cancellable`, with cancellations."""
 
     _probe: StepProbe = field(default_factory=StepProbe)
-
-    def __post_init__(self) -> None:
-        super().__post_init__()
-        self._subjects = TrialSubjects(self.adapter, self.instance, self._paths)
 
     def searched(
         self,
@@ -73,53 +92,59 @@ class CrashTester(CaseRunner):
         if isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable:
             cases += sampler.cancellations(steps)
         found = self._each(self._struck, cases, workers, Deadline(seconds))
-        runs = list(_of_the_node(cases, found))
-        harmless = self._harmless(runs)
-        failed = [
-            (case, run)
-            for case, run in runs
-            if run.ending not in (None, *_UNJUDGED)
-            if run.half is None or case.steps[0].action not in harmless
+        results = _without_wrong_guesses(list(zip(cases, found, strict=False)))
+        runs = [
+            (replace(case, moment=run.moment, loss=run.loss), run)
+            for case, struck in results
+            for run in struck.runs
         ]
-        judged = Counter(case.fault for case, run in runs if run.ending not in _UNJUDGED)
+        harmless = self._harmless(runs)
         roles = roles_of(self.instance.spec) if self.instance.spec else {}
-        omissions = [*_omissions(cases[: len(found)], runs, roles)]
+        omissions = [*_doubts(results, runs), *_unstruck(results, runs, roles)]
         omissions += OmissionKind.HALF_STEP.each(harmless)
         if len(found) < len(cases):
             late = f"faults within {len(cases) - len(found):,} more steps, for lack of time"
             omissions.append(OmissionKind.STOPPED.of(late))
         group = None
-        if failed:
-            case, run = min(failed, key=lambda one: _plainness(one[0]))
+        if failed := [pair for pair in runs if _has_failed(*pair, harmless)]:
+            case, run = min(failed, key=lambda pair: _plainness(pair[0]))
             if not states.has_shortest_ways:
                 case = self._shortened(case, partial(self._fails_alike, run))
-            self._probe = self._each(self._probed, [case], 1, NO_DEADLINE)[0] or StepProbe()
-            group = self._group(self._shown_again(case))
-            text = f"a {case.fault} within {step_text(case.steps[0])} failed, but not a second time"
-            omissions += [] if group else [OmissionKind.UNREPEATED_FAILURE.of(text)]
-        counts = judged[CRASH], judged[CANCEL]
-        sends = any(self._sends(case) for case, _ in runs if case.fault == CRASH and case.moment)
-        return CrashCoverage(*counts, tuple(omissions), _striking(runs), sends), group
+            self._probe = self._probed_apart(case)
+            if (group := self._group(self._shown_again(case))) is None:
+                step = step_text(case.steps[0])
+                text = f"a {case.fault} within {step} failed, but not a second time"
+                omissions.append(OmissionKind.UNREPEATED_FAILURE.of(text))
+        judged = Counter(case.fault for case, run in runs if run.ending not in _UNJUDGED)
+        coverage = CrashCoverage(
+            crashes=judged[CRASH],
+            cancellations=judged[CANCEL],
+            omissions=tuple(dict.fromkeys(omissions)),
+            striking=_striking(runs),
+            can_leave_unsent=any(self._sends(x) for x, _ in runs if x.fault == CRASH and x.moment),
+            nodes=tuple(_guesses(results)),
+            struck=frozenset(case.steps[0].action for case, _ in runs if case.fault == CRASH),
+        )
+        return coverage, group
 
     def _sends(self, case: OverlapCase) -> bool:
         (step,) = self._paths.lane(case.states[-1], case.steps[:1])
         network = {name: step.before[name] for name in case.messages}
-        return any(one.right for one in state_differences(network, step.after))
+        return any(difference.right for difference in state_differences(network, step.after))
 
-    def _harmless(self, runs: Sequence[tuple[OverlapCase, _FaultRun]]) -> list[str]:
+    def _harmless(self, runs: Runs) -> list[str]:
         """The actions whose half steps, which a retry completes, lead to no violation."""
-        halves: dict[str, list[State]] = {}
+        halves: dict[str, list[History]] = {}
         for case, run in runs:
             if run.half is not None:
                 halves.setdefault(case.steps[0].action, []).append(run.half)
-        search = HarmSearch(self.instance) if halves else None
-        return [name for name, some in halves.items() if search and not search.finds_harm(some)]
+        return [name for name, some in halves.items() if not self._judge.are_harmful(some)]
 
     def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
         """A harmless half step is no failure here either."""
         found, group = super().repeated(trace)
         half = found.ending.data.half if found.ending and found.ending.data else None
-        if half is None or HarmSearch(self.instance).finds_harm([half]):
+        if half is None or self._judge.are_harmful([half]):
             return found, group
         doubt = OmissionKind.HALF_STEP.of(self.cases[0].steps[0].action)
         return Interleaving(schedules=1, different=1, omissions=(doubt,)), None
@@ -127,33 +152,84 @@ class CrashTester(CaseRunner):
     def prepare(self, trace: Trace) -> None:
         """Also learn whose the variables are and where faults may strike, in the present code."""
         super().prepare(trace)
-        self._probe = self._each(self._probed, self.cases, 1, NO_DEADLINE)[0] or StepProbe()
         (case,) = self.cases
-        later = (one.number for one in self._probe.moments if one.number >= case.moment > 0)
-        self.cases = [replace(case, moment=next(later, 0))]
+        self._probe = self._probed_apart(case)
+        (is_unguarded,) = self._each(self._relies_on_guard, [case], 1, NO_DEADLINE)
+        moments = [] if is_unguarded else sorted(moment.at for moment in self._probe.moments)
+        later = (moment for moment in moments if case.moment and moment >= case.moment)
+        self.cases = [replace(case, moment=next(later, Moment()))]
+
+    def _probed_apart(self, case: OverlapCase) -> StepProbe:
+        ((probe, _),) = self._each(self._probed, [case], 1, NO_DEADLINE)
+        return probe or StepProbe(inferred=InferredNode())
 
     def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
-        within = f", after {case.fault_text} within {step_text(case.steps[0])}"
-        return ending.text + within * (ending.data is None)
+        if ending.data is not None:
+            return ending.text
+        return f"{ending.text}, after {case.fault_text} within {step_text(case.steps[0])}"
 
     # -- in the workers ----------------------------------------------------------------------------
 
-    def _probed(self, case: OverlapCase) -> StepProbe | None:
+    def _probed(self, case: OverlapCase) -> tuple[StepProbe | None, AbortReason | None]:
+        """Probe by the declared hosts. A session may declare its first one as late as the step."""
         step, *then = self._paths.lane(case.states[-1], (case.steps[0], *case.then))
-        return self._ran(case, lambda driver: StepProber(driver, step).for_fault(case, then))[0]
+        has_hosts = False
 
-    def _struck(self, case: OverlapCase) -> tuple[frozenset[str], list[_FaultRun]]:
-        """The classes of the node's objects, and a run for each moment of a case."""
-        if (probe := self._probed(case)) is None:
-            return frozenset(), []
-        self._probe, runs = probe, list[_FaultRun]()
-        moments = [(one.number, one.callees) for one in probe.moments if not one.is_repeat]
-        moments += [(0, frozenset())] if FaultTrial.kind_of(case) is CrashInStep else []
-        for number, callees in moments:
-            runs += self._with_each_loss(replace(case, moment=number), callees)
-        return probe.classes, runs
+        async def probe(driver: SessionDriver) -> StepProbe:
+            nonlocal has_hosts
+            if has_hosts or driver.loop.hosts.lives:
+                return await HostProber(driver, step).for_fault(case, then)
+            inferred = await StepProber(driver, step).for_fault(case, then)
+            has_hosts = bool(driver.loop.hosts.lives)
+            return inferred
 
-    def _with_each_loss(self, case: OverlapCase, callees: frozenset[str]) -> Iterator[_FaultRun]:
+        found = self._ran(case, probe)
+        return self._ran(case, probe) if has_hosts else found
+
+    def _struck(self, case: OverlapCase) -> _StruckStep:
+        """Run a case for each of its moments."""
+        probe, ending = self._probed(case)
+        struck = _StruckStep(probe, [], [])
+        if probe is None:
+            assert ending is not None
+            if ending.signature == BLOCKS:
+                return struck
+            why = f"it fails even without that fault: {self._worded(ending)}"
+            struck.doubts.append(OmissionKind.UNJUDGED_FAULT.of(case.steps[0].action, why))
+        elif probe.is_theirs and probe.moments and self._relies_on_guard(case):
+            first, second = case.steps
+            if not is_trusted(self.adapter, second):
+                order = f"`{second.action}` before `{first.action}`"
+                struck.doubts.append(OmissionKind.UNGUARDED_OVERLAP.of(order))
+        elif probe.is_theirs:
+            self._probe = probe
+            moments = [moment for moment in probe.moments if not moment.is_repeat]
+            if FaultTrial.kind_of(case) is CrashInStep:
+                moments.append(StepMoment(Moment()))  # right after the step
+            for moment in moments:
+                self._with_each_loss(replace(case, moment=moment.at), moment.callees, struck)
+        return struck._replace(doubts=list(dict.fromkeys(struck.doubts)))
+
+    def _relies_on_guard(self, case: OverlapCase) -> bool:
+        """True if only the first step enables a second, and the code takes that one unasked."""
+        if not case.lanes[1:] or self._paths.taken(case.states[-1], case.steps[1:]):
+            return False
+        _, second = self._paths.lane(case.states[-1], case.steps)
+
+        async def is_guarded(driver: SessionDriver) -> bool:
+            before = await driver.shown()
+            try:
+                await driver.step(*second, expected=second.before)
+                is_ignored = not self._judge.returns(second.label.action)
+            except Exception as error:  # noqa: BLE001 - a step that is forbidden may raise anything
+                is_ignored = isinstance(error, StepRefused)
+            return is_ignored and await driver.shown() == before
+
+        return not self._ran(case, is_guarded)[0]
+
+    def _with_each_loss(
+        self, case: OverlapCase, callees: frozenset[str], struck: _StruckStep
+    ) -> None:
         """Strike at one moment: first so that the files lose nothing, then in all other ways."""
         for loss in count():
             begun = list[FaultTrial]()
@@ -161,22 +237,20 @@ class CrashTester(CaseRunner):
             is_judged, ending = self._ran(case, test)
             if begun and begun[-1].is_void:
                 return
-            kind, text = (ending.kind, ending.text) if ending else (None, "")
+            struck.doubts.extend(doubt for trial in begun for doubt in trial.doubts)
             half = ending.data.half if ending and ending.data else None
-            files = begun[-1].driver.files if begun else None
-            unfollowed = files.omissions() if files else ()
-            if is_judged or ending:
-                excused, probe = begun[-1].excused if begun else (), self._probe
-                doubts = tuple(unfollowed), excused, probe.unsplit, probe.files.leaves_open
-                yield _FaultRun(case.moment, callees, kind, text, half, loss, *doubts)
-            if files is None or loss >= files.ways or (ending and half is None):
+            if ending is not None and ending.signature == BLOCKS:
+                return  # The campaign names the line.
+            if ending is not None:
+                run = _FaultRun(case.moment, callees, ending.kind, self._worded(ending), half, loss)
+                struck.runs.append(run)
+            elif is_judged:
+                struck.runs.append(_FaultRun(case.moment, callees, None, "", None, loss))
+            if not begun or loss >= begun[-1].victim.ways or (ending and half is None):
                 return
 
     def _fails_alike(self, failed: _FaultRun, case: OverlapCase) -> bool:
-        """True if a case fails at the same moment, and no more mildly."""
-        runs = (one for one in self._struck(case)[1] if one[:3] == failed[:3])
-        runs = (one for one in runs if one.loss == failed.loss)
-        return any(one.half is None or one.half == failed.half for one in runs)
+        return any(run.fails_like(failed) for run in self._struck(case).runs)
 
     async def _test(
         self,
@@ -190,54 +264,101 @@ class CrashTester(CaseRunner):
         return trial.is_judged
 
 
+def _has_failed(case: OverlapCase, run: _FaultRun, harmless: Container[str]) -> bool:
+    """True for a failure, unless it may be a harmless half, also one that a second step has met."""
+    if run.ending is None or run.ending in _UNJUDGED:
+        return False
+    may_be_half = run.half is not None or bool(case.lanes[1:])
+    return not (may_be_half and case.steps[0].action in harmless)
+
+
 def _plainness(case: OverlapCase) -> tuple[int, ...]:
     """A key by which the failure comes first that is easiest to understand."""
     return len(case.lanes), len(case.labels), bool(case.loss), not case.moment
 
 
-_UNJUDGED = AbortKind.ESCAPED, AbortKind.OUT_OF_TIME, AbortKind.STUCK, AbortKind.ENDLESS
+def _without_wrong_guesses(results: Results) -> Results:
+    """Correct the inferred nodes by what all cases together have shown.
+
+    An object that only holds a renewed part is no node if that part takes steps itself. And a node
+    does not crash while it waits in the code of another that can crash.
+    """
+    crashes = [(case.then[0].action, struck) for case, struck in results if case.fault == CRASH]
+    found = {crash for crash, x in crashes if x.node.classes and not x.node.is_holder}
+    classes: dict[str, set[str]] = {crash: set() for crash, _ in crashes}
+    for crash, struck in crashes:
+        if not (struck.node.is_holder and crash in found):
+            classes[crash] |= struck.node.classes
+    every = set[str]().union(*classes.values())
+    corrected = []
+    for case, struck in results:
+        if case.fault != CRASH or struck.probe is None or struck.probe.inferred is None:
+            corrected.append((case, struck))
+        elif struck.node.is_holder and case.then[0].action in found:
+            unowned = StepProbe(inferred=InferredNode(), is_theirs=False, has_unowned_work=True)
+            corrected.append((case, _StruckStep(unowned, [], [])))
+        else:
+            others = every - classes[case.then[0].action]
+            runs = [run for run in struck.runs if run.callees.isdisjoint(others)]
+            skips = struck.node.skips_points or len(runs) < len(struck.runs)
+            probe = replace(struck.probe, inferred=replace(struck.node, skips_points=skips))
+            corrected.append((case, _StruckStep(probe, runs, struck.doubts)))
+    return corrected
 
 
-def _of_the_node(
-    cases: Sequence[OverlapCase], found: Sequence[tuple[frozenset[str], list[_FaultRun]]]
-) -> Iterator[tuple[OverlapCase, _FaultRun]]:
-    """The runs, without those in which the node waited in the code of another that can crash."""
-    crashes = [(case, *one) for case, one in zip(cases, found, strict=False)]
-    classes: dict[str, set[str]] = {}
-    for case, own, _ in crashes:
-        if case.fault == CRASH:
-            classes.setdefault(case.then[0].action, set()).update(own)
-    every = set().union(*classes.values())
-    for case, _, runs in crashes:
-        others = every - classes[case.then[0].action] if case.fault == CRASH else set()
-        mine = (one for one in runs if not one.callees & others)
-        yield from ((replace(case, moment=one.moment, loss=one.loss), one) for one in mine)
+def _guesses(results: Results) -> Iterator[Omission]:
+    """Say what was taken for the node of each crash."""
+    names: dict[str, set[str]] = {}
+    for case, struck in results:
+        is_inferred = struck.probe is not None and struck.probe.inferred is not None
+        if is_inferred and struck.runs and case.fault == CRASH and not case.is_of_restart:
+            known = names.setdefault(case.then[0].action, set())
+            known.update(f"`{name.rpartition('.')[2]}`" for name in struck.node.classes)
+    for crash, classes in names.items():
+        for node in sorted(classes) or ["the session itself"]:
+            yield OmissionKind.INFERRED_NODE.of(f"{node} in {crash}")
 
 
-def _omissions(
-    cases: Sequence[OverlapCase],
-    runs: Sequence[tuple[OverlapCase, _FaultRun]],
-    of_roles: Container[str],
-) -> Iterator[Omission]:
-    """The doubts. An action `of_roles` is no node's, even if it names one."""
+def _doubts(results: Results, runs: Runs) -> Iterator[Omission]:
+    """The doubts of the trials, and those about the points of an inferred node."""
     unjudged = {case.steps[0].action: run.text for case, run in runs if run.ending in _UNJUDGED}
-    yield from (OmissionKind.UNJUDGED_FAULT.of(*one) for one in unjudged.items())
-    unfollowed = dict.fromkeys(text for _, run in runs for text in run.unfollowed)
-    yield from OmissionKind.UNFOLLOWED_WRITE.each(unfollowed)
-    excused = {f"`{name}` in {case.steps[0].action}" for case, run in runs for name in run.excused}
-    yield from OmissionKind.EXCUSED_WRITE.each(sorted(excused))
-    yield from OmissionKind.UNSPLIT_CALL.each(sorted({x for _, run in runs for x in run.unsplit}))
-    left_open = {case.steps[0].action for case, run in runs if run.leaves_open}
-    yield from OmissionKind.OPEN_TRANSACTION.each(sorted(left_open))
+    yield from (OmissionKind.UNJUDGED_FAULT.of(*pair) for pair in unjudged.items())
+    for case, struck in results:
+        action = case.steps[0].action
+        yield from struck.doubts
+        if case.fault == CRASH and struck.runs:
+            yield from OmissionKind.UNSPLIT_CALL.each(struck.node.unsplit)
+            if struck.node.files.leaves_open:
+                yield OmissionKind.OPEN_TRANSACTION.of(action)
+            if struck.node.skips_points:
+                yield OmissionKind.SKIPPED_POINT.of(action)
+        if struck.probe and struck.probe.has_unowned_work and not struck.probe.inferred:
+            yield OmissionKind.HOSTLESS_WORK.of(action)
+
+
+def _unstruck(results: Results, runs: Runs, of_roles: Container[str]) -> Iterator[Omission]:
+    """The steps and the crashes that never met. An action `of_roles` is no node's."""
     hit = {case.steps[0].action for case, _ in runs if case.fault == CRASH}
-    own = (
-        one.steps[0].action for one in cases if one.is_of_crashing_node and not one.is_of_restart
-    )
-    missed = (one for one in own if hit and one not in hit and one not in of_roles)
-    yield from OmissionKind.UNSTRUCK_STEP.each(dict.fromkeys(missed))
-    tried = dict.fromkeys(one.then[0].action for one in cases if one.fault == CRASH)
-    yield from OmissionKind.UNPLACED_CRASH.each(one for one in tried if one not in _striking(runs))
+    striking = _striking(runs)
+    for case, struck in results:
+        if case.fault != CRASH or struck.probe is None:
+            continue
+        action, crash = case.steps[0].action, case.then[0].action
+        is_declared = struck.probe.inferred is None
+        if crash not in striking and not case.is_of_restart:
+            kind = OmissionKind.UNCRASHED_HOST if is_declared else OmissionKind.UNPLACED_CRASH
+            yield kind.of(crash)
+        if is_declared or not striking or action in hit or case.is_of_restart:
+            continue
+        if action in of_roles:
+            continue
+        if case.is_of_crashing_node:
+            yield OmissionKind.UNSTRUCK_STEP.of(action)
+        elif struck.probe.has_unowned_work:
+            yield OmissionKind.UNOWNED_STEP.of(action)
 
 
-def _striking(runs: Sequence[tuple[OverlapCase, _FaultRun]]) -> frozenset[str]:
-    return frozenset(case.then[0].action for case, _ in runs if case.fault == CRASH)
+def _striking(runs: Runs) -> frozenset[str]:
+    """The crashes that have struck a step other than their own restart."""
+    struck = (case for case, _ in runs if case.fault == CRASH and not case.is_of_restart)
+    return frozenset(case.then[0].action for case in struck)

@@ -1,7 +1,7 @@
-"""Runs the first step of a case by itself, to learn where it waits and whose code it runs.
+"""Infers the node of an adapter that declares no hosts, by running a step and watching its calls.
 
-Only the adapter knows which objects are a node. They are taken to be those that the session lets
-go of when the node crashes and restarts, or else those that it calls then.
+The node's objects are taken to be those that the session lets go of when the node crashes and
+restarts, or else those that it calls then.
 """
 
 from __future__ import annotations
@@ -10,71 +10,52 @@ import asyncio
 import gc
 import inspect
 import sys
-from collections import deque
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
-from contextlib import contextmanager, suppress
-from copy import copy, deepcopy
+from contextlib import contextmanager
 from dataclasses import dataclass, field
-from functools import cache, partial
+from functools import cache
 from types import CodeType, FrameType
 from typing import Any, NamedTuple, cast
 
 from .....harness.adapter import StepRefused
 from .....harness.event_loop import threads
-from .....harness.event_loop.frames import innermost_line
+from .....harness.event_loop.resources import Moment
 from .....harness.event_loop.schedule import CRASH
 from .....harness.event_loop.sessions import SessionDriver
-from .....harness.lockstep.line_tracing import projection_now
+from .....harness.history import CallerVariables
 from .....harness.lockstep.session_run import BY_ENVIRONMENT
 from .....harness.user_errors import is_foreign
 from .....language.ir.nodes import Kind
 from .....traces.differences import state_differences
 from .....traces.display.events import SYSTEM
 from .....traces.formatting import show
-from .....traces.partial_states import Named
 from .cases import OverlapCase, OverlappingStep, client
 from .power_loss import FileUse, OwnedFiles
+from .probes import (
+    CONTAINERS,
+    MOST_AWAITS,
+    VISITS,
+    InferredNode,
+    StateChanges,
+    StepMoment,
+    StepProbe,
+    await_moment,
+    profiling,
+    projected,
+)
 from .runner import LoneStep
-from .writes import WriteMoment, of_the_node
+from .writes import Invocation, WriteMoment, of_the_node
 
-_VISITS, _MOST = 4, 60  # first or last moments at one await, as of a loop, and in all
 _DEPTH = 4  # objects between a session and its nodes
-_CONTAINERS = dict, list, tuple, set, frozenset, deque
 
 
-class StepMoment(NamedTuple):
-    """A moment of a step, with the lines at which its tasks wait.
+class _Node(NamedTuple):
+    """The `id` of the node's objects, of those that stay `alive`, and all that the session held."""
 
-    It `is_repeat` if only a timer has fired since the last. `callees` are the classes of the other
-    objects that the node is waiting in. For `is_shown`, see `OverlapCase`.
-    """
-
-    number: int
-    awaits: tuple[str, ...]
-    is_answered: bool
-    is_repeat: bool
-    callees: frozenset[str] = frozenset()
-    is_shown: bool = True
-
-
-@dataclass(frozen=True)
-class StepProbe:
-    """The moments of a step. For a crash, `classes` are those of the node's objects.
-
-    The adapter, or a client's code, changes the variables `given` before it calls the node, and the
-    `answers` afterwards. The step is over at the virtual time `ends`.
-    """
-
-    moments: tuple[StepMoment, ...] = ()
-    classes: frozenset[str] = frozenset()
-    given: frozenset[str] = frozenset()
-    answers: frozenset[str] = frozenset()
-    ends: float = 0.0
-    files: OwnedFiles = field(default_factory=OwnedFiles)
-    recorded: frozenset[str] = frozenset()
-    """The variables that only the session's own methods change, or a client's."""
-    unsplit: tuple[str, ...] = ()
-    """The functions that write twice without a crash between: see `writes`."""
+    objects: set[int]
+    alive: set[int]
+    known: dict[int, tuple[int, object]]
+    is_holder: bool = False
 
 
 @dataclass
@@ -92,6 +73,7 @@ class StepProber:
     _servers: list[list[list[object]]] = field(default_factory=list)
     _holdings: list[dict[int, tuple[int, object]]] = field(default_factory=list)
     _writes: list[WriteMoment] = field(default_factory=list)
+    _frames: list[FrameType] = field(default_factory=list)
     _latest: int = 0
     _keeps_last: bool = False
 
@@ -99,14 +81,12 @@ class StepProber:
         self._lone = LoneStep(self.driver, self.step, self._note)
 
     def _note(self, number: int) -> None:
-        moments, self._latest = self._lone.moments, number
-        stacks, last = moments.stacks(), self._moments[-1:]
-        awaits = tuple(innermost_line(one[: at + 1]) for one in stacks for at in range(len(one)))
-        if self._makes_room(awaits):
-            is_same = [(x.number + 1, x.awaits) for x in last] == [(number, awaits)]
-            is_timer = " timer " in self.driver.loop.scheduler.last
-            is_repeat = is_same and is_timer and not moments.has_run
-            self._moments.append(StepMoment(number, awaits, self._lone.is_answered, is_repeat))
+        self._latest = number
+        moments = self._lone.moments
+        moment = await_moment(self._lone, number, self._moments[-1] if self._moments else None)
+        if self._makes_room(moment.awaits):
+            self._moments.append(moment)
+            stacks = moments.stacks()
             session = self.driver.session
             self._waiting.append([_owners((f for f, _ in one), session) for one in stacks])
             tasks = zip(moments.working(), self._waiting[-1], strict=True)
@@ -120,14 +100,15 @@ class StepProber:
                 )
                 self._moments[-1] = self._moments[-1]._replace(is_shown=is_shown)
 
-    def _note_write(self, number: int) -> None:
+    def _note_write(self, at: Moment) -> None:
         loop, session = self.driver.loop, self.driver.session
         frames = [frame for frame, _ in loop.files.awaiting()] + _callers(sys._getframe())
         frames = [one for one in frames if is_foreign(one.f_code.co_filename)]
-        calls = [(frame, one) for frame in frames for one in _owners([frame], session)]
-        others = (one for one in frames if one.f_locals.get("self") is not session)
+        self._frames += frames
+        calls = [(Invocation.of(frame), x) for frame in frames for x in _owners([frame], session)]
+        others = (Invocation.of(x) for x in frames if x.f_locals.get("self") is not session)
         turn = 0 if loop.threads.service else self._latest
-        self._writes.append(WriteMoment(number, calls, next(others, None), turn))
+        self._writes.append(WriteMoment(at, calls, next(others, None), turn))
 
     def _writers(self) -> set[int]:
         """Those of the session's objects whose calls have led to writes."""
@@ -144,16 +125,16 @@ class StepProber:
 
         own = (one for one in self._writes if callees(one).isdisjoint(classes))
         found, unsplit = of_the_node(own, mine, lambda one: id(one) in parts)
-        moments = (_at_operation(x.number)._replace(callees=_names(callees(x))) for x in found)
+        moments = (StepMoment(x.at, callees=_names(callees(x))) for x in found)
         return sorted(moments), unsplit
 
     def _makes_room(self, awaits: tuple[str, ...]) -> bool:
         """True if a moment is kept. Faults strike the last rounds of a loop, and the first."""
         visits = [at for at, one in enumerate(self._moments) if one.awaits == awaits]
-        if self._keeps_last and len(visits) == 2 * _VISITS:
-            at = visits[_VISITS]
+        if self._keeps_last and len(visits) == 2 * VISITS:
+            at = visits[VISITS]
             del self._moments[at], self._waiting[at], self._servers[at], self._holdings[at : at + 1]
-        return len(self._moments) < _MOST and (self._keeps_last or len(visits) < _VISITS)
+        return len(self._moments) < MOST_AWAITS and (self._keeps_last or len(visits) < VISITS)
 
     async def for_overlap(self) -> StepProbe:
         """The moments at which another step can begin: not while it would reach a dead node."""
@@ -167,59 +148,102 @@ class StepProber:
         fresh = [moment for moment, held in moments if gone <= _let_go(before, held)]
         return StepProbe(tuple(fresh) if gone or self.step.label.kind is Kind.RESTART else ())
 
-    async def for_fault(self, case: OverlapCase, then: list[OverlappingStep]) -> StepProbe | None:
-        """The moments at which the fault can strike. None if the step is not the node's."""
-        driver, own, recovery = self.driver, _CallWatcher(self.driver), _CallWatcher(self.driver)
+    async def for_fault(self, case: OverlapCase, then: list[OverlappingStep]) -> StepProbe:
+        """The moments at which the fault can strike."""
+        driver = self.driver
+        own = _CallWatcher(driver)
         self._keeps_last = True
         with own.watching(lambda: self._lone.task), FileUse(driver, self._note_write) as step_use:
             await self._lone.run()
-        mine, alive, ends = set(own.ran), set[int](), driver.loop.scheduler.now
-        writers, recovery_use = self._writers(), FileUse(driver)
+        self._frames.clear()  # Their variables may hold locks, as a cursor does.
+        ends = driver.loop.scheduler.now
+        writers = self._writers()
         if case.is_of_restart:
             within, files = step_use.of_node(step_use)
-            commits, unsplit = self._before_writes(mine, own.made)
-            moments = [*self._moments, *map(_at_operation, within), *commits]
-            return StepProbe(tuple(moments), files=files, unsplit=unsplit)
+            commits, unsplit = self._before_writes(set(own.ran), own.made)
+            moments = [*self._moments, *map(StepMoment, within), *commits]
+            return StepProbe(tuple(moments), inferred=InferredNode(files=files, unsplit=unsplit))
+        recovery_use = FileUse(driver)
+        node = _Node(set(own.ran), set(), {})
         if case.fault == CRASH:
-            before = _held_by(driver.session)
-            with recovery.watching(lambda: None), recovery_use:
-                for step in then:
-                    await driver.step(*step)
-            gone, is_named = _let_go(before, _held_by(driver.session)), _is_named(case)
-            mine &= gone or (recovery.called or mine if is_named else set())
-            if not mine and case.is_of_crashing_node:  # a handler that is made for each request
-                mine = own.called - before.keys()
-            alive = before.keys() - gone if gone else alive
-            if not mine:
-                files = OwnedFiles(leaves_open=step_use.leaves_open)
-                plain = StepProbe(files=files, unsplit=self._before_writes(mine, own.made)[1])
-                return plain if is_named and not own.ran.keys() & before.keys() else None
-        classes = {type(own.ran[one]) for one in mine} - {CodeType}
-        moments = []
-        for moment, stacks, servers in zip(
-            self._moments, self._waiting, self._servers, strict=True
-        ):
-            callees = {type(one) for stack in stacks for one in _below(stack, mine)}
-            # A peer lives on, and so does a service with a task of its own: neither may be killed.
-            others = (one[0] for one in servers if mine.isdisjoint(map(id, one)))
-            is_others = any(id(x) in alive or type(x) in classes for x in others)
-            if driver.loop.threads.service:  # a call of what outlives the node is one operation
-                is_others |= any(id(x) in alive for one in stacks for x in _below(one, mine))
-            if not callees & classes and not is_others:
-                moments.append(moment._replace(callees=_names(callees)))
-        has_peers = any(type(one) in classes and key not in mine for key, one in own.ran.items())
+            with recovery_use:
+                node = await self._node(case, then, own)
+            if not node.objects:
+                return self._without_node(case, own, node, step_use)
+        mine = node.objects
+        classes = {type(own.ran[key]) for key in mine} - {CodeType}
+        moments, has_called_peer = self._own_awaits(node, classes)
+        has_peers = any(type(x) in classes and key not in mine for key, x in own.ran.items())
         others_ran = own.ran.keys() - mine
-        survivors = bool(_held_by(driver.session, lambda one: id(one) in others_ran))
+        survivors = bool(_held_by(driver.session, lambda x: id(x) in others_ran))
         within, files = step_use.of_node(recovery_use, has_peers=has_peers, has_survivors=survivors)
         parts = (writers | own.made) - self._writers()
         commits, unsplit = self._before_writes(mine, parts, classes)
-        moments += () if case.lanes[1:] else (*map(_at_operation, within), *commits)
-        outside, recorded = await own.outside(mine), await own.recorded(mine)
-        return StepProbe(tuple(moments), _names(classes), *outside, ends, files, recorded, unsplit)
+        if not case.lanes[1:]:
+            moments += *map(StepMoment, within), *commits
+        skips_points = has_called_peer or len(within) < step_use.operations
+        before, after = await own.outside(mine)
+        return StepProbe(
+            moments=tuple(moments),
+            caller=CallerVariables(before, after, await own.recorded(mine)),
+            ends=ends,
+            inferred=InferredNode(_names(classes), files, unsplit, node.is_holder, skips_points),
+        )
 
+    async def _node(
+        self, case: OverlapCase, then: list[OverlappingStep], own: _CallWatcher
+    ) -> _Node:
+        """Take the recovery, and guess from it which of the objects that have run are the node."""
+        session = self.driver.session
+        recovery = _CallWatcher(self.driver)
+        before = _held_by(session)
+        parts = {key: _parts_of(own.ran[key]) for key in own.ran.keys() & before.keys()}
+        with recovery.watching(lambda: None):
+            for step in then:
+                await self.driver.step(*step)
+        gone = _let_go(before, _held_by(session))
+        mine = set(own.ran)
+        mine &= gone or (recovery.called or mine if _is_named(case) else set())
+        if not mine and case.is_of_crashing_node:  # a handler that is made for each request
+            mine = own.called - before.keys()
+        holders = set()
+        if not mine and _is_named(case):  # The node itself, and not the session, renews a part.
+            inner = {key for key in gone if before[key][0] > 0}
+            holders = {key for key, held in parts.items() if held & inner}
+        alive = before.keys() - gone - holders if gone else set()
+        return _Node(mine or holders, alive, before, is_holder=bool(holders))
 
-def _at_operation(number: int) -> StepMoment:
-    return StepMoment(number, (), is_answered=False, is_repeat=False)
+    def _without_node(
+        self, case: OverlapCase, own: _CallWatcher, node: _Node, use: FileUse
+    ) -> StepProbe:
+        """The probe of a step that calls no object of the node. The session may do the work."""
+        has_points = any(x.awaits for x in self._moments) or self._writes or use.operations
+        is_sessions = not own.ran.keys() & node.known.keys()
+        unsplit = self._before_writes(set(), own.made)[1]
+        return StepProbe(
+            inferred=InferredNode(files=OwnedFiles(leaves_open=use.leaves_open), unsplit=unsplit),
+            is_theirs=_is_named(case) and is_sessions,
+            has_unowned_work=_is_named(case) and bool(has_points),
+        )
+
+    def _own_awaits(self, node: _Node, classes: set[type]) -> tuple[list[StepMoment], bool]:
+        """The moments at which only the node waits, and True if it has waited in a peer."""
+        mine = node.objects
+        moments = []
+        has_called_peer = False
+        every = zip(self._moments, self._waiting, self._servers, strict=True)
+        for moment, stacks, servers in every:
+            called = [x for stack in stacks for x in _below(stack, mine)]
+            callees = set(map(type, called))
+            # A peer lives on, and so does a service with a task of its own: neither may be killed.
+            others = (stack[0] for stack in servers if mine.isdisjoint(map(id, stack)))
+            is_others = any(id(x) in node.alive or type(x) in classes for x in others)
+            if self.driver.loop.threads.service:  # A call of a survivor is one operation.
+                is_others |= any(id(x) in node.alive for x in called)
+            has_called_peer |= bool(callees & classes)
+            if not callees & classes and not is_others:
+                moments.append(moment._replace(callees=_names(callees)))
+        return moments, has_called_peer
 
 
 async def awaits_of(driver: SessionDriver, step: OverlappingStep) -> frozenset[Hashable]:
@@ -305,15 +329,7 @@ class _CallWatcher:
         self.made: set[int] = set()
         self._stretches: list[tuple[_Position, set[str]]] = []
         self._position = _Position()
-        self._can_project = bool(projected(self._session))
-        self._first = self._shown = self._look()
-
-    def _look(self) -> Named:
-        """The state. If `project` has to wait, the session's own attributes stand in for it."""
-        if self._can_project:
-            return projected(self._session)
-        own = getattr(self._session, "__dict__", {}).items()
-        return {name: copy(one) if isinstance(one, _CONTAINERS) else one for name, one in own}
+        self._changes = StateChanges(driver)
 
     @contextmanager
     def watching(self, task: Callable[[], object]) -> Iterator[None]:
@@ -338,24 +354,15 @@ class _CallWatcher:
                 )
                 self._enter(_Position(within, is_session))
 
-        outer, self._shown = sys.getprofile(), self._look() or self._shown
-        service = self._driver.loop.threads.service or threads.ThreadedService(self._driver.loop)
-        service.profile = profile
-        sys.setprofile(profile)
-        try:
+        self._changes.since_last()
+        with profiling(self._driver, profile):
             yield
-        finally:
-            service.profile = None
-            # Under cProfile, Python 3.11 gives the profiler itself, which cannot be called.
-            getattr(outer, "enable", partial(sys.setprofile, outer))()
         self._enter(_Position(() if self._stretches else None))
 
     def _enter(self, position: _Position) -> None:
         if position != self._position:
-            shown = self._look() or self._shown
-            changed = {name for name, value in shown.items() if value != self._shown.get(name)}
-            self._stretches.append((self._position, changed))
-            self._position, self._shown = position, shown
+            self._stretches.append((self._position, self._changes.since_last()))
+            self._position = position
 
     async def outside(self, mine: set[int]) -> tuple[frozenset[str], frozenset[str]]:
         """The variables that changed only before these objects were called, and only after."""
@@ -368,12 +375,13 @@ class _CallWatcher:
             is_inside = bool(at) if within is None else at in calls
             has_entered |= is_inside
             (inside if is_inside else after if has_entered else before).update(changed)
-        if not (inside if self._can_project else has_entered):
+        if not (inside if self._changes.can_project else has_entered):
             if not calls:  # the session does the work itself
                 return frozenset(), frozenset()
             # Either others do the node's work, or there is none, as for a repeated request.
             inside = set().union(*(names for one, names in self._stretches if not one.is_session))
-        return await self._variables(before - inside), await self._variables(after - inside)
+        variables = self._changes.variables
+        return await variables(before - inside), await variables(after - inside)
 
     async def recorded(self, mine: set[int]) -> frozenset[str]:
         """The variables that only the session changes, or a client: an object outside the node."""
@@ -382,32 +390,7 @@ class _CallWatcher:
             is_object = bool(within) and not isinstance(self.ran[(within or ())[0]], CodeType)
             is_client = is_object and mine.isdisjoint(within or ())
             (theirs if is_session or is_client else others).update(changed)
-        return await self._variables(theirs - others)
-
-    async def _variables(self, names: set[str]) -> frozenset[str]:
-        """The variables behind names of `_look`: those that change with the attributes."""
-        if self._can_project:
-            return frozenset(names)
-        own, shown = getattr(self._session, "__dict__", {}), await self._driver.shown()
-        now, other = dict(own), shown
-        own.update({name: self._first[name] for name in names & self._first.keys()})
-        with suppress(Exception):
-            other = await self._driver.shown()
-        own.update(now)
-        return frozenset(name for name, value in shown.items() if value != other.get(name))
-
-
-def projected(session: Any) -> Named:
-    """The state in the middle of a turn of the loop; empty if the session has none to show."""
-    if service := threads.local.threads.service:
-        service.is_peeking = True
-    try:
-        return deepcopy(dict(projection_now(session)))
-    except Exception:  # noqa: BLE001 - whatever the adapter raises
-        return {}
-    finally:
-        if service:
-            service.is_peeking = False
+        return await self._changes.variables(theirs - others)
 
 
 def _callers(frame: FrameType | None) -> list[FrameType]:
@@ -462,12 +445,16 @@ def _held_by(
         while parts:
             if id(one := parts.pop()) not in seen:
                 seen.add(id(one))
-                if isinstance(one, _CONTAINERS):
+                if isinstance(one, CONTAINERS):
                     parts += gc.get_referents(one)
                 elif _is_programs(type(one)) and not isinstance(one, type):
                     level.append(one)
         found |= {id(one): (depth, one) for one in level if is_wanted(one)}
     return found
+
+
+def _parts_of(owner: object) -> set[int]:
+    return {key for key, (depth, _) in _held_by(owner).items() if not depth}
 
 
 def _let_go(before: dict[int, tuple[int, Any]], after: dict[int, tuple[int, Any]]) -> set[int]:

@@ -27,9 +27,10 @@ from .....harness.event_loop.moments import StepMoments
 from .....harness.event_loop.schedule import CRASH, Schedule
 from .....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser, PendingEvent
 from .....harness.event_loop.sessions import LATE, SessionDriver, StepBlocked
+from .....harness.history import History
 from .....language.instance import Instance
 from .....language.ir.nodes import Kind
-from .....language.values.core import State
+from .....language.observable import observable
 from .....language.values.labels import Label
 from .....support.limits import NO_DEADLINE, Deadline
 from .....support.processes import ProcessPool
@@ -42,13 +43,15 @@ from ...interleaving import Interleaving, interleave
 from ...interleaving.result import SavedSchedule
 from ...interleaving.running import run
 from ...interleaving.search import SEEDS, run_silenced
+from ...judge import Judge
 from ..result import Divergence, DivergenceGroup
 from .cases import LabelFollower, OverlapCase, OverlappingStep, client
-from .power_loss import NodeFiles
+from .points import CrashPoints
 
 T = TypeVar("T")
 R = TypeVar("R")
 
+UNFOLLOWED_PATH = "the spec does not have the run to this step under CPython"
 _RUN = 20.0  # real seconds for one run
 _LAST_RUN = 3.0  # and for one that begins near the deadline, or after it
 _TURNS = 100_000  # of one run
@@ -59,12 +62,22 @@ _SHRINKING = 120  # other ways to a case that are tried
 class ClosestOrder:
     """The order of the steps that comes nearest to what the code did, and the differences.
 
-    `half` is the code's state in the spec's values, if it is half a step that a retry completes.
+    `half` is the history, if it ends in half a step that a retry completes.
     """
 
     order: tuple[Label, ...] = ()
     differences: tuple[FieldDiff, ...] = ()
-    half: State | None = None
+    half: History | None = None
+
+
+@dataclass(frozen=True)
+class TrialSubjects:
+    """The code and the spec of all runs."""
+
+    adapter: AnyAdapter
+    instance: Instance
+    judge: Judge
+    paths: LabelFollower
 
 
 @dataclass
@@ -78,7 +91,10 @@ class CaseRunner(ABC):
 
     def __post_init__(self) -> None:
         self._paths = LabelFollower(self.instance)
-        adapter, self._deadline = self.adapter, NO_DEADLINE
+        self._judge = Judge(observable(self.instance))
+        self._subjects = TrialSubjects(self.adapter, self.instance, self._judge, self._paths)
+        self._deadline = NO_DEADLINE
+        adapter = self.adapter
         self._concurrent = isinstance(adapter, ConcurrentAdapter) and bool(adapter.concurrent)
         self._threaded = is_threaded(adapter)
         self._keeps_power = isinstance(adapter, PowerLossAdapter) and not adapter.power_loss
@@ -107,15 +123,18 @@ class CaseRunner(ABC):
     ) -> None:
         """Start a session, take it to the state of a case, and work there."""
         driver = SessionDriver(loop := _loop())
-        loop.scheduler.fault_free, loop.hidden = True, asyncio.current_task()
-        files = driver.files = NodeFiles(driver, self._keeps_power) if case.fault == CRASH else None
+        loop.hidden = asyncio.current_task()
+        loop.scheduler.fault_free = True
+        loop.scheduler.is_trivial = not case.fault  # until its steps are seen to overlap
+        if case.fault == CRASH:
+            driver.points = CrashPoints(loop, keeps_power=self._keeps_power)
         try:
             await driver.start(self.adapter, stored(self.instance.parameters), self.flaws)
             await driver.begin(self._paths.named(case.states[0]))
             for step in self._paths.steps(case.states, case.labels):
                 await driver.step(*step)
-                if files is not None and step.label.kind is Kind.CRASH:
-                    files.settle()
+                if step.label.kind is Kind.CRASH:  # It has lost nothing.
+                    loop.files.disk.settle(lambda _: True)
             await work(driver)
         except NondeterministicStep as error:
             not_controlled(loop, error)
@@ -206,18 +225,33 @@ class CaseRunner(ABC):
         """Make `overlap` run the case that a trace has saved."""
         self.cases = [OverlapCase.of(trace)]
 
+    def _worded(self, ending: AbortReason) -> str:
+        """The text of an ending, without the names of the tasks that drive the code."""
+        text = ending.text.replace(self.overlap.__qualname__, "the code")
+        return text.replace(self._in_session.__qualname__, "the code")
+
     def _group(self, found: Interleaving) -> DivergenceGroup | None:
         if found.failure is None or found.ending is None or found.saved is None:
             return None
         case, ending = self._case_of(found.failure.schedule), found.ending
         _raise_if_ours(ending)
-        ending = replace(ending, text=ending.text.replace(self.overlap.__qualname__, "the code"))
+        ending = replace(ending, text=self._worded(ending))
         nearest = ending.data or ClosestOrder((*case.steps, *case.then * bool(case.fault)))
         taken = self._paths.taken(case.states[-1], nearest.order)
         reason = self._reason(
             case, replace(ending, text="; ".join([ending.text, *ending.details[:3]]))
         )
-        about = len(case.labels), case.lanes, case.strict, found.saved.document()
+        overlap = StepOverlap(
+            start=len(case.labels),
+            lanes=case.lanes,
+            strict=case.strict,
+            schedule=found.saved.document(),
+            moment=case.moment.number,
+            fault=case.fault,
+            then=case.then,
+            messages=case.messages,
+            resource=case.moment.resource,
+        )
         meta = TraceMeta(
             model=self.instance.name,
             parameters=stored(self.instance.parameters),
@@ -225,7 +259,7 @@ class CaseRunner(ABC):
             engine="conform",
             processes=self.instance.processes,
             note=reason,
-            overlap=StepOverlap(*about, case.moment, case.fault, case.then, case.messages),
+            overlap=overlap,
         )
         states = (*case.states, *(state for _, state in taken))
         names = tuple(one.name for one in self.instance.ir.variables)
@@ -247,12 +281,17 @@ class LoneStep:
         self.is_answered = False
         self.task: asyncio.Task[Any] | None = None
 
+    @property
+    def has_timer_fired(self) -> bool:
+        """True if the last thing to happen was a timer, and no event."""
+        return " timer " in self._driver.loop.scheduler.last
+
     async def _apply(self) -> None:
         label, before, after = self._step
         self.moments.begin()
         result = await self._driver.call("apply", label, dict(before), dict(after))
-        files = self._driver.files
-        is_dead = files is not None and bool(files.struck_at)  # the code has caught the crash
+        points = self._driver.points
+        is_dead = points is not None and bool(points.struck_at)  # the code has caught the crash
         self.is_answered = not is_dead and is_answer(self._driver, label, result)
 
     async def run(self) -> None:

@@ -1,4 +1,4 @@
-"""One run with a fault at a moment of a step: what follows the fault, and how that is judged."""
+"""One run with a fault at a moment of a step: what follows the fault, and the history of it all."""
 
 from __future__ import annotations
 
@@ -6,82 +6,107 @@ import asyncio
 import errno
 import re
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
+from typing import Any, Protocol
 
-from .....harness.adapter import AnyAdapter, NondeterministicStep, StepRefused
+from .....harness.adapter import NondeterministicStep, StepRefused
 from .....harness.event_loop.frames import innermost_line
+from .....harness.event_loop.moments import StepMoments
+from .....harness.event_loop.resources import Moment
 from .....harness.event_loop.schedule import CANCEL, ScheduleDecision
 from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import SessionDriver, StepBlocked
-from .....harness.lockstep.coverage import hidden_parts
-from .....harness.lockstep.session_run import BY_ENVIRONMENT
-from .....harness.lockstep.torn_steps import may_replace
+from .....harness.event_loop.sqlite_locks import is_locked
+from .....harness.history import (
+    Answer,
+    Call,
+    CallerVariables,
+    Fault,
+    History,
+    Observation,
+    Reboot,
+)
 from .....harness.user_errors import error_line, raised_by_code
-from .....language.instance import Instance
 from .....language.ir.nodes import Kind
-from .....language.values.core import State, Value
 from .....language.values.labels import Label
+from .....support.omissions import Omission, OmissionKind
 from .....traces.differences import FieldDiff, state_differences
 from .....traces.formatting import step_text
-from .....traces.partial_states import IGNORE, Named
-from .atomicity import AtomicityJudge
-from .cases import LabelFollower, OverlapCase, OverlappingStep
-from .judging import ObservedCall, SpecOracle
-from .probing import StepProbe, projected
-from .runner import ClosestOrder, LoneStep, fields_of, is_answer, lane_name, until
+from .....traces.partial_states import Named
+from ...judge import Judgement
+from .cases import OverlapCase, OverlappingStep
+from .declared import DeclaredHosts
+from .points import CrashPoints
+from .power_loss import InferredHost
+from .probes import StepProbe, projected
+from .runner import (
+    UNFOLLOWED_PATH,
+    ClosestOrder,
+    LoneStep,
+    TrialSubjects,
+    fields_of,
+    is_answer,
+    lane_name,
+    until,
+)
 
 _MARGIN = 1e-4  # virtual seconds
-_HALF_DONE = "and leaves the step half done"
-_LOST = "and some or all of the step is lost"
 Differences = tuple[FieldDiff, ...]
 
 
-@dataclass(frozen=True)
-class TrialSubjects:
-    """The code and the spec of all trials."""
+class Victim(Protocol):
+    """The hosts that a crash strikes. They can lose their unsynced changes in so many `ways`."""
 
-    adapter: AnyAdapter
-    instance: Instance
-    paths: LabelFollower
+    ways: int
+    doubts: list[Omission]
 
-    @cached_property
-    def oracle(self) -> SpecOracle:
-        """The spec with the results of its steps."""
-        return SpecOracle(self.instance)
+    def crash(self, moments: StepMoments, call: Any, /) -> None:
+        """Stop the hosts, and the task of the `call` that waits for them."""
+
+    def lose(self, way: int) -> str:
+        """Lose changes once the jobs have ended, and describe what was buffered.
+
+        With the way 0, the schedule decides. Raises NondeterministicStep.
+        """
 
 
 @dataclass
 class FaultTrial(ABC):
     """A step with a fault at the moment of its case. If that never comes, the fault follows it.
 
-    The session has come to the state of the case. A trial that fails ends the run.
+    The session has come to the state of the case. A trial that fails ends the run. One that
+    `is_void` has met no fault that a real system could have, so no failure counts.
     """
 
     subjects: TrialSubjects
     case: OverlapCase
     probe: StepProbe
     driver: SessionDriver
+    is_void: bool = False
+    doubts: list[Omission] = field(default_factory=list)
 
     def __post_init__(self) -> None:
-        self._paths, self._start = self.subjects.paths, self.case.states[-1]
+        self._paths = self.subjects.paths
+        self._start = self.case.states[-1]
         self._step, *self._then = self._lane(self.case.steps[0], *self.case.then)
-        label, before, _ = self._step
-        self._judge = AtomicityJudge(self.subjects.instance, label, self.case.messages, before)
+        self._points: CrashPoints | None = self.driver.points
+        self._history = self._paths.history(self.case)
+        self._call = self._history.add(Call(self._step.label, self.probe.caller))
         self._struck = self.driver.loop.create_future()
         self._is_after = self._is_answered = self._has_lost = False
-        self.is_void = False
-        """True if the fault is none that a real system could have, so no failure counts."""
-        self.excused: tuple[str, ...] = ()
-        """The variables that must be left out for the run to pass, although the code sets them."""
-        self._order, self._text = (*self.case.steps, *self.case.recovery), ""
+        self._order = *self.case.steps, *self.case.recovery
+        self._text = ""
+        self.victim: Victim = DeclaredHosts(self.driver, self.probe.hosts)
+        if self.probe.inferred is not None:
+            self.victim = InferredHost(self.driver, self.probe.inferred.files)
 
     @cached_property
     def _lone(self) -> LoneStep:
         """The step. All tasks that begin after it has been made are taken to be its own."""
-        return LoneStep(self.driver, self._step, self._at)
+        return LoneStep(self.driver, self._step, lambda number: self._at(Moment(number=number)))
 
     @staticmethod
     def kind_of(case: OverlapCase) -> type[FaultTrial]:
@@ -93,42 +118,35 @@ class FaultTrial(ABC):
         return CrashInRestart if case.is_of_restart else CrashInStep
 
     async def run(self) -> None:
-        """Take the step up to the fault, then what follows that, and judge the state."""
+        """Take the step up to the fault, then what follows that, and have the history judged."""
         scheduler = self.driver.loop.scheduler
         scheduler.fault_free = False
         await self._until_struck()
         await self._follow()
         scheduler.fault_free = True
-        if (shown := await self._agreeing(self._differences, self._complaint())) is not None:
-            await self._go_on(shown)
+        if self.is_judged and (judgement := await self._observe()):
+            await self._go_on(judgement)
 
     @property
     def is_judged(self) -> bool:
         """True if the run has come to a state that could have been wrong."""
         return True
 
-    @abstractmethod
     def _strike(self) -> None:
         """Let the fault happen, while no task runs."""
+        self._note_fault()
+        self.victim.crash(self._lone.moments, self._lone.task)
 
     @abstractmethod
     async def _follow(self) -> None:
         """Take what comes between the fault and the look at the state."""
 
-    @abstractmethod
-    def _differences(self, shown: Named) -> Differences:
-        """The differences from the nearest state that the spec allows after the fault."""
-
-    async def _go_on(self, shown: Named) -> None:  # noqa: B027 - most trials end here
+    async def _go_on(self, judgement: Judgement) -> None:  # noqa: B027 - some trials end here
         """Test more, from a state that the spec allows."""
 
-    def _complaint(self) -> str:
-        """The words for a state that the spec does not allow."""
-        return _LOST if self._is_after or self._is_answered else _HALF_DONE
-
-    def _half(self, shown: Named) -> State | None:
-        """The code's state if it has a part of the step, and a retry in the spec completes that."""
-        return None
+    def _complaint(self, shown: Named) -> str:
+        """The words for a state that the spec does not allow; empty for a part of the step."""
+        return ""
 
     def _lane(self, *labels: Label) -> list[OverlappingStep]:
         return self._paths.lane(self._start, labels)
@@ -136,10 +154,11 @@ class FaultTrial(ABC):
     def _ends(self, *labels: Label) -> list[Named]:
         return self._paths.ends(self._start, labels)
 
+    # -- the fault ---------------------------------------------------------------------------------
+
     async def _until_struck(self) -> None:
-        if self.driver.files is not None:
-            strike = partial(self._at, self.case.moment)
-            self.driver.files.die_at(self.case.moment, strike, self._look)
+        if self._points is not None:
+            self._points.die_at(self.case.moment, partial(self._at, self.case.moment), self._look)
         running = self.driver.spawn(self._lone.run(), "the step")
         await asyncio.wait([running, self._struck], return_when=asyncio.FIRST_COMPLETED)
         if not self._struck.done():
@@ -147,7 +166,7 @@ class FaultTrial(ABC):
             self._is_after = True
             self._at(self.case.moment)
         running.cancel()
-        if self.driver.files is not None and self.driver.files.has_survived:
+        if self._points is not None and self._points.has_survived:
             raise NondeterministicStep("the code catches BaseException, and goes on after a crash")
 
     def _look(self) -> Named:
@@ -158,27 +177,40 @@ class FaultTrial(ABC):
         scheduler.fault_free = False
         return shown
 
-    def _at(self, moment: int) -> None:
-        if moment == self.case.moment:
-            self._lone.moments.end()
-            self._is_answered = self._lone.is_answered
-            self._text = f"{self.case.fault_text} comes {self._when()}"
-            self._strike()
-            self._struck.set_result(None)
+    def _at(self, moment: Moment) -> None:
+        if moment != self.case.moment:
+            return
+        self._lone.moments.end()
+        self._is_answered = self._lone.is_answered
+        if self._is_answered or self._is_after:
+            self._history.add(Answer(self._call))
+        self._text = f"{self.case.fault_text} comes {self._when()}"
+        self._strike()
+        self._struck.set_result(None)
 
     def _when(self) -> str:
         stack = max(self._lone.moments.stacks(), key=len, default=[])
         places = list(dict.fromkeys(innermost_line(stack[: at + 1]) for at in range(len(stack))))
         calls = ", called from ".join(reversed(places[1:] or places))
         place = f" (at {calls})" if places else ""
-        if self.driver.files is not None and self.driver.files.struck_at:
-            place = f", {self.driver.files.struck_at}"
+        if self._points is not None and self._points.struck_at:
+            place = f", {self._points.struck_at}"
         when = "after the answer to" if self._is_answered else "in the middle of"
         return f"{'after' if self._is_after else when} {step_text(self._step.label)}{place}"
 
-    def _note_fault(self) -> None:
-        decision = ScheduleDecision(f"moment {self.case.moment}", self.case.fault)
+    def _note_fault(self, *others: int) -> None:
+        """Record that the fault stops the step, unless that is over, and some other calls."""
+        self._history.add(Fault(others if self._is_after else (self._call, *others)))
+        decision = ScheduleDecision(f"moment {self.case.moment.number}", self.case.fault)
         self.driver.loop.scheduler.take(decision, self._text)
+
+    # -- the recovery ------------------------------------------------------------------------------
+
+    async def _recover(self, steps: Sequence[OverlappingStep]) -> None:
+        """Take some steps of the recovery, and record them."""
+        await self._take(steps)
+        for step in steps:
+            self._history.add(Answer(self._history.add(Call(step.label))))
 
     async def _take(self, steps: Sequence[OverlappingStep]) -> None:
         """Take the steps of a recovery. If the adapter cannot, the run says nothing.
@@ -186,105 +218,94 @@ class FaultTrial(ABC):
         No code runs in a real crash, so none is to blame if the adapter's way to stop it raises.
         """
         await self.driver.loop.idle()
-        if self.driver.files is not None and not self._has_lost:  # now that its jobs have ended
-            taken, self._has_lost = self.driver.loop.scheduler.taken, True
-            known = len(taken)
-            self._text += self.driver.files.lose(self.probe.files, self.case.loss)
-            self._text += "".join(f" ({text})" for _, text in taken[known:])
-            if self.driver.files.has_kept_transaction:
-                raise NondeterministicStep("an open transaction may be a peer's or a thread's")
+        if self._points is not None and not self._has_lost:  # now that its jobs have ended
+            self._lose(self._points)
         for step in steps:
             try:
                 await self.driver.step(*step, expected=step.before)
             except Exception as error:
                 is_stop = step.label.kind is Kind.CRASH and len(self.case.then) > 1
-                if raised_by_code(error, self.subjects.adapter) and not (
-                    is_stop or _is_held(error)
-                ):
+                is_imitation = is_stop or _is_held(error)
+                if raised_by_code(error, self.subjects.adapter) and not is_imitation:
                     raise
                 raise NondeterministicStep(f"{step.label.action}: {error_line(error)}") from None
 
-    async def _survive_a_crash(self, shown: Named) -> None:
+    def _lose(self, points: CrashPoints) -> None:
+        loop = self.driver.loop
+        self._has_lost = True
+        points.end()
+        for resource in loop.hosts.resources:
+            self.doubts += resource.doubts(power_loss=not points.keeps_power)
+        known = len(loop.scheduler.taken)
+        self._text += self.victim.lose(self.case.loss)
+        self._text += "".join(f" ({text})" for _, text in loop.scheduler.taken[known:])
+        self.doubts += self.victim.doubts
+
+    async def _survive_a_crash(self) -> None:
         """Crash and restart the node. What the step has left in durable variables must stay."""
         await self._take(self._then)
-        recoveries = *self._then, *self._lane(*self.case.then)
-        durable = self._step.changes.difference(*(one.changes for one in recoveries))
-        kept = {name: shown[name] for name in sorted(durable) if name in shown}
-        complaint = f"and then {step_text(self.case.then[0])} changes the state"
-        await self._agreeing(partial(state_differences, kept), complaint)
+        self._history.add(Reboot(self.case.then))
+        await self._observe(f"and then {step_text(self.case.then[0])} changes the state")
 
-    async def _agreeing(
-        self, differences: Callable[[Named], Differences], complaint: str
-    ) -> Named | None:
-        """The state, once it has no differences. If they stay, end the run and return None."""
+    # -- the judgement -----------------------------------------------------------------------------
+
+    async def _observe(self, complaint: str = "") -> Judgement | None:
+        """Record the state once the spec explains it. If it never does, end the run."""
         try:
             await self.driver.shown()
         except Exception as error:  # noqa: BLE001 - whatever the adapter raises
+            if _is_held(error):
+                raise NondeterministicStep(f"project: {error_line(error)}") from None
             self._diverge(f"and then the adapter can show no state: {error_line(error)}")
             return None
-        agrees, shown = await until(self.driver, lambda shown: not differences(shown))
-        if agrees:
-            return shown
-        found = differences(shown)
-        text = f"the value of `{fields_of(found, '` and `')}` is wrong"
-        if complaint in (_HALF_DONE, _LOST):
-            text = self._halves(shown, found) or text
-        self._diverge(f"{complaint}: {text}", found, self._half(shown))
+        judge = self.subjects.judge
+        _, shown = await until(self.driver, lambda x: bool(judge.judge(self._with(x))))
+        judgement = judge.judge(history := self._with(shown))
+        if judgement.is_undecided:
+            raise NondeterministicStep(UNFOLLOWED_PATH)
+        if judgement:
+            self._history = history
+            return judgement
+        found = judgement.differences
+        what = f"the value of `{fields_of(found, '` and `')}`" if found else "its answer"
+        text = f"{what} is wrong"
+        if complaint := complaint or self._complaint(shown):
+            self._diverge(f"{complaint}: {text}", found)
+        else:
+            is_lost = self._is_after or self._is_answered
+            how = "some or all of the step is lost" if is_lost else "leaves the step half done"
+            self._diverge(f"and {how}: {self._halves(shown, found) or text}", found, history)
         return None
+
+    def _with(self, shown: Named) -> History:
+        return self._history.then(Observation(shown))
+
+    def _excuse(self, judgement: Judgement) -> None:
+        """Name the variables that may lag for the run to pass, although the code sets them."""
+        names = (f"`{name}` in {self._step.label.action}" for name in judgement.excused)
+        self.doubts += OmissionKind.EXCUSED_WRITE.each(names)
 
     def _halves(self, shown: Named, wrong: Differences) -> str:
         """The words for a change of the step that the code has made, and for one that it lacks."""
-        own, recovery = self._step.changes - self.probe.given, self.case.recovery
+        own, recovery = self._step.changes - self.probe.caller.before, self.case.recovery
         done, undone = (
-            {name: one for end in self._ends(*way) for name, one in end.items() if name in own}
+            {name: x for end in self._ends(*way) for name, x in end.items() if name in own}
             for way in ((self._step.label, *recovery), recovery)
         )
         late = [_value_text(x, "still") for x in state_differences(done, undone) if x in wrong]
         early = [_value_text(x, "already") for x in state_differences(undone, shown) if x.right]
         return ", but ".join([*early[:1], late[0]]) if late else ""
 
-    def _diverge(self, text: str, found: Differences = (), half: State | None = None) -> None:
-        lasting = self._step.changes.difference(*(one.changes for one in self._then))
-        lasting |= {*self.case.messages, *(re.split(r"[\[.]", one.field)[0] for one in found)}
-        if late := self.driver.files and lasting & self.driver.files.unwinding_changed:
+    def _diverge(self, text: str, found: Differences = (), history: History | None = None) -> None:
+        """End the run. The `history` may show half a step that does no harm."""
+        lasting = self._step.changes.difference(*(step.changes for step in self._then))
+        lasting |= {*self.case.messages, *(re.split(r"[\[.]", x.field)[0] for x in found)}
+        if late := self._points and lasting & self._points.unwinding_changed:
             raise NondeterministicStep(f"a `finally` or `except` block has changed `{min(late)}`")
+        half = self.subjects.judge.half(history) if history and self.case.recovery else None
         order = ClosestOrder(self._order, found, half)
         ending = AbortReason(AbortKind.RAISED, f"{self._text}, {text}", "not atomic", data=order)
         self.driver.loop.scheduler.end(ending)
-
-    def _from_whole_or_nothing(self, shown: Named) -> Differences:
-        """The differences from the step and the recovery, or without an answer from the latter."""
-        judge, probe, recovery = self._judge, self.probe, self.case.recovery
-        done, undone = self._ends(self._step.label, *recovery), self._ends(*recovery)
-        if self._is_after:
-            return min((state_differences(one, shown) for one in done), key=len)
-        ends = [(one, {*probe.answers, *judge.unrecorded(one, undone[0], shown)}) for one in done]
-        ends += [] if self._is_answered else [(one, {*probe.given}) for one in undone]
-
-        def nearest(exact: Collection[str]) -> Differences:
-            found = min((judge.differences(one, shown, free, exact) for one, free in ends), key=len)
-            others = self._other_ends if found and not self._is_answered else ()
-            fits = any(not judge.differences(one, shown, probe.given, exact) for one in others)
-            return () if fits else found
-
-        unsure = undone[0].keys() - probe.recorded - judge.networks()
-        if not nearest(unsure):
-            return ()
-        if found := nearest(()):
-            return found
-        excused = {*unsure}
-        for name in sorted(unsure):
-            if not nearest((unsure - excused) | {name}):
-                excused.remove(name)
-        self.excused = tuple(sorted(excused))
-        return ()
-
-    @cached_property
-    def _other_ends(self) -> list[Named]:
-        """The spec may have a step of its own for a half, such as a job that runs in vain."""
-        labels = (x for x in self._paths.labels(self._start) if x.kind not in BY_ENVIRONMENT)
-        others = (one for one in labels if may_replace(one, self._step.label))
-        return [end for one in others for end in self._ends(one, *self.case.recovery)]
 
 
 class CrashInStep(FaultTrial):
@@ -294,25 +315,16 @@ class CrashInStep(FaultTrial):
     that has had no answer, and the node crashes once more.
     """
 
-    def _strike(self) -> None:
-        self._note_fault()
-        self._lone.moments.kill()
-
     async def _follow(self) -> None:
-        await self._take(self._then)
+        await self._recover(self._then)
 
-    def _differences(self, shown: Named) -> Differences:
-        return self._from_whole_or_nothing(shown)
-
-    async def _go_on(self, shown: Named) -> None:
-        label, ways = self._step.label, (self.case.then, self._order)
-        possible = (one for one in ways if self._ends(*one, label) and not self._is_after)
-        way = next((one for one in possible if not self._from_way(one, shown)), None)
-        if way is None:
+    async def _go_on(self, judgement: Judgement) -> None:
+        self._excuse(judgement)
+        label = self._step.label
+        if self._is_after or not judgement.is_exact or not self._ends(*judgement.order, label):
             return
-        is_known = self._is_predictable(way, shown)
-        self._order, self._text = (*way, label), f"{self._text}, the step is taken again"
-        self._is_answered = True
+        self._order = *judgement.order, label
+        self._text += ", the step is taken again"
         try:
             await self.driver.step(*self._lane(*self._order)[-1])
         except StepBlocked as blocked:
@@ -321,162 +333,80 @@ class CrashInStep(FaultTrial):
             if raised_by_code(error, self.subjects.adapter) and not isinstance(error, StepRefused):
                 raise
         else:
-            differences = partial(self._from_way, self._order) if is_known else lambda _: ()
-            now = await self._agreeing(differences, "and the state is not the spec's")
-            if now is not None and way == self.case.then:  # The step has happened just once.
-                await self._survive_a_crash(now)
-
-    def _is_predictable(self, way: Sequence[Label], shown: Named) -> bool:
-        """True unless a retry depends on a variable that the crash may have left ahead or behind.
-
-        Such are the adapter's own counts, and what it hides: the next value to write, for instance.
-        """
-        hidden = {name for name in self._step.changes if _hides(shown, name)}
-        unsure = hidden | self.probe.given | self.probe.answers
-        if not unsure or not self.subjects.instance.compiled:
-            return not unsure
-
-        def retried(other: Named) -> list[list[Value]]:
-            start = tuple(other[n] if n in unsure else x for n, x in self._ends(*way)[0].items())
-            ends = self._paths.ends(start, [self._step.label])
-            return [[value for name, value in one.items() if name not in unsure] for one in ends]
-
-        return retried(self._step.before) == retried(self._step.after)
-
-    def _from_way(self, way: Sequence[Label], shown: Named) -> Differences:
-        """The differences from the end of some steps, but for the adapter's own counts."""
-        free = self.probe.given | self.probe.answers
-        ends = ({n: value for n, value in one.items() if n not in free} for one in self._ends(*way))
-        return min((state_differences(one, shown) for one in ends), key=len)
-
-    def _half(self, shown: Named) -> State | None:
-        if self._is_after or self._is_answered or not self.subjects.instance.compiled:
-            return None
-        undone = self._ends(*self.case.then)[0]
-        seen = {name: one for name, one in shown.items() if name not in self.probe.given}
-        if (half := self._judge.half(undone, seen)) is None:
-            return None
-        ends, steps = self._paths.ends, self.case.steps
-        retried = ends(state := tuple(half.values()), steps)
-        return state if retried and retried == ends(tuple(undone.values()), steps) else None
+            self._history.add(Answer(self._history.add(Call(label))))
+            is_once = len(judgement.order) == len(self._then)
+            if await self._observe("and the state is not the spec's") and is_once:
+                await self._survive_a_crash()
 
 
 class CrashInRestart(FaultTrial):
     """The next restart finds all that neither the crash nor the restart changes in the spec."""
 
-    def _strike(self) -> None:
-        self._note_fault()
-        self._lone.moments.kill()
-
     async def _follow(self) -> None:
         with suppress(NondeterministicStep):  # to the adapter, it may still be down
             await self._take(self._then[:-1])
-        await self._take([self._step])
+        await self._recover([self._step])
 
-    def _differences(self, shown: Named) -> Differences:
-        way = self._paths.steps(self.case.states, self.case.labels)
-        crashes = (one for one in way if one.label.action == self.case.then[0].action)
-        changed = self._step.changes.union(*(one.changes for one in crashes))
-        return self._judge.differences(self._step.after, shown, changed)
+    def _note_fault(self, *_: int) -> None:
+        """The spec allows no second restart, so the first never counts as complete."""
+        self._is_after = False
+        super()._note_fault()
 
-    def _complaint(self) -> str:
+    def _complaint(self, shown: Named) -> str:
         return "and the next restart finds something lost"
 
 
 class CrashInOverlap(FaultTrial):
-    """The first step waits while a second runs. Nothing may rest on the first if it is then lost.
+    """The first step waits while a second runs. Nothing may rest on the first if it is lost."""
 
-    The second step rests on the first if it sends, writes or answers what the spec has only after
-    the first. It also does if it sends or answers, but leaves its own write to the first, as a
-    duplicate may that finds the first one's change in memory.
-    """
-
-    _answer: ObservedCall | None = None
+    _second: int | None = None
 
     async def run(self) -> None:
-        """Nothing is tried if the adapter relies on a guard that only the first step makes true."""
-        _, second = self._lane(*self.case.steps)
-        if not self._ends(second.label):
-            before = await self.driver.shown()
-            try:
-                await self.driver.step(*second, expected=second.before)
-                is_ignored = not self.subjects.oracle.returns(second.label.action)
-            except Exception as error:  # noqa: BLE001 - a step that is forbidden may raise anything
-                is_ignored = isinstance(error, StepRefused)
-            if not is_ignored or await self.driver.shown() != before:
-                return
+        """A second step without a result may be ignored where the spec forbids it."""
+        first, second = self.case.steps
+        outside = self.probe.caller.before | self.probe.caller.after
+        shared = CallerVariables(outside, outside)  # The caller may count both steps in them.
+        is_strict = self.subjects.judge.returns(second.action)
+        self._history = replace(self._history, strict=is_strict, events=[])
+        self._call = self._history.add(Call(first, shared))
         await super().run()
 
     @property
     def is_judged(self) -> bool:
         """True if the second step has ended while the first was held."""
-        return self._answer is not None and not self._is_after
+        return self._second is not None and not self._is_after
 
     def _strike(self) -> None:
         self._lone.moments.hold()
 
     async def _follow(self) -> None:
-        driver, (_, second, *then) = self.driver, self._lane(*self.case.steps, *self.case.then)
+        driver = self.driver
+        _, second, *then = self._lane(*self.case.steps, *self.case.then)
         await driver.loop.idle()
         call = driver.call("apply", second.label, dict(second.before), dict(second.after))
         task = driver.spawn(call, lane_name(self.case.lanes, 1))
         await driver.loop.idle(task)
         self.is_void = not task.done()  # an older task that works for it would survive the crash
-        if task.done() and not task.cancelled() and task.exception() is None:
-            self._answer = ObservedCall(second.label, 3, 4, task.result())
+        error = task.exception() if task.done() and not task.cancelled() else StepRefused()
+        if error is None:
+            self._second = self._history.add(Call(second.label))
+            is_final = is_answer(driver, second.label, task.result())
+            self._history.add(Answer(self._second, task.result(), is_final))
             self._text += f". Meanwhile {step_text(second.label)} has run"
-        self._note_fault()
-        self._lone.moments.kill()
-        await self._take(then)
+        elif not isinstance(error, StepRefused):
+            why = f"meanwhile {step_text(second.label)} raised {error_line(error)}"
+            self.doubts.append(OmissionKind.UNJUDGED_FAULT.of(self._step.label.action, why))
+        self._note_fault(*([] if self._second is None else [self._second]))
+        self.victim.crash(self._lone.moments, self._lone.task)
+        await self._recover(then)
 
-    def _differences(self, shown: Named) -> Differences:
-        if not self.is_judged:
-            return ()
-        (first, second), then = self.case.steps, self.case.then
-        both, undone = self._ends(first, second, *then), self._ends(*then)
-        alone = [*self._ends(second, *then), *undone]
-        free = {*self.probe.given, *self.probe.answers, *self.case.messages}
-        # Only that counts which the first step writes, and a crash does not take away.
-        lasting = {n for n, one in self._ends(first, *then)[0].items() if one != undone[0][n]}
-        if not self._fits(undone, shown, lasting - free):
-            return ()
-        others = ({*shown} - self._step.changes) | {*self.case.messages}
-        rests = any(
-            self._fits(both, shown, {name}) and not self._fits(alone, shown, {name})
-            for name in others - self.probe.given
-        )
-        if not (rests or self._is_answer_of_both() or self._leaves_write(shown, lasting - free)):
-            return ()
-        ends = *both, *self._ends(second, first, *then)
-        return min((self._compared(one, shown, lasting - free) for one in ends), key=len)
-
-    def _compared(self, end: Named, shown: Named, names: set[str]) -> Differences:
-        return self._judge.differences({n: one for n, one in end.items() if n in names}, shown)
-
-    def _fits(self, ends: Sequence[Named], shown: Named, names: set[str]) -> bool:
-        return any(not self._compared(one, shown, names) for one in ends)
-
-    def _leaves_write(self, shown: Named, names: set[str]) -> bool:
-        """True if the second step has sent or answered, and its own change of `names` is lost."""
-        second, then, messages = self.case.steps[1], self.case.then, {*self.case.messages}
-        alone = self._ends(second, *then)
-        if self._answer is None or not alone or self._fits(alone, shown, names):
-            return False
-        is_new = not self._fits(self._ends(*then), shown, messages)
-        has_sent = is_new and self._fits(alone, shown, messages)
-        return has_sent or is_answer(self.driver, second, self._answer.result)
-
-    def _is_answer_of_both(self) -> bool:
-        """True if the spec gives the second step's answer after the first, and not without it."""
-        oracle, answer, (first, second) = self.subjects.oracle, self._answer, self.case.steps
-        if answer is None or answer.result is IGNORE or not oracle.returns(second.action):
-            return False
-        way = self._paths.steps(self.case.states, self.case.labels)
-        oracle.start_after(self._paths.named(self.case.states[0]), way)
-        after_first = oracle.explains([ObservedCall(first, 1, 2, IGNORE), answer], strict=True)
-        return after_first and not oracle.explains([answer], strict=True)
-
-    def _complaint(self) -> str:
+    def _complaint(self, shown: Named) -> str:
+        done = self._ends(self._step.label, *self.case.then)[0]
+        undone = self._ends(*self.case.then)[0]
+        lasting = {name: old for name, old in undone.items() if old != done[name]}
+        outside = {*self.probe.caller.before, *self.probe.caller.after, *self.case.messages}
+        if state_differences({x: old for x, old in lasting.items() if x not in outside}, shown):
+            return "and no order of the two steps gives the state after the crash"
         return "and has relied on a change that the crash undoes"
 
 
@@ -496,12 +426,10 @@ class Cancellation(FaultTrial):
         while await self.driver.next_timer(self.probe.ends + _MARGIN):
             pass  # Work that is shielded from the cancellation takes its usual time.
 
-    def _differences(self, shown: Named) -> Differences:
-        return self._from_whole_or_nothing(shown)
-
-    async def _go_on(self, shown: Named) -> None:
+    async def _go_on(self, judgement: Judgement) -> None:
+        self._excuse(judgement)
         if self._then and self._then[0].label.kind is Kind.CRASH:
-            await self._survive_a_crash(shown)
+            await self._survive_a_crash()
         elif self._then:
             await self._take_another(self._then[0])
 
@@ -522,11 +450,7 @@ def _value_text(found: FieldDiff, adverb: str) -> str:
     return f"`{found.field}` {adverb} {verb} {elements[-1]}"
 
 
-def _hides(shown: Named, name: str) -> bool:
-    return shown.get(name, IGNORE) is IGNORE or any(hidden_parts(shown[name], name))
-
-
 def _is_held(error: Exception) -> bool:
     """True for the error of a lock or a port that the system would have taken from the dead."""
     is_taken = isinstance(error, OSError) and error.errno in (errno.EADDRINUSE, errno.EAGAIN)
-    return is_taken or "database is locked" in str(error)
+    return is_taken or is_locked(error)

@@ -10,16 +10,30 @@ from collections.abc import Callable, Collection, Iterable
 from types import CodeType, FrameType
 from typing import NamedTuple
 
+from .....harness.event_loop.resources import Moment
+
+
+class Invocation(NamedTuple):
+    """One call of a function, by the `id` of its frame."""
+
+    frame: int
+    function: str
+
+    @classmethod
+    def of(cls, frame: FrameType) -> Invocation:
+        """The call that a frame belongs to. The `id` is unique while the frame is kept."""
+        return cls(id(frame), frame.f_code.co_qualname)
+
 
 class WriteMoment(NamedTuple):
     """The moment before a write, and the `calls` that led to it, each with its object.
 
-    `function` is the outermost frame that is not the session's. `turn` numbers the last await.
+    `function` is the outermost call that is not the session's. `turn` numbers the last await.
     """
 
-    number: int
-    calls: list[tuple[FrameType, object]]
-    function: FrameType | None
+    at: Moment
+    calls: list[tuple[Invocation, object]]
+    function: Invocation | None
     turn: int
 
 
@@ -30,7 +44,7 @@ def of_the_node(
 
     `mine` has the `id` of the node's objects. An object `is_part` of the node if it dies with it.
     """
-    moments, unsplit, seen = [], [], set[tuple[FrameType, int]]()
+    moments, unsplit, seen = [], [], set[tuple[Invocation, int]]()
     for write in writes:
         owners = [one for _, one in write.calls]
         first = next((at for at, one in enumerate(owners) if id(one) in mine), None)
@@ -41,7 +55,7 @@ def of_the_node(
             lasting = (f for f, one in others if not (isinstance(one, CodeType) or is_part(one)))
             call = next(lasting, None)
         if call is not None and (call, write.turn) in seen:
-            unsplit.append(call.f_code.co_qualname)
+            unsplit.append(call.function)
             continue
         seen |= set() if call is None else {(call, write.turn)}
         moments += [] if first is None else [write]

@@ -2,13 +2,15 @@
 
 import sqlite3
 from contextlib import closing, contextmanager, suppress
+from itertools import count
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 
 from quorate.harness.event_loop.intercepting import intercepting
-from quorate.harness.event_loop.scheduler import HostDied, here
+from quorate.harness.event_loop.loop import SimulatedLoop
+from quorate.harness.event_loop.schedule import Schedule
+from quorate.harness.event_loop.scheduler import DelayChooser, HostDied, TaskGroup, here
 from quorate.harness.event_loop.sqlite_commits import CommitWatcher
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
@@ -53,7 +55,7 @@ class Store:
 
 class Node:
     def __init__(self, db, kept):
-        self.own, self.kept = Store(db), kept
+        self.own, self.kept, self.lock = Store(db), kept, asyncio.Lock()
 
     async def post(self):
         CODE
@@ -75,7 +77,8 @@ class Session:
 
     async def apply(self, label, before, after):
         if label.action == "post":
-            await self.node.post()
+            async with self.node.lock:
+                await self.node.post()
         else:
             self.node = type(self.node)(self.db, self.kept)
 
@@ -158,6 +161,14 @@ def test_an_empty_transaction_may_stay_open(quorate):
     Path("books.py").write_text(BOOKS.replace("CODE", code))
     status, said = conformed(quorate, "Adapter")
     assert (status, "doubt" in said) == (0, False), said
+
+
+def test_a_second_step_must_not_commit_half_of_the_first(quorate):
+    begin = "db.in_transaction or self.own.db.execute('begin')"
+    text = BOOKS.replace("async with self.node.lock:", "if True:")
+    Path("books.py").write_text(text.replace("CODE", awaiting(begin, DEBIT, CREDIT, COMMIT)))
+    status, said = conformed(quorate, "Adapter")
+    assert (status, "no order of the two steps gives" in said) == (1, True), said
 
 
 def test_the_release_of_an_inner_savepoint_is_no_commit(quorate):
@@ -366,27 +377,35 @@ def with_autocommit(db):
     by_statements(db)
 
 
+@contextmanager
+def watching(on_point=lambda *_: None):
+    """The databases of a run, and the host whose code runs."""
+    host = TaskGroup("host")
+    with closing(SimulatedLoop(DelayChooser(Schedule()))) as loop, loop.entered():
+        loop.files.is_on = True
+        loop.hosts.owner = lambda _: host
+        loop.hosts.on_point = on_point
+        loop.databases.watch(is_on=True)
+        yield loop.databases
+
+
 def left_by_crash(work, level, fatal):
     """The rows after a crash before a commit, or None if there are fewer commits."""
-    seen = []
+    commits = count()
 
-    def tell(commits):
-        seen.extend([True] * commits)
-        if len(seen) > fatal:
-            watcher.roll_back()
+    def die(host, point):
+        if next(commits) == fatal:
+            point.abort()
+            host.dead = True
             raise HostDied
 
-    watcher = CommitWatcher(tell)
     with intercepting(), closing(sqlite3.connect(":memory:", isolation_level=level)) as db:
         db.execute("create table t (n)")
-        here.scheduler = SimpleNamespace(files=SimpleNamespace(commits=watcher))
         try:
-            work(db)
+            with watching(die):
+                work(db)
         except HostDied:
-            here.scheduler = None
             return [n for (n,) in db.execute("select n from t")]
-        finally:
-            here.scheduler = None
     return None
 
 
@@ -422,17 +441,13 @@ def test_a_crash_leaves_the_transactions_before_it(work, level, states):
 @contextmanager
 def watched():
     """A database in which a row other than 1 fails at the commit, and its watcher."""
-    watcher = CommitWatcher(lambda _: None)
     with intercepting(), closing(sqlite3.connect(":memory:")) as db:
         db.executescript(
             "pragma foreign_keys = on; create table p (n primary key); insert into p values (1);"
             " create table t (n references p deferrable initially deferred)"
         )
-        here.scheduler = SimpleNamespace(files=SimpleNamespace(commits=watcher))
-        try:
-            yield db, watcher
-        finally:
-            here.scheduler = None
+        with watching() as databases:
+            yield db, databases.watcher()
 
 
 def test_a_call_that_fails_leaves_only_the_rows_that_it_has_changed():
@@ -478,7 +493,7 @@ def test_a_call_that_fails_for_its_arguments_neither_begins_nor_commits():
 
 
 def test_an_empty_savepoint_does_not_make_an_older_transaction_the_steps():
-    watcher = CommitWatcher(lambda _: None)
+    watcher = CommitWatcher(lambda *_: None)
     with closing(sqlite3.connect(":memory:")) as db:
         db.execute("begin")
         for text in ("savepoint a", "select 1", "release a"):

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from quorate.benchmarks.mistakes.planting import PROJECTS
-from quorate.checkers.code.conformance.overlap import running, sampling
+from quorate.checkers.code.conformance.overlap import sampling
 from quorate.tests.checkers.code.interleaving.conftest import (
     first_failure_is_enough,
     intercepted_once,
@@ -262,7 +262,8 @@ def test_right_code_conforms_though_it_sleeps_and_relies_on_a_guard(conform, nam
     found = conform(name).json
     assert (found["verdict"], found["steps_overlapped"]) == ("conforms", True)
     assert found["overlaps"]["cases"] > 10
-    assert found["overlaps"]["schedules"] == RUNS
+    assert found["overlaps"]["schedules"] + found["overlaps"]["uninterrupted"] == RUNS
+    assert found["overlaps"]["schedules"] > RUNS // 4, found["overlaps"]
 
 
 def test_the_doubt_about_skipped_overlaps_names_the_forbidden_step(conform):
@@ -382,7 +383,7 @@ def test_code_that_ends_its_process_is_no_internal_error(conform):
 
 
 def test_an_error_of_the_judge_is_not_blamed_on_the_code(conform, monkeypatch):
-    monkeypatch.setattr(running, "_close", None)
+    monkeypatch.setattr("quorate.checkers.code.judge.explanations.calls_of", None)
     ran = conform("Right")
     assert (ran.status, "TypeError" in ran.err) == (4, True)
 

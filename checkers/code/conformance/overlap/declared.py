@@ -1,0 +1,247 @@
+"""Probes and crashes the hosts that an adapter has declared."""
+
+from __future__ import annotations
+
+import inspect
+import sys
+from collections import defaultdict
+from collections.abc import Collection, Sequence
+from contextlib import nullcontext
+from types import FrameType
+from typing import Any, NamedTuple
+
+from .....harness.adapter import NondeterministicStep
+from .....harness.event_loop.frames import program_frames, program_lines
+from .....harness.event_loop.hosts import running_actor
+from .....harness.event_loop.moments import StepMoments
+from .....harness.event_loop.resources import Moment, Point
+from .....harness.event_loop.schedule import CRASH
+from .....harness.event_loop.scheduler import TaskGroup
+from .....harness.event_loop.sessions import SessionDriver
+from .....harness.event_loop.threads import current_group
+from .....harness.history import CallerVariables
+from .....harness.user_errors import is_adapters_frame, is_foreign
+from .....support.omissions import Omission
+from .cases import OverlapCase, OverlappingStep
+from .points import CrashPoints
+from .probes import (
+    MOST_AWAITS,
+    VISITS,
+    StateChanges,
+    StepMoment,
+    StepProbe,
+    await_moment,
+    profiling,
+)
+from .runner import LoneStep
+
+_NO_HOST = ""
+
+
+class DeclaredHosts:
+    """A `Victim` of the hosts with some names."""
+
+    def __init__(self, driver: SessionDriver, names: Collection[str]) -> None:
+        self._loop = driver.loop
+        self._points: CrashPoints = driver.points
+        self._names = sorted(names)
+        self._dead: list[TaskGroup] = []
+        self._lost = ""
+        self.ways = 0
+        self.doubts: list[Omission] = []
+
+    def crash(self, moments: StepMoments, call: Any) -> None:
+        """See `Victim`."""
+        hosts = self._loop.hosts
+        self._dead = [hosts.lives[name] for name in self._names if name in hosts.lives]
+        for host in self._dead[:1]:
+            moments.give_held_to(host)
+            threads = (x for x in self._loop.threads.alive.values() if x.task is call)
+            for actor in (call, *threads) if call is not None else ():
+                actor.group = host
+        for host in self._dead:
+            self._lost += hosts.crash(host, jobs_run=moments.is_within_turn)
+
+    def lose(self, way: int) -> str:
+        """See `Victim`."""
+        if not self._points.keeps_power:
+            self.ways = max((self._loop.hosts.lose_power(x, way) for x in self._dead), default=0)
+        if any(map(self._loop.databases.has_unfinished, self._dead)):
+            raise NondeterministicStep("an open transaction may be a peer's or a thread's")
+        return self._lost
+
+
+class _Actor(NamedTuple):
+    """A task or a thread in a `host`, which has come there through calls by the `callers`."""
+
+    host: str
+    callers: frozenset[str] = frozenset()
+    is_step: bool = False
+
+    def works_for(self, hosts: frozenset[str]) -> bool:
+        return self.host in hosts or not self.callers.isdisjoint(hosts)
+
+
+class _Await(NamedTuple):
+    """A moment with the tasks and threads that are at work, and the hosts that have run so far."""
+
+    moment: StepMoment
+    actors: tuple[_Actor, ...]
+    have_run: frozenset[str]
+
+    def can_crash(self, hosts: frozenset[str]) -> bool:
+        """True unless the crash would have to stop another host in the middle of its work."""
+        others = [x for x in self.actors if x.host != _NO_HOST and x.host not in hosts]
+        if any(actor.works_for(hosts) for actor in others):
+            return False  # The beginning and the end of that call are points.
+        is_working = any(actor.host in hosts for actor in self.actors)
+        has_run = not self.have_run.isdisjoint(hosts)
+        return is_working or (has_run and not any(actor.is_step for actor in others))
+
+    def is_alone(self, hosts: frozenset[str]) -> bool:
+        """True if no other host is at work."""
+        return all(actor.host in (_NO_HOST, *hosts) for actor in self.actors)
+
+
+class _Stretch(NamedTuple):
+    """The names that an actor has changed, in the session's own code or in other code."""
+
+    actor: _Actor
+    is_session: bool
+    changed: set[str]
+
+
+class HostProber:
+    """Probes a step in a session that has come to the state before it."""
+
+    def __init__(self, driver: SessionDriver, step: OverlappingStep) -> None:
+        self._driver = driver
+        self._hosts = driver.loop.hosts
+        self._lone = LoneStep(driver, step, self._at_await)
+        self._changes = StateChanges(driver)
+        self._awaits: list[_Await] = []
+        self._points: list[tuple[Moment, str]] = []
+        self._stretches: list[_Stretch] = []
+        self._have_run: set[str] = set()
+        self._has_unowned_work = False
+        self._is_session = False
+        self._position: tuple[object, ...] = ()
+        self._current = _Stretch(_Actor(_NO_HOST), is_session=False, changed=set())
+
+    async def for_fault(self, case: OverlapCase, then: Sequence[OverlappingStep]) -> StepProbe:
+        """The moments at which the fault can strike."""
+        driver = self._driver
+        points: CrashPoints | None = driver.points
+        watching = points.watching(self._at_point) if points else nullcontext()
+        with watching, profiling(driver, self._profile):
+            await self._lone.run()
+        self._end_stretch()
+        ends = driver.loop.scheduler.now
+        hosts = frozenset(self._have_run - {_NO_HOST})
+        if case.is_of_restart:
+            hosts = hosts.intersection(self._hosts.crashed)
+        caller = None if case.fault == CRASH else await self._caller(hosts)
+        is_theirs = bool(hosts) or case.fault != CRASH
+        if case.fault == CRASH and not case.is_of_restart:
+            earlier = len(self._hosts.crashed)
+            for step in then:
+                await driver.step(*step)
+            is_theirs = not hosts.isdisjoint(self._hosts.crashed[earlier:])
+            hosts = frozenset(self._hosts.crashed[earlier:])
+        return StepProbe(
+            moments=self._moments(case, hosts),
+            caller=caller or await self._caller(hosts),
+            ends=ends,
+            hosts=hosts,
+            is_theirs=is_theirs,
+            has_unowned_work=self._has_unowned_work,
+        )
+
+    def _moments(self, case: OverlapCase, hosts: frozenset[str]) -> tuple[StepMoment, ...]:
+        if case.fault != CRASH:
+            return _thinned([seen.moment for seen in self._awaits])
+        awaits = [seen for seen in self._awaits if seen.can_crash(hosts)]
+        if case.lanes[1:]:
+            return _thinned([seen.moment for seen in awaits if seen.is_alone(hosts)])
+        points = sorted(moment for moment, host in self._points if host in hosts)
+        return *_thinned([seen.moment for seen in awaits]), *map(StepMoment, points)
+
+    async def _caller(self, hosts: frozenset[str]) -> CallerVariables:
+        before, inside, after, stored = set[str](), set[str](), set[str](), set[str]()
+        has_entered = False
+        for actor, is_session, changed in self._stretches:
+            has_entered |= actor.works_for(hosts)
+            if not has_entered:
+                before |= changed
+            elif actor.is_step and not actor.works_for(hosts):
+                after |= changed
+            else:
+                inside |= changed
+                stored |= set() if is_session else changed
+        variables = self._changes.variables
+        return CallerVariables(
+            before=await variables(before - inside),
+            after=await variables(after - inside),
+            recorded=await variables((before | inside | after) - stored),
+        )
+
+    # -- while the step runs -----------------------------------------------------------------------
+
+    def _actor(self, running: Any, host: TaskGroup | None) -> _Actor:
+        task = getattr(running, "task", running)  # A thread may call the session for a task.
+        callers = frozenset(caller.name for caller in self._hosts.callers(running))
+        is_step = task is not None and task is self._lone.task
+        return _Actor(host.name if host else _NO_HOST, callers, is_step)
+
+    def _at_await(self, number: int) -> None:
+        last = self._awaits[-1].moment if self._awaits else None
+        moments = self._lone.moments
+        working = moments.working()
+        actors = tuple(self._actor(running, running.group) for running in working)
+        moment = await_moment(self._lone, number, last)
+        self._awaits.append(_Await(moment, actors, frozenset(self._have_run)))
+        for actor, stack in zip(actors, moments.stacks(), strict=True):
+            frames = (frame for frame, _ in program_lines(stack))
+            if actor.host == _NO_HOST and not all(map(is_adapters_frame, frames)):
+                self._has_unowned_work = True
+
+    def _at_point(self, moment: Moment, host: TaskGroup, _: Point) -> None:
+        if host.is_called:
+            self._points.append((moment, host.name))
+        elif not all(map(is_adapters_frame, program_frames(sys._getframe()))):
+            self._has_unowned_work = True
+
+    def _profile(self, frame: FrameType, event: str, _: object) -> None:
+        """End a stretch whenever another actor, another host or the session's code begins."""
+        if event not in ("call", "return"):
+            return
+        if is_foreign(frame.f_code.co_filename):
+            self._is_session = self._is_sessions(frame if event == "call" else frame.f_back)
+        running, host = running_actor(), current_group()
+        position = running, host, self._is_session
+        if position != self._position:
+            self._end_stretch()
+            self._position = position
+            self._current = _Stretch(self._actor(running, host), self._is_session, set())
+            self._have_run.add(self._current.actor.host)
+
+    def _is_sessions(self, frame: FrameType | None) -> bool:
+        """True for a plain function of the session. A coroutine of it may be a disk."""
+        while frame is not None and not is_foreign(frame.f_code.co_filename):
+            frame = frame.f_back
+        if frame is None or frame.f_code.co_flags & inspect.CO_COROUTINE:
+            return False
+        return frame.f_locals.get("self") is self._driver.session
+
+    def _end_stretch(self) -> None:
+        self._current.changed.update(self._changes.since_last())
+        self._stretches.append(self._current)
+
+
+def _thinned(moments: Sequence[StepMoment]) -> tuple[StepMoment, ...]:
+    """The moments without the middle rounds of long loops."""
+    visits = defaultdict[tuple[str, ...], list[StepMoment]](list)
+    for moment in moments:
+        visits[moment.awaits].append(moment)
+    kept = {moment for some in visits.values() for moment in (*some[:VISITS], *some[-VISITS:])}
+    return tuple(moment for moment in moments if moment in kept)[:MOST_AWAITS]

@@ -1,0 +1,290 @@
+"""One run in which steps overlap, or processes run freely, and the history of it."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from collections.abc import Awaitable, Callable, Sequence
+from copy import deepcopy
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Any
+
+from .....harness.adapter import NondeterministicStep, StepRefused
+from .....harness.event_loop.moments import StepMoments
+from .....harness.event_loop.scheduler import AbortKind, AbortReason
+from .....harness.event_loop.sessions import LATE, SessionDriver, process_name
+from .....harness.history import Answer, Call, FreeRun, Observation, ProcessesEnd, Refusal
+from .....harness.lockstep.session_run import is_passive
+from .....harness.user_errors import raised_by_code
+from .....language.declare.processes import move_of
+from .....language.values.core import State
+from .....language.values.labels import Label
+from .....traces.differences import state_differences
+from .....traces.formatting import show, step_text
+from .....traces.partial_states import Named
+from ...judge import Judgement
+from .cases import OverlapCase, OverlappingStep, orders
+from .runner import (
+    UNFOLLOWED_PATH,
+    ClosestOrder,
+    TrialSubjects,
+    begun,
+    fields_of,
+    is_answer,
+    lane_name,
+    until,
+)
+
+_RESTS = 40  # times that the state of free processes is read
+
+
+@dataclass
+class LaneRun:
+    """The steps of a case, in a session that has come to its state. A failure ends the run."""
+
+    subjects: TrialSubjects
+    case: OverlapCase
+    driver: SessionDriver
+
+    def __post_init__(self) -> None:
+        self._paths = self.subjects.paths
+        self._judge = self.subjects.judge
+        self.history = replace(self._paths.history(self.case), strict=self.case.strict)
+        self._errors: dict[int, Exception] = {}
+        self.is_interrupted = False
+        """True if a step has begun while another was at work."""
+
+    async def one_by_one(self, order: Sequence[OverlappingStep]) -> bool:
+        """Take the steps in an order, without overlap, and observe the state after each."""
+        state = self.case.states[-1]
+        for step in order:
+            (true,) = self._paths.lane(state, [step.label])
+            expected = step.before if true.before == true.after else true.after
+            await self._take(step.label, partial(self.driver.step, *step, expected=expected))
+            state = next((after for _, after in self._paths.taken(state, [step.label])), state)
+            self.history.add(Observation(await self.driver.shown()))
+        return True
+
+    async def _take(self, label: Label, take: Callable[[], Awaitable[Any]]) -> None:
+        """Take a step that is over when it returns."""
+        if (answer := await self._call(Call(label), take)) is not None:
+            self.history.add(answer)
+
+    async def _call(self, call: Call, take: Callable[[], Awaitable[Any]]) -> Answer | None:
+        """Record a call, and return its answer. An exception of the adapter counts as a refusal."""
+        number = self.history.add(call)
+        try:
+            return Answer(number, deepcopy(await take()))
+        except StepRefused:
+            pass
+        except Exception as error:
+            is_codes = raised_by_code(error, self.subjects.adapter)
+            if is_codes or isinstance(error, NondeterministicStep):
+                raise
+            self._errors[number] = error
+        self.history.add(Refusal(number))
+        return None
+
+    # -- overlapping steps -------------------------------------------------------------------------
+
+    async def overlap(self) -> list[asyncio.Task[Any]]:
+        """Run the lanes at the same time, have the history judged, and return their tasks."""
+        case, driver = self.case, self.driver
+        starts: list[Callable[[], None]] = []
+
+        def start_others(moment: int) -> None:
+            while starts and moment >= case.moment.number:
+                self.is_interrupted |= bool(driver.applying) or moments.has_work(LATE)
+                moments.preempt()
+                moments.end()
+                starts.pop(0)()
+
+        async def lane(number: int, steps: list[OverlappingStep]) -> None:
+            if starts:
+                moments.begin()
+            elif self.history.events and not driver.applying:
+                self.is_interrupted |= moments.has_work(LATE, besides=tasks)
+            for step in steps:
+                may_be_dropped = case.is_of_restart and number > 0
+                await self._in_lane(step, may_be_dropped=may_be_dropped, is_last=step is steps[-1])
+
+        moments = StepMoments(driver.loop, start_others)
+        tasks: list[asyncio.Task[Any]] = []
+        for at, steps in enumerate(self._paths.lanes(case)):
+            later = [starts.append] if at and case.moment else []
+            tasks.append(begun(driver, lane_name(case.lanes, at), partial(lane, at, steps), *later))
+        if starts:
+            moments.others.update(tasks[1:])
+            await driver.finished(tasks[:1])
+            if starts:
+                await driver.settle()
+            await until(driver, lambda _: not starts)
+            start_others(case.moment.number)
+        await driver.finished(tasks)
+        self.is_interrupted |= driver.have_steps_overlapped
+        driver.loop.scheduler.is_trivial = not self.is_interrupted
+        driver.loop.scheduler.fault_free = True
+        driver.loop.find_unretrieved()
+        await driver.settle()
+        await self._conclude(is_done=all(task.done() for task in tasks))
+        return tasks
+
+    async def _in_lane(self, step: OverlappingStep, *, may_be_dropped: bool, is_last: bool) -> None:
+        driver = self.driver
+        take = partial(driver.call, "apply", step.label, dict(step.before), dict(step.after))
+        answer = await self._call(Call(step.label, may_be_dropped=may_be_dropped), take)
+        if answer is None:
+            return
+        if is_answer(driver, step.label, answer.result):
+            self.history.add(answer)
+            return
+        self.history.add(replace(answer, is_final=False))
+        if not is_last and driver.has("quiet"):
+            await driver.settle()
+            self.history.add(answer)
+
+    async def _conclude(self, *, is_done: bool) -> None:
+        """Observe the state, then look for late changes, then take the steps that follow."""
+        driver, case = self.driver, self.case
+        judgement, shown = await self._observe()
+        if not judgement:
+            self._diverge(shown, ())
+        if not (judgement.is_exact and is_done):
+            return
+        if is_passive(self.subjects.instance.ir):
+            pending = driver.pending()
+            await asyncio.sleep(LATE)
+            if found := state_differences(shown, await driver.shown()):
+                steps = " and ".join(map(step_text, case.steps))
+                text = f"{fields_of(found)} changed after {steps} had ended{pending}"
+                data = ClosestOrder(case.steps, found)
+                driver.loop.scheduler.end(AbortReason(AbortKind.RAISED, text, "late", data=data))
+        if case.then:
+            for step in self._paths.lane(self._nearest(shown, ())[1], case.then):
+                await self._take(step.label, partial(driver.step, *step))
+            judgement, shown = await self._observe()
+            if not judgement:
+                self._diverge(shown, case.then)
+
+    async def _observe(self) -> tuple[Judgement, Named]:
+        """Record the state, once timers have had the time to make it right."""
+
+        def judged(shown: Named) -> Judgement:
+            return self._judge.judge(self.history.then(Observation(shown)))
+
+        _, shown = await until(self.driver, lambda shown: judged(shown).is_exact)
+        if (judgement := judged(shown)).is_undecided:
+            raise NondeterministicStep(UNFOLLOWED_PATH)
+        self.history.add(Observation(shown))
+        return judgement, shown
+
+    # -- the words for a failure -------------------------------------------------------------------
+
+    def _nearest(self, shown: Named, then: Sequence[Label]) -> tuple[ClosestOrder, State]:
+        """The order of the steps whose last state is most like the code's, and that state."""
+        start = self.case.states[-1]
+        found = []
+        for order in orders(self._paths.lanes(self.case)):
+            taken = self._paths.taken(start, (*(step.label for step in order), *then))
+            last = taken[-1][1] if taken else start
+            differences = state_differences(self._paths.named(last), shown)
+            found.append((ClosestOrder(tuple(label for label, _ in taken), differences), last))
+        return min(found, key=lambda pair: len(pair[0].differences))
+
+    def _answers(self) -> dict[int, tuple[Label, str]]:
+        """Each call's step with its result, if that says anything."""
+        told = {}
+        for at, event in enumerate(self.history.events):
+            if isinstance(event, Call):
+                told[at] = event.label, " is refused or blocked"
+            elif isinstance(event, Answer):
+                label, _ = told[event.call]
+                has_result = self._judge.returns(label.action)
+                told[event.call] = label, f" → {show(event.result)}" if has_result else ""
+        return told
+
+    def _diverge(self, shown: Named, then: Sequence[Label]) -> None:
+        case, loop = self.case, self.driver.loop
+        told = self._answers()
+        if self._errors:
+            label, _ = told[min(self._errors)]
+            lanes = (at for at, lane in enumerate(case.lanes) if label in lane)
+            name = next(map(partial(lane_name, case.lanes), lanes), label.action)
+            loop.raised(name, self._errors[min(self._errors)], handled=True)
+            return
+        nearest, _ = self._nearest(shown, then)
+        texts = [step_text(label) + result for label, result in told.values()]
+        overlapping = len(texts) - len(then)
+        steps = " and ".join(texts[:overlapping])
+        what = "answers" if any(result for _, result in told.values()) else "state"
+        if nearest.differences:
+            what = f"value of `{fields_of(nearest.differences, '` and `')}`"
+        if then:
+            what += f" after {', '.join(texts[overlapping:])}"
+        reason = f"{steps} ran, and the spec does not give the code's {what}"
+        if case.lanes[1:]:
+            reason = f"{steps} overlap, and no order of these steps gives the code's {what}"
+        signature = f"unexplained {fields_of(nearest.differences)}"
+        loop.scheduler.end(AbortReason(AbortKind.RAISED, reason, signature, data=nearest))
+
+    # -- processes ---------------------------------------------------------------------------------
+
+    async def run_processes(self) -> list[asyncio.Task[Any]]:
+        """Let processes run, and read the state whenever all of them sleep or wait."""
+        case, driver, loop = self.case, self.driver, self.driver.loop
+        processes = self.subjects.instance.processes
+        tasks = []
+        for (label,) in case.lanes:
+            move = move_of(processes, label)
+            assert move is not None
+            work = partial(driver.process, move.process.name, move.arguments)
+            tasks.append(begun(driver, process_name(move), work))
+        self.is_interrupted = True
+        loop.scheduler.is_trivial = False
+        seen, end = await self._watch(tasks)
+        loop.scheduler.fault_free = True
+        demanded = end
+        if not case.strict:
+            demanded = ProcessesEnd.IDLE if end is ProcessesEnd.STUCK else ProcessesEnd.RUNNING
+        actions = frozenset(name for table in processes for name in table.actions)
+        self.history.add(FreeRun(actions, tuple(seen), demanded))
+        if seen and not (judgement := self._judge.judge(self.history)):
+            state = ", ".join(f"{name}={show(value)}" for name, value in seen[-1].items())
+            text = f"the processes {_ENDS[end]} {state}, and no run of the spec does"
+            if end is ProcessesEnd.STUCK:
+                text += driver.pending()
+            kind = AbortKind.RAISED
+            if judgement.is_undecided:
+                kind = AbortKind.OUT_OF_TIME
+                text += ", as far as it was searched"
+            signature = f"unexplained {end.value}"
+            loop.scheduler.end(AbortReason(kind, text, signature, data=ClosestOrder(case.steps)))
+        return tasks
+
+    async def _watch(self, tasks: Sequence[asyncio.Task[Any]]) -> tuple[list[Named], ProcessesEnd]:
+        driver, loop = self.driver, self.driver.loop
+        seen = []
+        await loop.idle()
+        for rest in range(_RESTS + 1):
+            if rest == _RESTS and self.case.strict:
+                await driver.finished(tasks)
+                await loop.idle()
+            if not loop.scheduler.pending:
+                loop.scheduler.fault_free = True
+                seen.append(await driver.shown())
+                loop.scheduler.fault_free = False
+                if all(task.done() for task in tasks):
+                    return seen, ProcessesEnd.ENDED
+                if not loop.deadlines():
+                    return seen, ProcessesEnd.STUCK
+            if not await driver.next_timer(math.inf):
+                await loop.idle()
+        return seen, ProcessesEnd.RUNNING
+
+
+_ENDS = {
+    ProcessesEnd.ENDED: "end with",
+    ProcessesEnd.STUCK: "wait for ever with",
+    ProcessesEnd.RUNNING: "come to",
+}

@@ -1,0 +1,151 @@
+"""A probe runs a step by itself, to find its moments and the variables of its caller."""
+
+from __future__ import annotations
+
+import sys
+from collections import deque
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from copy import copy, deepcopy
+from dataclasses import dataclass, field
+from functools import partial
+from types import FrameType
+from typing import Any, NamedTuple
+
+from .....harness.event_loop import threads
+from .....harness.event_loop.frames import innermost_line
+from .....harness.event_loop.resources import Moment
+from .....harness.event_loop.sessions import SessionDriver
+from .....harness.history import CallerVariables
+from .....harness.lockstep.line_tracing import projection_now
+from .....traces.partial_states import Named
+from .power_loss import OwnedFiles
+from .runner import LoneStep
+
+VISITS = 4
+"""The first and the last moments at one await, as of a loop, that are tried."""
+MOST_AWAITS = 60
+CONTAINERS = dict, list, tuple, set, frozenset, deque
+
+
+class StepMoment(NamedTuple):
+    """A moment of a step, with the lines at which its tasks wait.
+
+    It `is_repeat` if only a timer has fired since the last. `callees` are the classes of the other
+    objects that an inferred node is waiting in. For `is_shown`, see `OverlapCase`.
+    """
+
+    at: Moment
+    awaits: tuple[str, ...] = ()
+    is_answered: bool = False
+    is_repeat: bool = False
+    callees: frozenset[str] = frozenset()
+    is_shown: bool = True
+
+
+@dataclass(frozen=True)
+class InferredNode:
+    """The guess for an adapter without hosts: the `classes` of the node's objects, and its files.
+
+    It `is_holder` if it was chosen only for holding an object that the recovery replaces. It
+    `skips_points` if some points of the step seem to be another's. `unsplit` has the functions that
+    write twice without a crash between: see `writes`.
+    """
+
+    classes: frozenset[str] = frozenset()
+    files: OwnedFiles = field(default_factory=OwnedFiles)
+    unsplit: tuple[str, ...] = ()
+    is_holder: bool = False
+    skips_points: bool = False
+
+
+@dataclass(frozen=True)
+class StepProbe:
+    """The moments at which a fault can strike a step, which is over at the virtual time `ends`.
+
+    A crash strikes the declared `hosts`, or else the `inferred` node, and only if the step
+    `is_theirs`. It `has_unowned_work` if it waits or writes in code that belongs to no host.
+    """
+
+    moments: tuple[StepMoment, ...] = ()
+    caller: CallerVariables = field(default_factory=CallerVariables)
+    ends: float = 0.0
+    hosts: frozenset[str] = frozenset()
+    inferred: InferredNode | None = None
+    is_theirs: bool = True
+    has_unowned_work: bool = False
+
+
+def await_moment(lone: LoneStep, number: int, last: StepMoment | None) -> StepMoment:
+    """Describe the moment at which a step stands, given the `last` one that was kept."""
+    stacks = lone.moments.stacks()
+    awaits = tuple(innermost_line(x[: at + 1]) for x in stacks for at in range(len(x)))
+    is_same = last is not None and (last.at.number + 1, last.awaits) == (number, awaits)
+    is_repeat = is_same and lone.has_timer_fired and not lone.moments.has_run
+    return StepMoment(Moment(number=number), awaits, lone.is_answered, is_repeat)
+
+
+class StateChanges:
+    """Finds the variables that change between two looks, within a turn of the loop."""
+
+    def __init__(self, driver: SessionDriver) -> None:
+        self._driver = driver
+        self._session = driver.session
+        self.can_project = bool(projected(self._session))
+        self._first = self._shown = self._look()
+
+    def _look(self) -> Named:
+        """The state. If `project` has to wait, the session's own attributes stand in for it."""
+        if self.can_project:
+            return projected(self._session)
+        own = getattr(self._session, "__dict__", {}).items()
+        return {name: copy(x) if isinstance(x, CONTAINERS) else x for name, x in own}
+
+    def since_last(self) -> set[str]:
+        """The names that have changed. `variables` translates them."""
+        last = self._shown
+        self._shown = self._look() or last
+        return {name for name, value in self._shown.items() if value != last.get(name)}
+
+    async def variables(self, names: set[str]) -> frozenset[str]:
+        """The variables behind some names: those that change with the attributes."""
+        if self.can_project:
+            return frozenset(names)
+        own = getattr(self._session, "__dict__", {})
+        now = dict(own)
+        shown = other = await self._driver.shown()
+        own.update({name: self._first[name] for name in names & self._first.keys()})
+        with suppress(Exception):
+            other = await self._driver.shown()
+        own.update(now)
+        return frozenset(name for name, value in shown.items() if value != other.get(name))
+
+
+@contextmanager
+def profiling(
+    driver: SessionDriver, profile: Callable[[FrameType, str, object], None]
+) -> Iterator[None]:
+    """Set the profile function of the loop's thread, and of a threaded service."""
+    outer = sys.getprofile()
+    service = driver.loop.threads.service or threads.ThreadedService(driver.loop)
+    service.profile = profile
+    sys.setprofile(profile)
+    try:
+        yield
+    finally:
+        service.profile = None
+        # Under cProfile, Python 3.11 gives the profiler itself, which cannot be called.
+        getattr(outer, "enable", partial(sys.setprofile, outer))()
+
+
+def projected(session: Any) -> Named:
+    """The state in the middle of a turn of the loop; empty if the session has none to show."""
+    if service := threads.local.threads.service:
+        service.is_peeking = True
+    try:
+        return deepcopy(dict(projection_now(session)))
+    except Exception:  # noqa: BLE001 - whatever the adapter raises
+        return {}
+    finally:
+        if service:
+            service.is_peeking = False

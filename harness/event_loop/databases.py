@@ -1,0 +1,179 @@
+"""SQLite as a resource: its commits are points, and a dead host has no transaction and no lock."""
+
+from __future__ import annotations
+
+import gc
+import os
+from collections.abc import Callable
+from contextlib import suppress
+from functools import cache, partial
+from typing import Any
+from weakref import WeakKeyDictionary, WeakSet
+
+from ...support.omissions import Omission, OmissionKind
+from .resources import Point, PointKind
+from .scheduler import HostDied, Scheduler, TaskGroup, unscheduled
+from .sqlite_commits import CommitWatcher, is_in_transaction
+from .sqlite_locks import abort, close, sqlite_module
+
+SQLITE = "sqlite"
+_FACTORY = 4  # the position of that argument of `connect`, after the database
+_SUFFIXES = "", "-journal", "-wal", "-shm"
+_SYNCHRONOUS = "OFF", "NORMAL"  # the levels below FULL
+
+
+class SqliteDatabases:
+    """The connections of one run. See `Resource`.
+
+    It refers to connections and cursors only weakly, since dropping one frees its lock.
+    """
+
+    def __init__(self, loop: Any) -> None:
+        self._loop = loop
+        self._owners = WeakKeyDictionary[Any, TaskGroup]()
+        self._readers = WeakSet[Any]()
+        self.watchers: dict[TaskGroup, CommitWatcher] = {}
+        """The transactions of each host in the step that is watched, or was watched last."""
+        self._is_watching = False
+        self._is_announced = False
+        self._unseen: dict[str, None] = {}
+        self._unsynced: dict[str, None] = {}
+
+    def watch(self, *, is_on: bool) -> None:
+        """See `Resource`."""
+        self._is_watching = is_on
+        self._is_announced = False
+        if is_on:
+            self.watchers = {}
+
+    def watcher(self) -> CommitWatcher | None:
+        """The watcher for the statements of the code that runs, if they are followed."""
+        if not self._is_watching or (host := self._loop.hosts.owner(SQLITE)) is None:
+            return None
+        if host not in self.watchers:
+            self.watchers[host] = CommitWatcher(partial(self._before_statement, host))
+        return self.watchers[host]
+
+    def _before_statement(self, host: TaskGroup, connection: Any, commits: bool) -> None:
+        if host.dead:
+            raise HostDied
+        if not commits:
+            return
+        text = f"before a commit to SQLite ({self._loop.files.line()})"
+        point = Point(PointKind.COMMIT, SQLITE, text, partial(self.roll_back, host))
+        self._loop.hosts.announce(host, point)
+        self._is_announced = True
+        if setting := _unsafe_setting(connection):
+            self._unsynced.setdefault(setting)
+
+    def opened(self, path: str) -> None:
+        """Note the file of a connection whose commits are all reported to `committed`."""
+        name = os.path.basename(path)
+        self._loop.files.delegated.update(name + suffix for suffix in _SUFFIXES)
+
+    def committed(self) -> None:
+        """Note a commit that SQLite itself reports. No point may have come before it."""
+        if self._is_watching and self._loop.hosts.owner(SQLITE) is not None:
+            if not self._is_announced:
+                self._unseen[f"a commit to SQLite ({self._loop.files.line()})"] = None
+            self._is_announced = False
+
+    def connect(self, real: Any, database: Any, *args: Any, **options: Any) -> Any:
+        """`sqlite3.connect`. A database in memory outlasts its host, since it stands for a file."""
+        if (host := self._loop.hosts.owner(SQLITE)) is None:
+            return real(database, *args, **options)
+        if host.dead:
+            raise HostDied
+        if len(args) <= _FACTORY and options.get("factory") in (None, sqlite_module().Connection):
+            options["factory"] = _weakly_referable()
+        connection = real(database, *args, **options)
+        if (watcher := self.watcher()) is not None:
+            watcher.opened.add(id(connection))
+        if not any(word in str(database) for word in (":memory:", "mode=memory")):
+            with suppress(TypeError):  # The program's own factory has made it.
+                self._owners[connection] = host
+        return connection
+
+    def note(self, result: object) -> None:
+        """Remember the result of a method if it is a cursor or a blob."""
+        if isinstance(result, sqlite_module().Cursor | sqlite_module().Blob):
+            self._readers.add(result)
+
+    def _readers_of(self, connection: Any) -> list[Any]:
+        return [x for x in self._readers if any(y is connection for y in gc.get_referents(x))]
+
+    def roll_back(self, host: TaskGroup) -> None:
+        """End the transactions and queries that a host has left unfinished in the watched step."""
+        if (watcher := self.watchers.get(host)) is None:
+            return
+        parts = (part for reader in self._readers for part in gc.get_referents(reader))
+        connections = (x for x in parts if isinstance(x, sqlite_module().Connection))
+        used = (x for x in connections if id(x) in watcher.used and not is_in_transaction(x))
+        for connection in dict.fromkeys((*watcher.unfinished(), *used)):
+            try:
+                abort(connection, self._readers_of(connection))
+                watcher.forget(connection)
+            except sqlite_module().ProgrammingError:  # It is another thread's.
+                if id(connection) in watcher.opened:
+                    close(connection, self._readers_of(connection))
+
+    def release(self, host: TaskGroup) -> str:
+        """Roll back the host's transactions, and close the databases that it has opened."""
+        self.roll_back(host)
+        for connection in [x for x, owner in self._owners.items() if owner is host]:
+            close(connection, self._readers_of(connection))
+            del self._owners[connection]
+        return ""
+
+    def has_unfinished(self, host: TaskGroup) -> bool:
+        """True if a transaction is still open that a host has worked in."""
+        return host in self.watchers and bool(self.watchers[host].unfinished())
+
+    def lose_power(self, host: TaskGroup, way: int) -> int:
+        """Lose nothing: SQLite syncs each commit, or else `doubts` says so."""
+        return 0
+
+    def doubts(self, *, power_loss: bool) -> list[Omission]:
+        """See `Resource`."""
+        found = OmissionKind.UNSEEN_WRITE.each(self._unseen)
+        if power_loss:
+            found += OmissionKind.UNSYNCED_COMMIT.each(self._unsynced)
+        return found
+
+
+def _unsafe_setting(connection: Any) -> str:
+    """The setting by which a power loss can undo or damage a connection's commits, if any."""
+    cursor = sqlite_module().Cursor(connection)
+
+    def pragma(name: str, column: int = 0) -> Any:
+        with unscheduled():
+            value = cursor.execute(f"PRAGMA {name}").fetchall()[0][column]
+        return value.decode() if isinstance(value, bytes) else value
+
+    with suppress(sqlite_module().Error, IndexError):  # as under an authorizer
+        if not pragma("database_list", 2):  # It has no file.
+            return ""
+        if (level := pragma("synchronous")) < len(_SYNCHRONOUS):
+            return f"`synchronous = {_SYNCHRONOUS[level]}`"
+        if (mode := pragma("journal_mode")) in ("off", "memory"):
+            return f"`journal_mode = {mode.upper()}`"
+    return ""
+
+
+def sqlite_functions() -> dict[Any, Callable[..., Any]]:
+    """The functions to intercept, each with one that takes the scheduler and then the arguments."""
+    sqlite = sqlite_module()
+    return {sqlite.connect: partial(_connect, sqlite.connect)} if sqlite else {}
+
+
+def _connect(real: Any, scheduler: Scheduler, /, *args: Any, **options: Any) -> Any:
+    if not scheduler.files.is_on:
+        return real(*args, **options)
+    return scheduler.databases.connect(real, *args, **options)
+
+
+@cache
+def _weakly_referable() -> type:
+    """A class of connections that differs from SQLite's own only in that."""
+    base = sqlite_module().Connection
+    return type(base.__name__, (base,), {"__slots__": ("__weakref__",), "__module__": "sqlite3"})

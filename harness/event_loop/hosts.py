@@ -1,0 +1,211 @@
+"""The hosts of a run. Each owns tasks, threads, sockets, and its share of the resources.
+
+One life of a host is a `TaskGroup`, and `Hosts.crash` is the only way in which it ends.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import gc
+import inspect
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from contextvars import Context
+from itertools import pairwise
+from typing import Any
+
+from . import threads
+from .frames import await_chain, caller
+from .resources import Point, PointKind, Resource
+from .scheduler import TASK_GROUP, HostDied, TaskGroup
+from .set_order import NumberedFuture
+
+__tracebackhide__ = True  # for pytest
+
+CALLS = "calls"
+"""The name under which the calls between hosts are announced."""
+_LOCKS = asyncio.Lock, asyncio.Semaphore, asyncio.Condition
+
+
+class Hosts:
+    """Knows whose code runs, passes on the points of the `resources`, and crashes hosts."""
+
+    def __init__(self, loop: Any) -> None:
+        self._loop = loop
+        self.resources: list[Resource] = []
+        self.lives: dict[str, TaskGroup] = {}
+        """The latest life of each host that an adapter has declared."""
+        self.crashed: list[str] = []
+        """The declared hosts that the adapter has crashed, in that order."""
+        self.owner: Callable[[str], TaskGroup | None] = lambda _: threads.current_group()
+        """Tells a resource, by its name, which host uses it now. None is no host."""
+        self.on_point: Callable[[TaskGroup, Point], None] = lambda *_: None
+        """Is told of each point, and raises HostDied if the host crashes there."""
+        self._callers: dict[object, list[TaskGroup | None]] = {}
+
+    def announce(self, host: TaskGroup, point: Point) -> None:
+        """Let a host crash at a point. Raises HostDied if it does, or is dead already."""
+        if host.dead:
+            raise HostDied
+        self.on_point(host, point)
+
+    # -- declared hosts ----------------------------------------------------------------------------
+
+    def life(self, name: str) -> TaskGroup:
+        """The present life of a declared host. After a crash, a new one begins."""
+        if name not in self.lives or self.lives[name].dead:
+            self.lives[name] = TaskGroup(name, is_called=True)
+            self._loop.files.is_on = True
+        return self.lives[name]
+
+    def enter(self, name: str) -> None:
+        """Let the running task or thread work for a host. A spec's process stays its own host."""
+        outer = threads.current_group()
+        if outer is not None and outer.name != name:
+            self._announce_call(f"before a call of {name}")
+        elif outer is not None and outer.dead:
+            raise HostDied
+        life = self.life(name)
+        self._callers.setdefault(running_actor(), []).append(outer)
+        self._move(life if outer is None or outer.is_called else outer)
+
+    def leave(self, *, has_failed: bool) -> None:
+        """Return to the host that has called `enter`."""
+        actor, inner = running_actor(), threads.current_group()
+        if actor not in self._callers:
+            return
+        outer = self._callers[actor].pop()
+        if not self._callers[actor]:
+            del self._callers[actor]
+        self._move(outer)
+        if not has_failed and outer is not None and inner is not None and inner is not outer:
+            self._announce_call(f"after a call of {inner.name}")
+
+    def _announce_call(self, text: str) -> None:
+        if (host := self.owner(CALLS)) is not None:
+            self.announce(host, Point(PointKind.CALL, CALLS, f"{text} ({caller()})"))
+
+    def _move(self, group: TaskGroup | None) -> None:
+        TASK_GROUP.set(group)
+        if (actor := running_actor()) is not None:
+            actor.group = group
+
+    def callers(self, actor: object) -> list[TaskGroup]:
+        """The hosts that wait in a task or thread for their call of another host to return."""
+        return [host for host in self._callers.get(actor, ()) if host is not None]
+
+    def restart(self, name: str) -> None:
+        """Crash a declared host for the adapter. If the caller is inside it, the caller goes on."""
+        self.crashed.append(name)
+        dead = self.life(name)
+        self.crash(dead)
+        if threads.current_group() is dead:
+            self._move(self.life(name))
+        callers = self._callers.get(running_actor(), [])
+        callers[:] = [self.life(name) if host is dead else host for host in callers]
+
+    # -- a crash -----------------------------------------------------------------------------------
+
+    def crash(self, host: TaskGroup, *, jobs_run: bool = False) -> str:
+        """Stop a host as `kill -9` does, and describe what it loses. No `finally` block runs.
+
+        With `jobs_run`, the jobs that its tasks have just handed to threads win the race.
+        """
+        host.dead = True
+        host.held = False
+        self._close_sockets(host)
+        if host.before_wait is None:  # else it is unwound
+            self._loop.parks = True
+            for timer in self._loop._scheduled:
+                if timer._context.get(TASK_GROUP) is host:
+                    timer.cancel()
+            self._stop_threads(host)
+            if host.is_called:
+                self._abandon_tasks(host, jobs_run=jobs_run)
+        return "".join(resource.release(host) for resource in self.resources)
+
+    def lose_power(self, host: TaskGroup, way: int) -> int:
+        """Let a dead host lose what it has not synced: see `Resource.lose_power`."""
+        return max([resource.lose_power(host, way) for resource in self.resources])
+
+    def _close_sockets(self, host: TaskGroup) -> None:
+        loop = self._loop
+        for socket in [x for x in loop.network.open.values() if x.group is host]:
+            loop._remove_reader(socket.fileno())
+            loop._remove_writer(socket.fileno())
+            socket.last_fd = socket.fileno()
+            Context().run(socket.close)
+
+    def _stop_threads(self, host: TaskGroup) -> None:
+        """Stop the host's own threads. A job is like a request that was sent, and goes on."""
+        service = self._loop.threads.service
+        for thread in self._loop.threads.alive.values():
+            if thread.group is not host or not thread.name or thread is threads.local.thread:
+                continue
+            is_job = thread.name != thread.actor
+            if not host.is_called and not is_job:
+                thread.group = TaskGroup(host.name, held=True)
+            elif host.is_called and (service is not None or not is_job):
+                thread.is_held = True
+        for lock, holder in service.holders.items() if service and host.is_called else ():
+            if holder is not None and holder.is_held:
+                with suppress(RuntimeError):  # it is free already
+                    lock.release()
+
+    def _abandon_tasks(self, host: TaskGroup, *, jobs_run: bool) -> None:
+        """Let the host's tasks look cancelled to those who wait for them, and free their locks."""
+        loop = self._loop
+        running = threads.local.thread.task if threads.local.thread else running_actor()
+        tasks = [x for x in loop.tasks if x.group is host and not x.done() and x is not running]
+        detach(loop, tasks)
+        for task in tasks:
+            if not jobs_run:
+                loop.threads.dropped.add(task.label)
+            if type(task._fut_waiter) in (asyncio.Future, NumberedFuture):
+                task._fut_waiter.cancel()  # so that no lock or queue picks it
+        for task in tasks:
+            asyncio.Future.cancel(task)
+            for lock in _locks_of(task.get_coro()):
+                with suppress(RuntimeError, ValueError):  # it has not got that one yet
+                    lock.release()
+        loop.killed += tasks
+        if tasks:
+            loop._asyncgens.clear()  # some are theirs, and must not be wound up
+
+
+def detach(loop: Any, tasks: list[Any]) -> None:
+    """Let some tasks wait for ever: nothing wakes them any more."""
+    for handle in loop._ready:
+        if task_of(handle) in tasks:
+            handle.cancel()
+    for task in tasks:
+        if (awaited := task._fut_waiter) is not None:
+            for callback, _ in awaited._callbacks or ():
+                if getattr(callback, "__self__", None) is task:
+                    awaited.remove_done_callback(callback)
+
+
+def task_of(handle: Any) -> Any:
+    """The task that a callback of the loop resumes, or None."""
+    owner = getattr(handle._callback, "__self__", None)
+    return owner if isinstance(owner, asyncio.Task) else None
+
+
+def running_actor() -> Any:
+    """The thread or the task that runs; None in a callback."""
+    if threads.local.thread is not None:
+        return threads.local.thread
+    return None if asyncio._get_running_loop() is None else asyncio.current_task()
+
+
+def _locks_of(coroutine: Any) -> Iterator[Any]:
+    """The locks whose `async with` a coroutine is in, also through a generator's context."""
+    chain = [*await_chain(coroutine)]
+    wanted = [frame.f_locals.get("self") for _, frame in chain]  # it waits for these
+    for held, following in pairwise([*gc.get_referents(*(part for part, _ in chain)), None]):
+        if (inspect.ismethod(held) or inspect.isfunction(held)) and held.__name__ == "__aexit__":
+            owner = getattr(held, "__self__", following)  # Python 3.14 keeps the two apart.
+            if isinstance(owner, _LOCKS) and not any(owner is other for other in wanted):
+                yield owner
+            elif inspect.isasyncgen(generator := getattr(owner, "gen", None)):
+                yield from _locks_of(generator)

@@ -1,0 +1,69 @@
+"""Resources, such as files and databases, and the points at which a step can be interrupted."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from enum import Enum
+from typing import Protocol
+
+from ...support.omissions import Omission
+from .scheduler import TaskGroup
+
+
+class PointKind(Enum):
+    """The things that code may be about to do at a point."""
+
+    AWAIT = "await"
+    CALL = "call"  # of another host, or its return
+    WRITE = "write"
+    SYNC = "sync"
+    COMMIT = "commit"
+
+
+@dataclass(frozen=True)
+class Point:
+    """A resource is about to act for a host. `text` is a phrase, as "before the sync of log"."""
+
+    kind: PointKind
+    resource: str
+    text: str
+    abort: Callable[[], None] = lambda: None
+    """Undoes what the resource has begun. If the host dies here, it is called in that thread."""
+
+
+@dataclass(frozen=True, order=True)
+class Moment:
+    """A point of a step by its number, which counts the points of its resource from 1.
+
+    Awaits belong to no resource. The number 0 stands for no point at all.
+    """
+
+    resource: str = ""
+    number: int = 0
+
+    def __bool__(self) -> bool:
+        return self.number > 0
+
+
+class Resource(Protocol):
+    """Something outside a host's memory that its code uses.
+
+    A resource asks `Hosts.owner` whose code runs, and announces its points to `Hosts.announce`.
+    Each run has resources of its own.
+    """
+
+    def watch(self, *, is_on: bool) -> None:
+        """Begin or end a step that a crash may interrupt at any of its points."""
+
+    def release(self, host: TaskGroup) -> str:
+        """Take back what a dead host holds, as its system would. Describe what is lost."""
+
+    def lose_power(self, host: TaskGroup, way: int) -> int:
+        """Lose what a dead host has not synced, and return the number of ways to do so.
+
+        The ways count from 1. With 0, the run's schedule decides.
+        """
+
+    def doubts(self, *, power_loss: bool) -> list[Omission]:
+        """Name what a crash could not imitate."""

@@ -1,0 +1,175 @@
+"""Declared hosts, and the inference for adapters without them, give the same verdicts."""
+
+import json
+import shutil
+from itertools import product
+from pathlib import Path
+
+import pytest
+
+from quorate.checkers.code.conformance import ConformanceVerdict, conform
+from quorate.language.instance import Instance, instantiate
+from quorate.tests.checkers.code.interleaving.conftest import folders_in_memory, intercepted_once
+from quorate.tests.cli.conftest import own_imports, quorate
+from quorate.tests.depth import by_depth, when_deep
+
+__all__ = ["folders_in_memory", "intercepted_once", "own_imports", "quorate"]
+
+pytestmark = pytest.mark.usefixtures("folders_in_memory", "replay_names_no_cause")
+HERE = Path(__file__).parent
+
+
+@pytest.fixture
+def tested(quorate):
+    shutil.copytree(HERE / "till", ".", dirs_exist_ok=True)
+
+    def run(service, spec="Till", stages="crashes", **options):
+        made = f"from till_adapter import adapter\nmade = adapter({service!r}, **{options!r})\n"
+        name = f"made{len(list(Path().glob('made*.py')))}.py"
+        Path(name).write_text(made)
+        words = "--against", f"{name}:made", "--stages", stages, "--workers", 1, "--json", "-"
+        ran = quorate("conform", f"till.py:{spec}", *words, "--schedules", 20)
+        assert ran.status in (0, 1, 3), ran.out + ran.err
+        return ran.status, ran.json, f"{name}:made"
+
+    return run
+
+
+def kinds(found):
+    return {doubt["kind"] for doubt in found["doubts"]}
+
+
+def reason(found):
+    return found["groups"][0]["reason"]
+
+
+RESTARTS = "replace", "reset", "renew_part", "renew_plain_part", "nothing"
+EVERY_WAY = [*product(RESTARTS, [True, False], ["Till", "Uncompiled"])]
+SOME_WAYS = [("renew_part", False, "Till"), ("nothing", True, "Uncompiled")]
+
+
+@pytest.mark.parametrize(("restart", "hosts", "spec"), by_depth(SOME_WAYS, EVERY_WAY))
+def test_the_verdict_depends_on_no_restart_declaration_or_compiler(
+    quorate, tested, restart, hosts, spec
+):
+    status, found, right = tested("OneWrite", spec, restart=restart, hosts=hosts)
+    assert (status, kinds(found)) == (0, set()), found["groups"]
+    guesses = [limit["subject"] for limit in found["limits"] if limit["kind"] == "inferred_node"]
+    assert ("`OneWrite` in reboot" in guesses) is not hosts
+    status, found, wrong = tested("TwoWrites", spec, restart=restart, hosts=hosts)
+    assert (status, "`left` is already 1, but `right` is still 0" in reason(found)) == (1, True)
+    replay = "replay", found["groups"][0]["trace"], "--against"
+    assert [quorate(*replay, code).status for code in (wrong, right)] == [1, 0]
+
+
+@pytest.mark.parametrize(
+    ("hosts", "spec"),
+    by_depth([(True, "Uncompiled"), (False, "Uncompiled")], [*product([True, False], ["Till"])]),
+)
+def test_a_record_for_an_invariant_may_come_late(tested, hosts, spec):
+    status, found, _ = tested("RecordsLate", spec, hosts=hosts)
+    assert (status, kinds(found)) == (0, set()), found["groups"]
+
+
+@pytest.mark.parametrize(
+    ("service", "words"),
+    [
+        ("InABackgroundTask", "the step half done"),
+        ("TwoCallsOfAnotherHost", "after a call of store"),
+        ("TwoCommits", "before a commit to SQLite"),
+        ("NeverCommits", "some or all of the step is lost"),
+        ("UnsyncedFile", "the code raised AssertionError"),
+        *when_deep(("InAThread", "the step half done"), ("AnswersFirst", "after the answer")),
+    ],
+)
+def test_a_declared_host_crashes_at_the_points_of_all_that_it_owns(quorate, tested, service, words):
+    status, found, wrong = tested(service, threaded=service == "InAThread")
+    assert (status, words in json.dumps(found)) == (1, True), found
+    assert quorate("replay", found["groups"][0]["trace"], "--against", wrong).status == 1
+
+
+@pytest.mark.parametrize(
+    "service", ["OneCallOfAnotherHost", "OneCommit", "SyncedFile", "Listens", "HoldsTheFileLock"]
+)
+def test_a_crash_frees_what_a_declared_host_owns_and_spares_the_others(tested, service):
+    status, found, _ = tested(service, stages="transitions,crashes")
+    assert (status, kinds(found) - {"pending_work"}) == (0, set()), found["groups"]
+    assert found["crashes_within_steps"] > 8
+
+
+@pytest.mark.parametrize(
+    ("options", "doubt"),
+    [
+        ({"forgets": "crash"}, "uncrashed_host"),
+        ({"forgets": "with"}, "hostless_work"),
+        ({"hosts": False, "restart": "replace_another"}, "unplaced_crash"),
+    ],
+)
+def test_a_step_that_no_crash_struck_is_a_doubt(tested, options, doubt):
+    _, found, _ = tested("TwoWrites", **options)
+    assert doubt in kinds(found), found
+
+
+@pytest.mark.parametrize("hosts", [False, *when_deep(True)])
+@pytest.mark.parametrize(
+    ("service", "status", "doubts"),
+    [
+        ("OneCommit", 0, set()),
+        ("TwoCommits", 1, set()),
+        ("UnsyncedCommit", 0, {"unsynced_commit"}),
+        ("CommitsABlob", 0, {"unseen_write"}),
+    ],
+)
+def test_a_dead_host_holds_no_lock_and_no_commit_is_passed_over(
+    tested, service, status, doubts, hosts
+):
+    """Each of these services leaves a query unfinished when it writes."""
+    found = tested(service, hosts=hosts)
+    assert (found[0], kinds(found[1])) == (status, doubts), found
+
+
+def test_a_write_past_the_interception_is_named_without_a_power_loss_too(tested):
+    _, found, _ = tested("MapsItsFile", power_loss=False)
+    assert kinds(found) == {"unseen_write"}
+
+
+def test_a_trial_that_cannot_be_run_is_a_doubt(tested):
+    _, found, _ = tested("CannotRestartAfterAMove")
+    assert "unjudged_fault" in kinds(found), found
+
+
+@pytest.mark.parametrize(("service", "is_counted"), [("NeverWaits", False), ("OneWrite", True)])
+def test_a_schedule_counts_only_if_a_step_was_interrupted(tested, service, is_counted):
+    status, found, _ = tested(service, stages="transitions,overlaps")
+    assert (status, bool(found["overlaps"]["schedules"])) == (0, is_counted)
+    remedies = [doubt["remedy"] for doubt in found["doubts"] if doubt["kind"] == "uninterrupted"]
+    assert ["threaded = True" in remedy for remedy in remedies] == ([] if is_counted else [True])
+
+
+def test_a_stage_that_was_asked_for_and_cannot_run_is_a_doubt(tested):
+    _, found, _ = tested("OneWrite", stages="transitions,crashes", control="IN_PROCESS")
+    assert kinds(found) == {"unrun_stage"}
+
+
+@pytest.mark.parametrize(("service", "is_right"), [("OneWrite", True), ("TwoWrites", False)])
+def test_a_spec_without_a_class_gets_its_crashes(tested, monkeypatch, service, is_right):
+    monkeypatch.syspath_prepend(".")
+    spec, adapters = __import__("till"), __import__("till_adapter")
+    instance = Instance.from_ir(instantiate(spec.Till).ir)
+    result = conform(instance, adapters.adapter(service), stages=["crashes"])
+    assert (result.agreement is ConformanceVerdict.CONFORMS, bool(result.tears)) == (is_right, True)
+
+
+@pytest.mark.parametrize(
+    ("wrong", "right"), [("TwoCommits", "OneCommit"), ("WritesInPlace", "SyncedFile")]
+)
+def test_a_crash_that_an_earlier_release_saved_shows_again(quorate, tested, wrong, right):
+    """Those traces number the points of all resources in one key. Never write them again."""
+    trace = HERE / "earlier_traces" / f"{wrong}.itf.json"
+    assert json.loads(trace.read_text())["#meta"]["overlap"]["moment"] > 10_000
+    statuses = []
+    for service in (wrong, right):
+        made = f"from till_adapter import adapter\nmade = adapter({service!r}, hosts=False)\n"
+        Path(f"{service}.py").write_text(made)
+        statuses.append(quorate("replay", trace, "--against", f"{service}.py:made").status)
+    assert statuses == [1, 0]
