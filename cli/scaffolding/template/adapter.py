@@ -6,7 +6,7 @@ import random
 from election import Ask, Vote
 from server import Server
 
-from quorate.harness import Control
+from quorate.harness import Control, Host
 
 MESSAGES = {"ask": Ask, "vote": Vote}
 
@@ -36,7 +36,8 @@ class Session:
             self.network.add(MESSAGES[kind](self.nodes[name], self.nodes[to]))
 
         peers = [other for other in self.nodes if other != name]
-        return Server(name, peers, self.disks.get(name), save, send)
+        with Host(name):  # a server's code runs inside its host, which is what crashes
+            return Server(name, peers, self.disks.get(name), save, send)
 
     def deliver(self, message):
         """Take a message out of the network. A duplicating network keeps it, to deliver again."""
@@ -47,16 +48,20 @@ class Session:
         """Make the code take a step. `label` has the step's name and arguments."""
         match label.action, dict(label.parameters):
             case "stand", {"server": server}:
-                await self.servers[server.name].on_timeout()
+                with Host(server):
+                    await self.servers[server.name].on_timeout()
             case "answer", {"message": message}:
                 self.deliver(message)
-                await self.servers[message.to.name].on_ask(message.sender.name)
+                with Host(message.to):
+                    await self.servers[message.to.name].on_ask(message.sender.name)
             case "count", {"message": message}:
                 self.deliver(message)
-                await self.servers[message.to.name].on_vote(message.sender.name)
+                with Host(message.to):
+                    await self.servers[message.to.name].on_vote(message.sender.name)
             case "lose", {"message": message}:  # a step of the spec's UnorderedNetwork
                 self.network.remove(message)
             case "reboot", {"server": server}:
+                Host(server).crash()
                 self.servers[server.name] = self.boot(server.name)
             case _:
                 raise NotImplementedError(f"adapter.py has no case for {label.action}")
