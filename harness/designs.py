@@ -6,10 +6,12 @@ own, and goes on for as long as they fit what the code has shown.
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
+from ..language.declare.processes import move_of
 from ..language.semantics import Semantics
 from ..language.values.core import State
 from ..language.values.labels import Label, Trap
@@ -18,6 +20,8 @@ from ..traces.formatting import step_text
 from ..traces.partial_states import Named
 from ..traces.trace import Trace
 
+_MOST_STATES = 1_000  # that are searched for a step in which two designs differ
+_MOST_MOVES = 10  # that a process goes on for, in `with_process_run_on`
 _MOST_RUNS = 50  # that the other design is followed in, where it has choices
 
 
@@ -143,6 +147,48 @@ def retaken(trace: Trace, other: Semantics) -> Trace:
             return run
         run = nearest.run
     return with_claim(run, trace)
+
+
+def with_process_run_on(run: Trace, semantics: Semantics) -> Trace:
+    """Extend a run whose last step is that of a process by the next steps of that process."""
+    move = run.move(len(run.labels)) if run.labels else None
+    if move is None:
+        return run
+    for _ in range(_MOST_MOVES):
+        for step in semantics.successors(run.states[-1]):
+            other = move_of([move.process], step.label)
+            if other and other.arguments == move.arguments and not isinstance(step.target, Trap):
+                run = extended(run, step.label, step.target)
+                break
+        else:
+            break
+    return run
+
+
+def detour(run: Trace, own: Semantics, other: Semantics) -> Trace | None:
+    """Branch off from a run, on a shortest way to a step that the other design lacks.
+
+    Returns None if there is no such step near the run.
+    """
+    waiting = deque(
+        replace(run, states=run.states[: at + 1], labels=run.labels[:at], loop=None)
+        for at in reversed(range(len(run)))
+    )
+    known = set(run.states)
+    for _ in range(_MOST_STATES):
+        if not waiting:
+            break
+        path = waiting.popleft()
+        theirs = other.successors(path.states[-1])
+        for step in own.successors(path.states[-1]):
+            if isinstance(step.target, Trap):
+                continue
+            if step not in theirs:
+                return extended(path, step.label, step.target)
+            if step.target not in known:
+                known.add(step.target)
+                waiting.append(extended(path, step.label, step.target))
+    return None
 
 
 def with_claim(run: Trace, trace: Trace) -> Trace:

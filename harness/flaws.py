@@ -25,7 +25,17 @@ from ..traces.formatting import step_text
 from ..traces.partial_states import Named
 from ..traces.trace import OF_RUNS, Outcome, Trace
 from .adapter import AnyAdapter, TrustingAdapter
-from .designs import Alternative, Comparison, compare, extended, retaken, twice_around, with_claim
+from .designs import (
+    Alternative,
+    Comparison,
+    compare,
+    detour,
+    extended,
+    retaken,
+    twice_around,
+    with_claim,
+    with_process_run_on,
+)
 from .flaw_findings import FlawEvidence, FlawFinding
 from .lockstep.line_tracing import Mismatch, mismatches
 from .lockstep.session_run import BY_ENVIRONMENT
@@ -78,8 +88,7 @@ class FlawTester:
         run = _on(design, partial(retaken, trace))
         if run.meta.property and _claim_is_true(run, design):
             return run
-        meta = replace(run.meta, property="", property_kind="", trap=None)
-        return replace(run, meta=meta, loop=None)
+        return replace(_without_claim(run), loop=None)
 
     def _of_flaw(
         self, trace: Trace, result: ReplayResult, name: str, needed: Flaws
@@ -100,13 +109,31 @@ class FlawTester:
             finding = pair.judged(followed).finding
             if finding is not None and finding.is_decisive:
                 break
-        return finding
+        return finding or self._on_detour(trace, name)
+
+    def _on_detour(self, trace: Trace, name: str) -> FlawFinding | None:
+        """Test for a flaw that changes none of the trace's steps alone, in a step near them."""
+        alone = frozenset([name])
+        run, correct = self._in_design(trace, alone), self.design(frozenset())
+        search = partial(detour, _without_claim(run))
+        path = _on(self.design(alone), lambda own: _on(correct, partial(search, own)))
+        if path is None:
+            return None
+        pair = self._pair(path, alone, frozenset())
+        finding = pair.judged(self.follow(path, pair.flawed)).finding
+        if finding is None or not finding.is_decisive:
+            return None
+        steps = ", ".join(map(step_text, path.labels))
+        return replace(finding, detail=f"{finding.detail}, of a run beside the trace: {steps}")
 
     def follow(self, run: Trace, design: Instance) -> ReplayResult:
         """Take the steps of a design's run in a new session, whatever the run claims."""
-        meta = replace(run.meta, property="", property_kind="", trap=None)
-        steps = partial(follow, replace(run, meta=meta), self.adapter, flaws=self.switches)
+        steps = partial(follow, _without_claim(run), self.adapter, flaws=self.switches)
         return with_capacity(design, lambda: steps(ir=design.ir, semantics=design.reference()))
+
+
+def _without_claim(run: Trace) -> Trace:
+    return replace(run, meta=replace(run.meta, property="", property_kind="", trap=None))
 
 
 def _on(design: Instance, work: Callable[[Semantics], T]) -> T:
@@ -130,7 +157,9 @@ def _combined(whole: ReplayResult, findings: dict[str, FlawFinding | None]) -> R
     if not found:
         return whole
     unseen = OmissionKind.UNREACHED_FLAW.each(name for name in findings if name not in found)
-    cleared = replace(whole, finding=next(iter(found.values())), allowed=False)
+    is_cleared = whole.finding is not None and whole.finding.evidence is FlawEvidence.CORRECT
+    first = whole.finding if is_cleared else next(iter(found.values()))
+    cleared = replace(whole, finding=first, allowed=False)
     return omitting(cleared, list(unseen))
 
 
@@ -247,7 +276,9 @@ class _DesignPair:
         refuses = any(alternative.refuses for alternative in found.alternatives)
         if not (found.hidden or refuses) and flawed in states:
             return _left_earlier(result)
-        if shown is not None and result.outcome is not Outcome.STEP_REFUSED:
+        # The code of a process that misses a state runs on, so it may be several steps further.
+        has_run_on = step > 0 and not refuses and steps.move(step) is not None
+        if shown is not None and result.outcome is not Outcome.STEP_REFUSED and not has_run_on:
             if all(_sides_with(shown, flawed, state) for state in states):
                 return _with(result, FlawEvidence.FLAWED, _as_flawed(steps, step))
             looks_alike = all(_look_alike(shown, flawed, state) for state in states)
@@ -265,7 +296,8 @@ class _DesignPair:
     def _does(self, steps: Trace, step: int, alternative: Alternative) -> bool:
         """True if the code does what the correct design does at a step."""
         if not alternative.refuses:
-            return self._follows(alternative.run)
+            # Any code of a process can be stopped before its effect, so it has to show the next.
+            return self._follows(_on(self.correct, partial(with_process_run_on, alternative.run)))
         # A refusal alone may have any cause, such as a message that the code has never answered.
         others = self._counterparts(steps, step, alternative.run)
         refuses = self._refuses(alternative.run, steps.labels[step - 1])

@@ -71,7 +71,7 @@ class Till(Spec):
 ADAPTER = """
 from quorate.harness import Control
 
-RIGHT = dict(open=dict(light=1), pay=dict(paid=1, noted=1), book=dict())
+RIGHT = dict(open=dict(light=1), pay=dict(paid=1, noted=1), book=dict(), tune=dict())
 STEPS = {{action: own | {}.get(action, {{}}) for action, own in RIGHT.items()}}
 
 class Adapter:
@@ -157,6 +157,33 @@ def test_a_flaw_that_the_violation_does_not_need_decides_nothing(quorate, steps,
     trace = counterexample(quorate, steps, flaws=("doubles", "early"))
     ran = quorate("replay", trace, "--fixed", "--json", "-")
     assert (ran.status, ran.json["traces"][0]["evidence"]) == (evidence == "flawed", evidence)
+
+
+BOTH = ("2 if self.doubles else", "2 if self.doubles and self.light == 2 else")
+TUNES = """
+    @request
+    def tune(self) -> None:
+        require(self.light == 1 and self.booked == 1)
+        self.noted = 3 if self.doubles else self.noted
+        self.paid = 3
+        self.light = 3
+
+    @invariant
+    def no_new"""
+
+
+@pytest.mark.parametrize(
+    ("acts_alone", "noted", "status", "doubts"),
+    [(False, 1, 0, ["doubles"]), (True, 1, 0, []), (True, 3, 1, [])],
+)
+def test_a_flaw_behind_another_is_tested_alone_or_named(quorate, acts_alone, noted, status, doubts):
+    spec = edited(SPEC, BOTH)
+    if acts_alone:
+        spec = edited(spec, ("\n    @invariant\n    def no_new", TUNES))
+    steps = {"tune": {"noted": noted, "paid": 3, "light": 3}}
+    trace = counterexample(quorate, steps, spec=spec, flaws=("doubles", "early"))
+    ran = quorate("replay", trace, "--fixed", "--json", "-")
+    assert (ran.status, [doubt["subject"] for doubt in ran.json["doubts"]]) == (status, doubts)
 
 
 @pytest.mark.parametrize(

@@ -512,6 +512,24 @@ def test_a_counterexample_with_processes_is_steered(conform, quorate, name, stat
     assert ("does not have this mistake" if status else "has this mistake") in ran.out
 
 
+FORGETS = """
+class Forgets(Blind):
+    def put(self, me, seen, expected):
+        is_late = bool(self.done)
+        super().put(me, seen, expected)
+        if is_late:
+            self.done = {me}
+"""
+
+
+@pytest.mark.usefixtures("first_failure_is_enough", "conform")
+def test_a_flawed_process_is_not_cleared_by_being_stopped_early(quorate):
+    Path("workers.py").write_text(WORKERS + FORGETS)
+    quorate("check", "counter.py", "--set", "workers=2", "--flaw", "blind")
+    ran = quorate("replay", "quorate-traces", "--fixed", "--against", "workers.py:Forgets")
+    assert (ran.status, "is not cleared" in " ".join(ran.out.split())) == (1, True)
+
+
 @pytest.mark.parametrize(
     ("name", "reason"),
     [
