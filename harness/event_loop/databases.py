@@ -125,7 +125,7 @@ class SqliteDatabases:
             del self._owners[connection]
         return ""
 
-    def has_unfinished(self, host: TaskGroup) -> bool:
+    def is_held_by(self, host: TaskGroup) -> bool:
         """True if a transaction is still open that a host has worked in."""
         return host in self.watchers and bool(self.watchers[host].unfinished())
 

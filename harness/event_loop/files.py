@@ -337,6 +337,10 @@ class FileWatcher:
             self._dead[fd] = self._open.pop(fd)._replace(status=os.fstat(fd))
         return buffered
 
+    def is_held_by(self, host: TaskGroup) -> bool:
+        """False: a descriptor can always be taken away."""
+        return False
+
     def empty_buffers(self, is_wanted: Callable[[Inode], bool]) -> str:
         """Drop what Python has buffered for some files, which stay open. Describe it."""
         some = self._descriptors(lambda one: bool(one.stream) and is_wanted(one.inode))

@@ -59,6 +59,9 @@ class Resource(Protocol):
     def release(self, host: TaskGroup) -> str:
         """Take back what a dead host holds, as its system would. Describe what is lost."""
 
+    def is_held_by(self, host: TaskGroup) -> bool:
+        """True if `release` could not take everything back. Then the crash is no real one."""
+
     def lose_power(self, host: TaskGroup, way: int) -> int:
         """Lose what a dead host has not synced, and return the number of ways to do so.
 

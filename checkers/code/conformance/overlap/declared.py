@@ -66,7 +66,8 @@ class DeclaredHosts:
         """See `Victim`."""
         if not self._points.keeps_power:
             self.ways = max((self._loop.hosts.lose_power(x, way) for x in self._dead), default=0)
-        if any(map(self._loop.databases.has_unfinished, self._dead)):
+        resources = self._loop.hosts.resources
+        if any(resource.is_held_by(host) for resource in resources for host in self._dead):
             raise NondeterministicStep("an open transaction may be a peer's or a thread's")
         return self._lost
 

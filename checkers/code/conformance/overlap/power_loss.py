@@ -65,7 +65,7 @@ class InferredHost:
                 f"{x.text} is not synced, but may be another's, {_UNOPENED}" for x in spared[:1]
             )
             self.ways = files.lose(lambda change: bool(change.inode.places & owned.certain), way)
-        if owned.has_transactions and self._loop.databases.has_unfinished(code):
+        if owned.has_transactions and self._loop.databases.is_held_by(code):
             raise NondeterministicStep("an open transaction may be a peer's or a thread's")
         return buffered
 
