@@ -120,3 +120,8 @@ class History:
         """A copy with further events."""
         longer = [*self.events, *events]
         return History(self.initial, self.path, self.messages, self.strict, longer)
+
+    @property
+    def shown(self) -> Named:
+        """The state in the last observation."""
+        return next(x.state for x in reversed(self.events) if isinstance(x, Observation))

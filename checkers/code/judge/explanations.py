@@ -41,6 +41,8 @@ class Explanation:
 
     state: State
     order: tuple[Label, ...] = field(default=(), compare=False)
+    length: int = 0
+    """The number of steps. Orders of one length that end alike need not be told apart."""
     free: frozenset[str] = frozenset()
     is_lossy: bool = False
     taken: tuple[Value, ...] = ()
@@ -52,19 +54,19 @@ class Explanation:
 
     def after(self, label: Label, state: State) -> Explanation:
         """The explanation with one more step."""
-        return replace(self, state=state, order=(*self.order, label))
+        return replace(self, state=state, order=(*self.order, label), length=self.length + 1)
 
 
 class OrderSearch:
     """Lets the calls of one history take effect.
 
-    Only a `thorough` search also tries parts of an interrupted step, and other steps in its place.
+    Once it `is_thorough`, it also tries parts of an interrupted step, and others in its place.
     """
 
-    def __init__(self, spec: SpecSteps, history: History, *, thorough: bool) -> None:
+    def __init__(self, spec: SpecSteps, history: History) -> None:
         self._spec = spec
         self._history = history
-        self._is_thorough = thorough
+        self.is_thorough = False
         self._has_fault = any(isinstance(event, Fault) for event in history.events)
         self.starts = spec.starts(history)
         self.calls = calls_of(history.events)
@@ -147,18 +149,18 @@ class OrderSearch:
         for whole in wholes:
             done = replace(whole, free=whole.free | caller.after, sides=sides)
             yield done
-            if self._is_thorough:
+            if self.is_thorough:
                 yield from self._without_records(done, before.state)
-            if self._is_thorough and call.caller is None:
+            if self.is_thorough and call.caller is None:
                 yield from self._in_parts(done, before.state, call)
         if call.is_acknowledged:
             return
         undone = replace(lossy, free=lossy.free | caller.before, sides=sides)
         yield undone
-        if self._is_thorough and call.caller is None:
+        if self.is_thorough and call.caller is None:
             for whole in wholes:
                 yield from self._in_parts(undone, whole.state, call)
-        elif self._is_thorough:
+        elif self.is_thorough:
             yield from self._substitutes(undone, call.label)
 
     def _without_records(self, done: Explanation, before: State) -> Iterator[Explanation]:

@@ -73,21 +73,23 @@ class Judge:
 
     def judge(self, history: History) -> Judgement:
         """Decide if some order of the spec's steps gives the history's answers and observations."""
-        if not self._spec.starts(history):
+        search = OrderSearch(self._spec, history)
+        if not search.starts:
             return Judgement(is_explained=False, is_undecided=True)
         match history.events:
             case [FreeRun() as run]:
-                return self._of_free_run(history, run)
-        search = OrderSearch(self._spec, history, thorough=False)
+                return self._of_free_run(search.starts, run)
         found = self._judged(history, search)
         if search.interrupted and (found.excused or not found):
-            return self._judged(history, OrderSearch(self._spec, history, thorough=True))
+            search.is_thorough = True
+            return self._judged(history, search)
         return found
 
     def can_leave(self, history: History, orders: Iterable[Sequence[Label]]) -> bool:
         """True if one of some orders of steps leaves the spec's types, after a history's path."""
+        starts = self._spec.starts(history)
         for order in orders:
-            states: Iterable[State] = self._spec.starts(history)
+            states: Iterable[State] = starts
             for label in order:
                 ends = []
                 for state in states:
@@ -107,14 +109,14 @@ class Judge:
         return replace(history, events=[*history.events[:-1], Observation(self._spec.named(state))])
 
     def _half(self, history: History) -> State | None:
-        search = OrderSearch(self._spec, history, thorough=False)
+        search = OrderSearch(self._spec, history)
         last = history.events[-1]
         if len(search.interrupted) != 1 or not isinstance(last, Observation):
             return None
         (struck,) = search.interrupted
         for start in search.starts:
             for ending in search.placed(Explanation(start), search.calls):
-                if len(ending.order) < len(search.calls):  # without the step
+                if ending.length < len(search.calls):  # without the step
                     written = self._compared(ending, last.state, history).wrong.keys()
                     if not written.isdisjoint(history.messages):
                         return None
@@ -126,10 +128,10 @@ class Judge:
         states = [self._half(history) for history in halves]
         return None in states or finds_harm(self._spec, [x for x in states if x is not None])
 
-    def _of_free_run(self, history: History, run: FreeRun) -> Judgement:
+    def _of_free_run(self, starts: Iterable[State], run: FreeRun) -> Judgement:
         if run.actions not in self._followers:
             self._followers[run.actions] = ProcessFollower(self._spec, run.actions)
-        follows = self._followers[run.actions].follows(self._spec.starts(history), run)
+        follows = self._followers[run.actions].follows(starts, run)
         return Judgement(bool(follows), is_exact=bool(follows), is_undecided=follows is None)
 
     def _judged(self, history: History, search: OrderSearch) -> Judgement:
@@ -191,6 +193,7 @@ class Judge:
         return Explanation(
             explanation.state,
             explanation.order,
+            explanation.length,
             free=explanation.free | fit.lost | outside,
             is_whole=fit.is_exact,
             unsure=outside | hidden,

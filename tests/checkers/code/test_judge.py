@@ -218,3 +218,27 @@ def test_a_further_reboot_keeps_what_the_step_has_saved(saved, is_right):
 def test_a_path_that_the_spec_lacks_is_no_failure_of_the_code():
     history = History(START | {"saved": 5}, events=[Observation(START)])
     assert Judge(observable(instantiate(Post))).judge(history).is_undecided
+
+
+class Tidy(Spec):
+    kept: bool = True
+
+    @request
+    def keep(self) -> None:
+        self.kept = True
+
+    @crash
+    def reboot(self) -> None:
+        pass
+
+    @invariant
+    def is_kept(self) -> bool:
+        return self.kept
+
+
+def test_even_a_step_that_changes_nothing_can_leave_a_half():
+    events = [Call(step("keep"), CallerVariables()), Fault((0,)), Call(step("reboot")), Answer(2)]
+    history = History({"kept": True}, events=[*events, Observation({"kept": False})])
+    judge = Judge(observable(instantiate(Tidy)))
+    assert not judge.judge(history)
+    assert judge.are_harmful([judge.half(history)])

@@ -26,13 +26,13 @@ from .....traces.partial_states import Named
 from ...judge import Judgement
 from .cases import OverlapCase, OverlappingStep, orders
 from .runner import (
-    UNFOLLOWED_PATH,
     ClosestOrder,
     TrialSubjects,
     begun,
     fields_of,
     is_answer,
     lane_name,
+    observed,
     until,
 )
 
@@ -168,16 +168,8 @@ class LaneRun:
                 self._diverge(shown, case.then)
 
     async def _observe(self) -> tuple[Judgement, Named]:
-        """Record the state, once timers have had the time to make it right."""
-
-        def judged(shown: Named) -> Judgement:
-            return self._judge.judge(self.history.then(Observation(shown)))
-
-        _, shown = await until(self.driver, lambda shown: judged(shown).is_exact)
-        if (judgement := judged(shown)).is_undecided:
-            raise NondeterministicStep(UNFOLLOWED_PATH)
-        self.history.add(Observation(shown))
-        return judgement, shown
+        judgement, self.history = await observed(self.driver, self._judge, self.history, exact=True)
+        return judgement, self.history.shown
 
     # -- the words for a failure -------------------------------------------------------------------
 

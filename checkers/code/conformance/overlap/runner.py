@@ -27,7 +27,7 @@ from .....harness.event_loop.moments import StepMoments
 from .....harness.event_loop.schedule import CRASH, Schedule
 from .....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser, PendingEvent
 from .....harness.event_loop.sessions import LATE, SessionDriver, StepBlocked
-from .....harness.history import History
+from .....harness.history import History, Observation
 from .....language.instance import Instance
 from .....language.ir.nodes import Kind
 from .....language.observable import observable
@@ -43,7 +43,7 @@ from ...interleaving import Interleaving, interleave
 from ...interleaving.result import SavedSchedule
 from ...interleaving.running import run
 from ...interleaving.search import SEEDS, run_silenced
-from ...judge import Judge
+from ...judge import Judge, Judgement
 from ..result import Divergence, DivergenceGroup
 from .cases import LabelFollower, OverlapCase, OverlappingStep, client
 from .points import CrashPoints
@@ -51,7 +51,6 @@ from .points import CrashPoints
 T = TypeVar("T")
 R = TypeVar("R")
 
-UNFOLLOWED_PATH = "the spec does not have the run to this step under CPython"
 _RUN = 20.0  # real seconds for one run
 _LAST_RUN = 3.0  # and for one that begins near the deadline, or after it
 _TURNS = 100_000  # of one run
@@ -324,6 +323,26 @@ async def until(driver: SessionDriver, agrees: Callable[[Named], bool]) -> tuple
             return False, first
         shown = await driver.shown()
     return True, shown
+
+
+async def observed(
+    driver: SessionDriver, judge: Judge, history: History, *, exact: bool
+) -> tuple[Judgement, History]:
+    """Observe the state, once timers have had the time to make it right, and have it judged.
+
+    With `exact`, timers also fire while messages are missing. Raises NondeterministicStep.
+    """
+    tried: list[tuple[Judgement, History]] = []
+
+    def agrees(shown: Named) -> bool:
+        longer = history.then(Observation(shown))
+        tried.append((judgement := judge.judge(longer), longer))
+        if judgement.is_undecided:
+            raise NondeterministicStep("the spec does not have the run to this step under CPython")
+        return judgement.is_exact if exact else judgement.is_explained
+
+    is_right, _ = await until(driver, agrees)
+    return tried[-1 if is_right else 0]
 
 
 def begun(

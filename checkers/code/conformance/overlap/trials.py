@@ -26,7 +26,6 @@ from .....harness.history import (
     CallerVariables,
     Fault,
     History,
-    Observation,
     Reboot,
 )
 from .....harness.user_errors import error_line, raised_by_code
@@ -43,14 +42,13 @@ from .points import CrashPoints
 from .power_loss import InferredHost
 from .probes import StepProbe, projected
 from .runner import (
-    UNFOLLOWED_PATH,
     ClosestOrder,
     LoneStep,
     TrialSubjects,
     fields_of,
     is_answer,
     lane_name,
-    until,
+    observed,
 )
 
 _MARGIN = 1e-4  # virtual seconds
@@ -259,10 +257,8 @@ class FaultTrial(ABC):
             self._diverge(f"and then the adapter can show no state: {error_line(error)}")
             return None
         judge = self.subjects.judge
-        _, shown = await until(self.driver, lambda x: bool(judge.judge(self._with(x))))
-        judgement = judge.judge(history := self._with(shown))
-        if judgement.is_undecided:
-            raise NondeterministicStep(UNFOLLOWED_PATH)
+        judgement, history = await observed(self.driver, judge, self._history, exact=False)
+        shown = history.shown
         if judgement:
             self._history = history
             return judgement
@@ -276,9 +272,6 @@ class FaultTrial(ABC):
             how = "some or all of the step is lost" if is_lost else "leaves the step half done"
             self._diverge(f"and {how}: {self._halves(shown, found) or text}", found, history)
         return None
-
-    def _with(self, shown: Named) -> History:
-        return self._history.then(Observation(shown))
 
     def _excuse(self, judgement: Judgement) -> None:
         """Name the variables that may lag for the run to pass, although the code sets them."""
