@@ -64,7 +64,7 @@ class Fault:
 
 @dataclass(frozen=True)
 class Reboot:
-    """A further crash and restart between two observations, whatever the spec's bounds allow."""
+    """A further crash and restart before the last observation, even beyond the spec's bounds."""
 
     steps: tuple[Label, ...]
 

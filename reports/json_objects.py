@@ -93,6 +93,7 @@ def conformance_json(test: ConformanceSummary) -> Json:
         | {"uninterrupted": overlaps.search.trivial},
         "effects_not_looked_at": list(result.overlooked),
         "crashes_within_steps": result.tears,
+        "crash_points": dict(result.crash_points),
         "steps_per_second": result.steps / result.seconds if result.seconds > 0 else 0.0,
         **omission_keys(test.omissions),
     }

@@ -217,6 +217,11 @@ class OmissionKind(Enum):
         "no crash was tried at some points of these steps, as they seem to be another's: {}",
         _DECLARE,
     )
+    TOO_MANY_POINTS = (
+        _DOUBT,
+        "these steps await or write so often that crashes were tried only in their first part: {}",
+        "use a smaller instance, or split the step",
+    )
     HOSTLESS_WORK = (
         _DOUBT,
         "these steps wait or write outside every host, where no crash was tried: {}",

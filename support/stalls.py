@@ -34,6 +34,7 @@ OVERTIME = 4.0
 _ASK = signal.SIGURG  # It is ignored where no handler is set.
 _FRAME = re.compile(r'^  File "(.*)", line (\d+) in ', re.MULTILINE)
 _FIRST_BYTE, _NEXT_BYTE = 2.0, 0.2  # seconds to wait for the stacks
+_SECOND_LOOK = 1.0  # seconds that an overdue worker gets to renew its promise
 _EVERY = 0.5  # seconds between two looks at a process that is no worker
 
 _own_watch: StallWatch | None = None
@@ -71,7 +72,10 @@ class StallWatch:
 
     def stall(self, worker: int) -> WorkerStalled | None:
         """The error for a worker that is overdue. The caller has to kill it."""
-        if real_time() < self._due[0]:
+        if (due := self._due[0]) > real_time():
+            return None
+        time.sleep(_SECOND_LOOK)  # All may have been suspended together, as by Ctrl-Z.
+        if self._due[0] != due:
             return None
         with suppress(ProcessLookupError):
             os.kill(worker, _ASK)

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import os
+import sys
 from contextlib import nullcontext
+from functools import partial
 from typing import Annotated, Any
 
 import typer
 
 from ...checkers.code.stages import stages_named
 from ...harness.outside import stall_doubts
-from ...support.omissions import doubt_lines
+from ...support.omissions import INTERRUPTION, doubt_lines
 from ...support.results import CommandResult
 from ...support.stalls import WorkerStalled, watched_by_fork
 from ..catalog.registry import find
@@ -43,10 +45,12 @@ _SCHEDULES_HELP = "Runs with overlapping steps, on the scheduled loop. Default: 
 _WORKERS_HELP = "Number of parallel workers. Default: the cores for scheduled code, else 1."
 
 
-def _tell_stall(stall: WorkerStalled) -> None:
+def _tell_stall(model: str, asked: ConformRequest, json: str | None, stall: WorkerStalled) -> None:
     """Say why the command ends without a result. This runs in a fork."""
     lines = [f"inconclusive: {stall}", *doubt_lines(stall_doubts(stall))]
     os.write(2, "".join(f"\n{line}" for line in lines).encode(errors="replace") + b"\n")
+    JsonOutput(json).write(_without_result(model, asked, str(stall)), stall_doubts(stall))
+    sys.stdout.flush()
 
 
 def _on_interrupt(model: str, against: str | None, cover: str | None, **options: Any) -> None:
@@ -88,7 +92,8 @@ def command(
     found, settings, asked = resolved(named, asked, instance, set_ or (), flaw or ())
     output = JsonOutput(json)
     require_trace_dir(trace_dir)
-    with watched_by_fork(_tell_stall) if is_quorate_command() else nullcontext():
+    tell_stall = partial(_tell_stall, model, asked, json)
+    with watched_by_fork(tell_stall) if is_quorate_command() else nullcontext():
         report, problem = run(found, settings, asked, trace_dir, quiet=output.on_stdout)
     result = conformance_result(report)
     document = conformance_document if json else ConformanceReport.document
@@ -99,17 +104,19 @@ def command(
 
 def interrupted(model: str, asked: ConformRequest, json: str | None) -> None:
     """Write the JSON object of a run that was interrupted before it drove anything."""
+    JsonOutput(json).write(_without_result(model, asked, "interrupted"), [INTERRUPTION])
+
+
+def _without_result(model: str, asked: ConformRequest, reason: str) -> dict[str, Any]:
     about: dict[str, Any] = {"model": model, "instance": None, "parameters": {}, "flaws": []}
     about |= {"against": asked.against, "control": None, "cover": asked.cover or EDGES}
-    about |= {"verdict": "inconclusive", "reasons": ["interrupted"], "actions": {}, "groups": []}
+    about |= {"verdict": "inconclusive", "reasons": [reason], "actions": {}, "groups": []}
     about |= {"not_driven": [], "never_shown": [], "excused": {}, "refused": {}, "compared": {}}
     about |= {"effects_not_looked_at": [], "crashes_within_steps": 0, "refused_halfway": {}}
     about |= {"not_checked": [], "steps_overlapped": False, "pending": [], "about_the_spec": []}
     about |= {"stages": [], "stage": None, "instances": [], "tried": "", "never_ran": []}
-    about |= {"places": [], "claims": None}
+    about |= {"places": [], "claims": None, "crash_points": {}}
     counts = ("states", "edges", "edges_driven", "wanted", "covered", "steps", "sessions")
     about |= dict.fromkeys((*counts, "attempts", "bounded", "divergences", "cancellations"), 0)
     about |= dict.fromkeys(("graph_seconds", "seconds", "steps_per_second"), 0.0)
-    JsonOutput(json).write(
-        {**about, "least_steps": None, "overlaps": None, "larger": None, "command": None}
-    )
+    return {**about, "least_steps": None, "overlaps": None, "larger": None, "command": None}

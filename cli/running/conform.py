@@ -278,10 +278,21 @@ def _campaign(
         instances[at] = replace(one.explored, roomy=roomy)
         chosen[at] = replace(one, explored=instances[at])
     cover, workers = CoverageGoal(asked.cover or EDGES), _workers(asked, adapter)
-    limits = *asked.limits, STEP_LIMIT
-    sample = asked.schedules, asked.seed, asked.selected
+    max_states, time_limit = asked.limits
     options = ConformanceOptions(
-        cover, flaws, asked.beyond, None, workers, *limits, progress.say, *sample
+        cover=cover,
+        flaws=flaws,
+        beyond=asked.beyond,
+        larger=None,
+        workers=workers,
+        max_states=max_states,
+        time_limit=time_limit,
+        step_limit=STEP_LIMIT,
+        progress=progress.say,
+        schedules=asked.schedules,
+        seed=asked.seed,
+        stages=asked.selected,
+        are_stages_named=bool(asked.stages),
     )
     recording: AbstractContextManager[FunctionRecorder] = nullcontext(FunctionRecorder())
     family = _family(model, chosen)

@@ -279,6 +279,9 @@ def _figures(result: Conformance) -> Iterator[str]:
         yield f"variables compared with the spec, {_times(times)} in all: {', '.join(names)}"
     if result.tears:
         yield f"crashes tried inside steps: {result.tears:,}"
+    if result.crash_points:
+        counts = (f"{kind} {number:,}" for kind, number in result.crash_points.items())
+        yield f"crashes by the kind of their point: {', '.join(counts)}"
     if result.attempts:
         told = f"{counted(result.attempts, 'step')} tried that the spec does not allow"
         if result.bounded:

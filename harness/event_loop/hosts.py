@@ -13,18 +13,19 @@ from contextlib import suppress
 from contextvars import Context
 from itertools import pairwise
 from typing import Any
+from weakref import WeakKeyDictionary
 
 from . import threads
 from .frames import await_chain, caller
 from .resources import Point, PointKind, Resource
-from .scheduler import TASK_GROUP, HostDied, TaskGroup
+from .scheduler import TASK_GROUP, HostDied, Scheduler, TaskGroup
 from .set_order import NumberedFuture
 
 __tracebackhide__ = True  # for pytest
 
 CALLS = "calls"
 """The name under which the calls between hosts are announced."""
-_LOCKS = asyncio.Lock, asyncio.Semaphore, asyncio.Condition
+_acquire = asyncio.Lock.acquire
 
 
 class Hosts:
@@ -41,6 +42,8 @@ class Hosts:
         """Tells a resource, by its name, which host uses it now. None is no host."""
         self.on_point: Callable[[TaskGroup, Point], None] = lambda *_: None
         """Is told of each point, and raises HostDied if the host crashes there."""
+        self.holders = WeakKeyDictionary[asyncio.Lock, object]()
+        """The task that has last taken each lock."""
         self._callers: dict[object, list[TaskGroup | None]] = {}
 
     def announce(self, host: TaskGroup, point: Point) -> None:
@@ -165,12 +168,26 @@ class Hosts:
                 task._fut_waiter.cancel()  # so that no lock or queue picks it
         for task in tasks:
             asyncio.Future.cancel(task)
-            for lock in _locks_of(task.get_coro()):
-                with suppress(RuntimeError, ValueError):  # it has not got that one yet
-                    lock.release()
+            for semaphore in _semaphores_of(task.get_coro()):
+                with suppress(ValueError):  # it has not got that one yet
+                    semaphore.release()
+        for lock, holder in list(self.holders.items()):
+            if holder in tasks and lock.locked():
+                lock.release()
         loop.killed += tasks
         if tasks:
             loop._asyncgens.clear()  # some are theirs, and must not be wound up
+
+
+def acquire(scheduler: Scheduler, lock: asyncio.Lock) -> Any:
+    """`asyncio.Lock.acquire`. In a run with crashes, it notes who holds the lock."""
+
+    async def noting() -> bool:
+        await _acquire(lock)
+        scheduler.loop.hosts.holders[lock] = asyncio.current_task()
+        return True
+
+    return noting() if scheduler.files.is_on else _acquire(lock)
 
 
 def detach(loop: Any, tasks: list[Any]) -> None:
@@ -198,14 +215,17 @@ def running_actor() -> Any:
     return None if asyncio._get_running_loop() is None else asyncio.current_task()
 
 
-def _locks_of(coroutine: Any) -> Iterator[Any]:
-    """The locks whose `async with` a coroutine is in, also through a generator's context."""
+def _semaphores_of(coroutine: Any) -> Iterator[Any]:
+    """The semaphores whose `async with` a coroutine is in, also through a generator's context.
+
+    One that is acquired otherwise may be a signal, which nobody holds.
+    """
     chain = [*await_chain(coroutine)]
     wanted = [frame.f_locals.get("self") for _, frame in chain]  # it waits for these
     for held, following in pairwise([*gc.get_referents(*(part for part, _ in chain)), None]):
         if (inspect.ismethod(held) or inspect.isfunction(held)) and held.__name__ == "__aexit__":
             owner = getattr(held, "__self__", following)  # Python 3.14 keeps the two apart.
-            if isinstance(owner, _LOCKS) and not any(owner is other for other in wanted):
+            if isinstance(owner, asyncio.Semaphore) and not any(owner is other for other in wanted):
                 yield owner
             elif inspect.isasyncgen(generator := getattr(owner, "gen", None)):
-                yield from _locks_of(generator)
+                yield from _semaphores_of(generator)

@@ -32,7 +32,7 @@ from types import BuiltinFunctionType, CellType, FunctionType, MemberDescriptorT
 from typing import Any
 
 from ..user_errors import is_own
-from . import switching, threads
+from . import hosts, switching, threads
 from .databases import sqlite_functions
 from .files import file_functions
 from .program_loops import make_loop, run_loop
@@ -113,6 +113,7 @@ def _install() -> None:
         (ThreadPoolExecutor, "submit", threads.submit),
         (LOGGER, "exception", partial(threads.log_callback, LOGGER.exception)),
         (random.Random, "seed", _seeded),
+        (asyncio.Lock, "acquire", hosts.acquire),
         (subprocess.Popen, "__init__", program),
         (asyncio.BaseEventLoop, "__init__", _escapes("it makes an event loop of another kind")),
         (asyncio.SelectorEventLoop, "__init__", make_loop),

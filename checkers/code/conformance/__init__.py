@@ -66,10 +66,19 @@ def conform(
     for name, limit in (("max_states", max_states), ("time_limit", time_limit)):
         if limit is not None and limit <= 0:
             raise UsageError(f"{name} is {limit}; it has to be above 0")
-    chosen = instance.flaws if flaws is None else flaws
-    limits = max_states, time_limit, step_limit
-    selected = tuple(CampaignStage) if stages is None else stages_named(stages)
     options = ConformanceOptions(
-        cover, chosen, beyond, roomy, workers, *limits, progress, schedules, seed, selected
+        cover=cover,
+        flaws=instance.flaws if flaws is None else flaws,
+        beyond=beyond,
+        larger=roomy,
+        workers=workers,
+        max_states=max_states,
+        time_limit=time_limit,
+        step_limit=step_limit,
+        progress=progress,
+        schedules=schedules,
+        seed=seed,
+        stages=tuple(CampaignStage) if stages is None else stages_named(stages),
+        are_stages_named=stages is not None,
     )
     return run(instance, adapter, options)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass, field, replace
@@ -157,6 +158,7 @@ class _Campaign:
     crash_notes: list[Omission] = field(default_factory=list)
     striking: set[str] = field(default_factory=set)
     struck: set[str] = field(default_factory=set)
+    crash_points: Counter[str] = field(default_factory=Counter)
     can_leave_unsent: bool = False
     tears: int = 0
     faults: int = 0  # of the stage `crashes` alone
@@ -368,6 +370,7 @@ class _Campaign:
             self.faults += found.crashes + found.cancellations
             self.crash_notes += *found.omissions, *found.nodes
             self.struck |= found.struck
+            self.crash_points.update(found.points)
             self.striking |= found.striking
             self.can_leave_unsent |= found.can_leave_unsent
             if group is not None:
@@ -454,8 +457,7 @@ class _Campaign:
     def _unrun_stages(self, result: Conformance) -> list[Omission]:
         """The stages that the user has named, and that the adapter does not allow."""
         stages = self.options.stages
-        are_usual = {*stages, CampaignStage.LARGER} == set(CampaignStage)
-        if are_usual or self.adapter.control is Control.SCHEDULED:
+        if not self.options.are_stages_named or self.adapter.control is Control.SCHEDULED:
             return []
         impossible = {CampaignStage.OVERLAPS}
         if not result.can_tear:
@@ -490,6 +492,7 @@ class _Campaign:
             larger=self.larger,
             tears=result.tears + self.tears,
             cancellations=self.cancellations,
+            crash_points=dict(self.crash_points),
             overlaps=overlaps,
             stages=tuple(self.ran),
             failed_stage=CampaignStage.TRANSITIONS if failed else None,

@@ -56,6 +56,7 @@ class ConformanceOptions:
     schedules: int | None = None
     seed: int = 0
     stages: tuple[CampaignStage, ...] = tuple(CampaignStage)
+    are_stages_named: bool = False
 
 
 @dataclass(frozen=True)

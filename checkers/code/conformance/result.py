@@ -189,6 +189,8 @@ class CrashCoverage:
     """True if a crash has struck within a step that sends a message."""
     nodes: tuple[Omission, ...] = ()
     """The guesses for the node of each crash, if the adapter declares no hosts."""
+    points: Mapping[str, int] = field(default_factory=dict)
+    """The number of crashes at each kind of point."""
     struck: frozenset[str] = frozenset()
     """The actions that a crash has struck."""
 
@@ -223,6 +225,7 @@ class Conformance:
     16. `left_out` has the limits and doubts of the campaign, such as work that was cut short.
     17. `never_ran` has the functions of the implementation that no stage has called.
     18. `larger` is None unless that stage ran.
+    19. `crash_points` counts the crashes of the stage `crashes` by the kind of their point.
     """
 
     cover: CoverageGoal
@@ -263,6 +266,7 @@ class Conformance:
     can_tear: bool = False
     cancellations: int = 0
     early: tuple[str, ...] = ()
+    crash_points: Mapping[str, int] = field(default_factory=dict)
 
     @property
     def tried(self) -> str:

@@ -72,7 +72,12 @@ class Judge:
         return self._spec.semantics.returns(action)
 
     def judge(self, history: History) -> Judgement:
-        """Decide if some order of the spec's steps gives the history's answers and observations."""
+        """Decide if some order of the spec's steps gives the history's answers and observations.
+
+        Raises ValueError if the history goes on after the observation that follows a `Reboot`.
+        """
+        if not history.events or not isinstance(history.events[-1], Observation | FreeRun):
+            history = history.then(Observation({}))
         search = OrderSearch(self._spec, history)
         if not search.starts:
             return Judgement(is_explained=False, is_undecided=True)
@@ -142,6 +147,8 @@ class Judge:
             if not isinstance(event, Observation):
                 continue
             if at and isinstance(reboot := history.events[at - 1], Reboot):
+                if history.events[at + 1 :]:
+                    raise ValueError("the spec cannot follow a history beyond a `Reboot`")
                 lost = self._lost_in(reboot, history, last_look, event.state)
                 return replace(found, is_explained=not lost, differences=lost)
             calls = [call for call in search.calls if last_look < call.ended <= at]

@@ -242,3 +242,9 @@ def test_even_a_step_that_changes_nothing_can_leave_a_half():
     judge = Judge(observable(instantiate(Tidy)))
     assert not judge.judge(history)
     assert judge.are_harmful([judge.half(history)])
+
+
+@pytest.mark.parametrize(("result", "is_right"), [(2, True), (3, False)])
+def test_answers_are_judged_without_an_observation_too(result, is_right):
+    history = History({"balance": 1, "cached": 0}, events=[Call(step("double")), Answer(0, result)])
+    assert bool(Judge(observable(instantiate(Account))).judge(history)) is is_right

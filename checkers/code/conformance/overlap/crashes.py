@@ -10,8 +10,8 @@ from itertools import count
 from typing import NamedTuple
 
 from .....harness.adapter import CancellableAdapter, StepRefused, is_trusted
-from .....harness.event_loop.resources import Moment
-from .....harness.event_loop.schedule import CANCEL, CRASH
+from .....harness.event_loop.resources import Moment, PointKind
+from .....harness.event_loop.schedule import CANCEL, CRASH, FORGET
 from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import SessionDriver
 from .....harness.history import History
@@ -23,6 +23,7 @@ from .....traces.formatting import step_text
 from .....traces.trace import Trace
 from ...interleaving import Interleaving
 from ...interleaving.alarm import BLOCKS
+from ...interleaving.result import SavedSchedule
 from ..graph import SpecGraph
 from ..result import CrashCoverage, DivergenceGroup
 from .cases import OverlapCase
@@ -46,6 +47,7 @@ class _FaultRun(NamedTuple):
     text: str
     half: History | None = None
     loss: int = 0
+    point: PointKind | None = None
 
     def fails_like(self, other: _FaultRun) -> bool:
         """True if it fails at the same moment and in the same way, or less mildly."""
@@ -115,13 +117,15 @@ class CrashTester(CaseRunner):
                 step = step_text(case.steps[0])
                 text = f"a {case.fault} within {step} failed, but not a second time"
                 omissions.append(OmissionKind.UNREPEATED_FAILURE.of(text))
-        judged = Counter(case.fault for case, run in runs if run.ending not in _UNJUDGED)
+        judged = [(case.fault, run.point) for case, run in runs if run.ending not in _UNJUDGED]
+        faults = Counter(fault for fault, _ in judged)
         coverage = CrashCoverage(
-            crashes=judged[CRASH],
-            cancellations=judged[CANCEL],
+            crashes=faults[CRASH],
+            cancellations=faults[CANCEL],
             omissions=tuple(dict.fromkeys(omissions)),
             striking=_striking(runs),
             can_leave_unsent=any(self._sends(x) for x, _ in runs if x.fault == CRASH and x.moment),
+            points=Counter(kind.value for fault, kind in judged if fault == CRASH and kind),
             nodes=tuple(_guesses(results)),
             struck=frozenset(case.steps[0].action for case, _ in runs if case.fault == CRASH),
         )
@@ -143,11 +147,34 @@ class CrashTester(CaseRunner):
     def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
         """A harmless half step is no failure here either."""
         found, group = super().repeated(trace)
+        if group is None and found.obstacle is None and (lossy := self._with_a_loss(trace)):
+            found = self._shown_again(lossy)
+            group = self._group(found)
         half = found.ending.data.half if found.ending and found.ending.data else None
         if half is None or self._judge.are_harmful([half]):
             return found, group
         doubt = OmissionKind.HALF_STEP.of(self.cases[0].steps[0].action)
         return Interleaving(schedules=1, different=1, omissions=(doubt,)), None
+
+    def _with_a_loss(self, trace: Trace) -> OverlapCase | None:
+        """The prepared case with a loss that makes it fail, if the trace has lost changes.
+
+        A schedule names each change by its host and a number, and both may be others by now.
+        """
+        assert trace.meta.overlap is not None
+        saved = SavedSchedule.of(trace.meta.overlap.schedule).schedule
+        if all(decision.kind != FORGET for decision in saved.decisions):
+            return None
+
+        def runs_of(case: OverlapCase) -> list[_FaultRun]:
+            struck = _StruckStep(self._probe, [], [])
+            self._with_each_loss(case, frozenset(), struck)
+            return struck.runs
+
+        (case,) = self.cases
+        (runs,) = self._each(runs_of, [case], 1, NO_DEADLINE)
+        failed = (run for run in runs if _has_failed(case, run, ()))
+        return next((replace(case, loss=run.loss) for run in failed), None)
 
     def prepare(self, trace: Trace) -> None:
         """Also learn whose the variables are and where faults may strike, in the present code."""
@@ -235,17 +262,20 @@ class CrashTester(CaseRunner):
             begun = list[FaultTrial]()
             test = partial(self._test, replace(case, loss=loss), begun=begun.append)
             is_judged, ending = self._ran(case, test)
+            struck.doubts.extend(doubt for trial in begun for doubt in trial.doubts)
             if begun and begun[-1].is_void:
                 return
-            struck.doubts.extend(doubt for trial in begun for doubt in trial.doubts)
+            point = begun[-1].point_kind if begun else None
             half = ending.data.half if ending and ending.data else None
             if ending is not None and ending.signature == BLOCKS:
                 return  # The campaign names the line.
             if ending is not None:
-                run = _FaultRun(case.moment, callees, ending.kind, self._worded(ending), half, loss)
+                run = _FaultRun(
+                    case.moment, callees, ending.kind, self._worded(ending), half, loss, point
+                )
                 struck.runs.append(run)
             elif is_judged:
-                struck.runs.append(_FaultRun(case.moment, callees, None, "", None, loss))
+                struck.runs.append(_FaultRun(case.moment, callees, None, "", None, loss, point))
             if not begun or loss >= begun[-1].victim.ways or (ending and half is None):
                 return
 
@@ -332,6 +362,8 @@ def _doubts(results: Results, runs: Runs) -> Iterator[Omission]:
                 yield OmissionKind.OPEN_TRANSACTION.of(action)
             if struck.node.skips_points:
                 yield OmissionKind.SKIPPED_POINT.of(action)
+        if struck.runs and struck.probe and struck.probe.has_too_many_points:
+            yield OmissionKind.TOO_MANY_POINTS.of(action)
         if struck.probe and struck.probe.has_unowned_work and not struck.probe.inferred:
             yield OmissionKind.HOSTLESS_WORK.of(action)
 

@@ -138,6 +138,7 @@ class HostProber:
             await self._lone.run()
         self._end_stretch()
         ends = driver.loop.scheduler.now
+        too_many = points is not None and points.has_too_many
         hosts = frozenset(self._have_run - {_NO_HOST})
         if case.is_of_restart:
             hosts = hosts.intersection(self._hosts.crashed)
@@ -149,23 +150,28 @@ class HostProber:
                 await driver.step(*step)
             is_theirs = not hosts.isdisjoint(self._hosts.crashed[earlier:])
             hosts = frozenset(self._hosts.crashed[earlier:])
+        awaits, others = self._moments(case, hosts)
         return StepProbe(
-            moments=self._moments(case, hosts),
+            moments=(*awaits[:MOST_AWAITS], *others),
             caller=caller or await self._caller(hosts),
             ends=ends,
             hosts=hosts,
             is_theirs=is_theirs,
             has_unowned_work=self._has_unowned_work,
+            has_too_many_points=too_many or len(awaits) > MOST_AWAITS,
         )
 
-    def _moments(self, case: OverlapCase, hosts: frozenset[str]) -> tuple[StepMoment, ...]:
+    def _moments(
+        self, case: OverlapCase, hosts: frozenset[str]
+    ) -> tuple[list[StepMoment], list[StepMoment]]:
+        """The moments at awaits, and those of resources."""
         if case.fault != CRASH:
-            return _thinned([seen.moment for seen in self._awaits])
+            return _thinned([seen.moment for seen in self._awaits]), []
         awaits = [seen for seen in self._awaits if seen.can_crash(hosts)]
         if case.lanes[1:]:
-            return _thinned([seen.moment for seen in awaits if seen.is_alone(hosts)])
+            return _thinned([seen.moment for seen in awaits if seen.is_alone(hosts)]), []
         points = sorted(moment for moment, host in self._points if host in hosts)
-        return *_thinned([seen.moment for seen in awaits]), *map(StepMoment, points)
+        return _thinned([seen.moment for seen in awaits]), list(map(StepMoment, points))
 
     async def _caller(self, hosts: frozenset[str]) -> CallerVariables:
         before, inside, after, stored = set[str](), set[str](), set[str](), set[str]()
@@ -239,10 +245,10 @@ class HostProber:
         self._stretches.append(self._current)
 
 
-def _thinned(moments: Sequence[StepMoment]) -> tuple[StepMoment, ...]:
+def _thinned(moments: Sequence[StepMoment]) -> list[StepMoment]:
     """The moments without the middle rounds of long loops."""
     visits = defaultdict[tuple[str, ...], list[StepMoment]](list)
     for moment in moments:
         visits[moment.awaits].append(moment)
     kept = {moment for some in visits.values() for moment in (*some[:VISITS], *some[-VISITS:])}
-    return tuple(moment for moment in moments if moment in kept)[:MOST_AWAITS]
+    return [moment for moment in moments if moment in kept]

@@ -41,7 +41,7 @@ class CrashPoints:
         self.undeclared = TaskGroup("file")  # Saved schedules name their losses by this word.
         self.counts = Counter[str]()
         """The points of each resource in the step."""
-        self.struck_at = ""
+        self.struck_at: Point | None = None
         self.unwinding_changed: set[str] = set()
         """The variables that `except` and `finally` blocks have changed after the crash."""
         self.has_survived = False
@@ -71,6 +71,11 @@ class CrashPoints:
             self.counts[point.resource] += 1
             if (number := self.counts[point.resource]) <= MOST:
                 self._listener(Moment(point.resource, number), host, point)
+
+    @property
+    def has_too_many(self) -> bool:
+        """True if the step has more points of some resource than are tried."""
+        return any(count > MOST for count in self.counts.values())
 
     def begin(self, listener: Listener) -> None:
         """Tell of the points of the next step."""
@@ -112,7 +117,7 @@ class CrashPoints:
                 point.abort()
                 then = partial(unwound, look())
                 host.dead = True
-                self.struck_at = point.text
+                self.struck_at = point
                 self._loop._ready.appendleft(asyncio.Handle(then, (), self._loop, Context()))
                 raise HostDied
 

@@ -74,6 +74,7 @@ class StepProbe:
     inferred: InferredNode | None = None
     is_theirs: bool = True
     has_unowned_work: bool = False
+    has_too_many_points: bool = False
 
 
 def await_moment(lone: LoneStep, number: int, last: StepMoment | None) -> StepMoment:

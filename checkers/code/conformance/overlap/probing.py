@@ -76,6 +76,7 @@ class StepProber:
     _frames: list[FrameType] = field(default_factory=list)
     _latest: int = 0
     _keeps_last: bool = False
+    _has_skipped: bool = False
 
     def __post_init__(self) -> None:
         self._lone = LoneStep(self.driver, self.step, self._note)
@@ -134,6 +135,7 @@ class StepProber:
         if self._keeps_last and len(visits) == 2 * VISITS:
             at = visits[VISITS]
             del self._moments[at], self._waiting[at], self._servers[at], self._holdings[at : at + 1]
+        self._has_skipped |= len(self._moments) >= MOST_AWAITS
         return len(self._moments) < MOST_AWAITS and (self._keeps_last or len(visits) < VISITS)
 
     async def for_overlap(self) -> StepProbe:
@@ -158,11 +160,13 @@ class StepProber:
         self._frames.clear()  # Their variables may hold locks, as a cursor does.
         ends = driver.loop.scheduler.now
         writers = self._writers()
+        too_many = self._has_skipped or (driver.points is not None and driver.points.has_too_many)
         if case.is_of_restart:
             within, files = step_use.of_node(step_use)
             commits, unsplit = self._before_writes(set(own.ran), own.made)
             moments = [*self._moments, *map(StepMoment, within), *commits]
-            return StepProbe(tuple(moments), inferred=InferredNode(files=files, unsplit=unsplit))
+            inferred = InferredNode(files=files, unsplit=unsplit)
+            return StepProbe(tuple(moments), inferred=inferred, has_too_many_points=too_many)
         recovery_use = FileUse(driver)
         node = _Node(set(own.ran), set(), {})
         if case.fault == CRASH:
@@ -188,6 +192,7 @@ class StepProber:
             caller=CallerVariables(before, after, await own.recorded(mine)),
             ends=ends,
             inferred=InferredNode(_names(classes), files, unsplit, node.is_holder, skips_points),
+            has_too_many_points=too_many,
         )
 
     async def _node(

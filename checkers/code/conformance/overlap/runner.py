@@ -290,7 +290,7 @@ class LoneStep:
         self.moments.begin()
         result = await self._driver.call("apply", label, dict(before), dict(after))
         points = self._driver.points
-        is_dead = points is not None and bool(points.struck_at)  # the code has caught the crash
+        is_dead = points is not None and points.struck_at is not None  # It has caught the crash.
         self.is_answered = not is_dead and is_answer(self._driver, label, result)
 
     async def run(self) -> None:

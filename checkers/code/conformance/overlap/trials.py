@@ -15,7 +15,7 @@ from typing import Any, Protocol
 from .....harness.adapter import NondeterministicStep, StepRefused
 from .....harness.event_loop.frames import innermost_line
 from .....harness.event_loop.moments import StepMoments
-from .....harness.event_loop.resources import Moment
+from .....harness.event_loop.resources import Moment, PointKind
 from .....harness.event_loop.schedule import CANCEL, ScheduleDecision
 from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import SessionDriver, StepBlocked
@@ -130,6 +130,13 @@ class FaultTrial(ABC):
         """True if the run has come to a state that could have been wrong."""
         return True
 
+    @property
+    def point_kind(self) -> PointKind | None:
+        """The kind of the point at which the fault has come; None if the step was over."""
+        if self._points is not None and self._points.struck_at is not None:
+            return self._points.struck_at.kind
+        return PointKind.AWAIT if self.case.moment else None
+
     def _strike(self) -> None:
         """Let the fault happen, while no task runs."""
         self._note_fault()
@@ -192,7 +199,7 @@ class FaultTrial(ABC):
         calls = ", called from ".join(reversed(places[1:] or places))
         place = f" (at {calls})" if places else ""
         if self._points is not None and self._points.struck_at:
-            place = f", {self._points.struck_at}"
+            place = f", {self._points.struck_at.text}"
         when = "after the answer to" if self._is_answered else "in the middle of"
         return f"{'after' if self._is_after else when} {step_text(self._step.label)}{place}"
 

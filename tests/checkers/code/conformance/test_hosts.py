@@ -89,7 +89,15 @@ def test_a_declared_host_crashes_at_the_points_of_all_that_it_owns(quorate, test
 
 
 @pytest.mark.parametrize(
-    "service", ["OneCallOfAnotherHost", "OneCommit", "SyncedFile", "Listens", "HoldsTheFileLock"]
+    "service",
+    [
+        "OneCallOfAnotherHost",
+        "OneCommit",
+        "SyncedFile",
+        "Listens",
+        "HoldsTheFileLock",
+        "LocksTheStore",
+    ],
 )
 def test_a_crash_frees_what_a_declared_host_owns_and_spares_the_others(tested, service):
     status, found, _ = tested(service, stages="transitions,crashes")
@@ -128,6 +136,20 @@ def test_a_dead_host_holds_no_lock_and_no_commit_is_passed_over(
     assert (found[0], kinds(found[1])) == (status, doubts), found
 
 
+def test_points_beyond_the_limit_are_a_doubt(tested, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "crashes=6")
+    _, found, _ = tested("CommitsVeryOften")
+    assert (kinds(found), found["crash_points"]["commit"] >= 40) == ({"too_many_points"}, True)
+
+
+def test_a_saved_loss_shows_again_once_the_adapter_declares_hosts(quorate, tested):
+    trace = tested("UnsyncedFile", hosts=False)[1]["groups"][0]["trace"]
+    adapters = (
+        tested(service, stages="transitions")[2] for service in ("UnsyncedFile", "SyncedFile")
+    )
+    assert [quorate("replay", trace, "--against", x).status for x in adapters] == [1, 0]
+
+
 def test_a_write_past_the_interception_is_named_without_a_power_loss_too(tested):
     _, found, _ = tested("MapsItsFile", power_loss=False)
     assert kinds(found) == {"unseen_write"}
@@ -147,7 +169,7 @@ def test_a_schedule_counts_only_if_a_step_was_interrupted(tested, service, is_co
 
 
 def test_a_stage_that_was_asked_for_and_cannot_run_is_a_doubt(tested):
-    _, found, _ = tested("OneWrite", stages="transitions,crashes", control="IN_PROCESS")
+    _, found, _ = tested("OneWrite", stages="transitions,crashes,overlaps", control="IN_PROCESS")
     assert kinds(found) == {"unrun_stage"}
 
 

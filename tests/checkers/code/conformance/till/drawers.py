@@ -12,7 +12,7 @@ from pathlib import Path
 
 class Store:
     def __init__(self):
-        self.data = {"left": 2, "right": 0}
+        self.data, self.lock = {"left": 2, "right": 0}, asyncio.Lock()
 
     async def add(self, **amounts):
         await asyncio.sleep(0.001)
@@ -65,6 +65,15 @@ class TwoWrites(OneWrite):
     async def write(self):
         await self.store.add(left=-1)
         await self.store.add(right=1)
+
+
+class LocksTheStore(OneWrite):
+    async def write(self):
+        await self.store.lock.acquire()
+        try:
+            await super().write()
+        finally:
+            self.store.lock.release()
 
 
 class RecordsLate(OneWrite):
@@ -212,6 +221,14 @@ class TwoCommits(OneCommit):
             self.add("left", -1)
         with self.db:
             self.add("right", 1)
+
+
+class CommitsVeryOften(TwoCommits):
+    def transfer(self):
+        for _ in range(41):
+            with self.db:
+                self.add("left", 0)
+        super().transfer()
 
 
 class NeverCommits(OneCommit):
