@@ -110,6 +110,8 @@ def claims_after(
     shown = result.stopped_in
     if shown is None or result.lifted is not None:
         return ClaimsInCode()
+    if trace.meta.overlap is not None:
+        return claims_at_end(model, instance, trace, shown)
     if result.outcome is Outcome.STEP_REFUSED:
         return _judged(model, instance, trace, [trace.states[max(0, result.step - 1)]], shown)
     agrees = not state_differences(trace.named(min(result.step, len(trace) - 1)), shown)
@@ -125,6 +127,11 @@ def claims_at(
     states = [trace.states[step - 1]] if step else []
     states.append(trace.states[min(step, len(trace) - 1)])
     return _judged(model, instance, trace, states, shown)
+
+
+def claims_at_end(model: Model, instance: Instance, trace: Trace, shown: Named) -> ClaimsInCode:
+    """Judge the invariants after a race or a crash, whose steps the spec cannot tell apart."""
+    return _judged(model, instance, trace, [trace.states[-1]], shown)
 
 
 def _judged(

@@ -34,6 +34,7 @@ from ..catalog.settings import CheckSettings, instance_options, integer_ranges, 
 from ..terminal.outputs import DEFAULT_TRACE_DIR, stdout_is_ours
 from ..terminal.progress import ProgressDisplay
 from .causes import DivergenceCause, cause_of
+from .code_claims import claims_at_end
 from .coroutines import past_finally
 from .instances import CORRECT, build, implementation, runnable, under_python
 from .results import inputs_of, sign
@@ -142,7 +143,11 @@ class ConformanceReport:
             self._causes[number] = DivergenceCause()
             about = self.model, self.asked.against, self.instance
             with suppress(KeyboardInterrupt):  # The verdict is known.
-                self._causes[number] = cause_of(*about, group.trace, self.settings.flaws)
+                cause = cause_of(*about, group.trace, self.settings.flaws)
+                if group.shown is not None and not cause.claims.has_state:
+                    claims = claims_at_end(self.model, self.instance, group.trace, group.shown)
+                    cause = replace(cause, broken=claims.broken, claims=claims)
+                self._causes[number] = cause
         return self._causes.get(number, DivergenceCause())
 
     def summary(self) -> ConformanceSummary:

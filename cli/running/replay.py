@@ -193,7 +193,7 @@ def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -
         return replace(ended, reason=f"{what} a result that the spec allows")
     first, notes = group.first, tuple(filter(None, found.timeline(said=group.first.reason)))
     ended = replace(ended, outcome=first.outcome, differences=first.differences)
-    return replace(ended, reason=first.reason, notes=notes)
+    return replace(ended, reason=first.reason, notes=notes, stopped_in=group.shown)
 
 
 def read(loaded: LoadedTrace, result: ReplayResult, against: str | None) -> ReplayVerdict | None:

@@ -18,6 +18,7 @@ from ....support.omissions import Omission, OmissionKind, SourceLine, sentences
 from ....support.plurals import counted
 from ....support.results import Status, VerdictEnum
 from ....traces.differences import FieldDiff, unified
+from ....traces.partial_states import Named
 from ....traces.trace import Outcome, Setting, Trace
 from ..stages import CampaignStage
 
@@ -108,13 +109,15 @@ class DivergenceGroup:
     """Divergences of the same action, outcome and variables: how many, and one of them.
 
     `trace` is a run to it: the shortest that shows it. A step beyond the spec is not in it, but
-    comes after its last state. If steps overlapped, `race` has their delays and their table.
+    comes after its last state. If steps overlapped, `race` has their delays and their table,
+    and `shown` is the code's state in place of the trace's last.
     """
 
     first: Divergence
     count: int
     trace: Trace
     race: Interleaving | None = None
+    shown: Named | None = field(default=None, compare=False, repr=False)
 
 
 @dataclass(frozen=True)

@@ -205,7 +205,7 @@ class LaneRun:
             name = next(map(partial(lane_name, case.lanes), lanes), label.action)
             loop.raised(name, self._errors[min(self._errors)], handled=True)
             return
-        nearest, _ = self._nearest(shown, then)
+        nearest = self._nearest(shown, then)[0].showing(shown)
         texts = [step_text(label) + result for label, result in told.values()]
         overlapping = len(texts) - len(then)
         steps = " and ".join(texts[:overlapping])

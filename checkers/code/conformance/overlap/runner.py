@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import gc
+import pickle
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
@@ -61,12 +62,21 @@ _SHRINKING = 120  # other ways to a case that are tried
 class ClosestOrder:
     """The order of the steps that comes nearest to what the code did, and the differences.
 
-    `half` is the history, if it ends in half a step that a retry completes.
+    `half` is the history, if it ends in half a step that a retry completes. `shown` is the
+    code's state, if it has one.
     """
 
     order: tuple[Label, ...] = ()
     differences: tuple[FieldDiff, ...] = ()
     half: History | None = None
+    shown: Named | None = field(default=None, compare=False, repr=False)
+
+    def showing(self, shown: Named | None) -> ClosestOrder:
+        """The same with a copy of the code's state, unless that cannot leave this process."""
+        try:
+            return replace(self, shown=pickle.loads(pickle.dumps(shown and dict(shown))))
+        except Exception:  # noqa: BLE001 - an adapter may show any object
+            return self
 
 
 @dataclass(frozen=True)
@@ -266,7 +276,7 @@ class CaseRunner(ABC):
         outcome = Outcome.RAISED if ending.data is None else Outcome.STATE_MISMATCH
         label = taken[-1][0] if taken and not case.fault else case.lanes[0][0]
         first = Divergence(case.states[-1], label, outcome, reason, nearest.differences)
-        return DivergenceGroup(first, 1, trace, found)
+        return DivergenceGroup(first, 1, trace, found, nearest.shown)
 
 
 class LoneStep:

@@ -273,11 +273,11 @@ class FaultTrial(ABC):
         what = f"the value of `{fields_of(found, '` and `')}`" if found else "its answer"
         text = f"{what} is wrong"
         if complaint := complaint or self._complaint(shown):
-            self._diverge(f"{complaint}: {text}", found)
+            self._diverge(f"{complaint}: {text}", found, shown=shown)
         else:
             is_lost = self._is_after or self._is_answered
             how = "some or all of the step is lost" if is_lost else "leaves the step half done"
-            self._diverge(f"and {how}: {self._halves(shown, found) or text}", found, history)
+            self._diverge(f"and {how}: {self._halves(shown, found) or text}", found, history, shown)
         return None
 
     def _excuse(self, judgement: Judgement) -> None:
@@ -296,14 +296,20 @@ class FaultTrial(ABC):
         early = [_value_text(x, "already") for x in state_differences(undone, shown) if x.right]
         return ", but ".join([*early[:1], late[0]]) if late else ""
 
-    def _diverge(self, text: str, found: Differences = (), history: History | None = None) -> None:
+    def _diverge(
+        self,
+        text: str,
+        found: Differences = (),
+        history: History | None = None,
+        shown: Named | None = None,
+    ) -> None:
         """End the run. The `history` may show half a step that does no harm."""
         lasting = self._step.changes.difference(*(step.changes for step in self._then))
         lasting |= {*self.case.messages, *(re.split(r"[\[.]", x.field)[0] for x in found)}
         if late := self._points and lasting & self._points.unwinding_changed:
             raise NondeterministicStep(f"a `finally` or `except` block has changed `{min(late)}`")
         half = self.subjects.judge.half(history) if history and self.case.recovery else None
-        order = ClosestOrder(self._order, found, half)
+        order = ClosestOrder(self._order, found, half).showing(shown)
         ending = AbortReason(AbortKind.RAISED, f"{self._text}, {text}", "not atomic", data=order)
         self.driver.loop.scheduler.end(ending)
 

@@ -658,3 +658,18 @@ def test_a_deadlock_is_looked_for_in_the_code_beside_a_heartbeat(quorate, name, 
     assert quorate("check", "locks.py:TwoLocks", "--property", "deadlock").status == 1
     ran = quorate("replay", "quorate-traces", "--against", f"locks.py:{name}")
     assert ran.status == status, ran.out
+
+
+def test_the_claims_are_judged_in_the_state_that_a_race_leaves(conform, quorate):
+    once = """
+    @invariant
+    def at_most_once(self) -> bool:
+        return all(self.used[server] <= 1 for server in self.servers)
+
+class OneAtATime:"""
+    Path("servers.py").write_text(SERVERS.replace("\nclass OneAtATime:", once))
+    found = conform("Racy", "servers.py:Quota", "servers.py", "servers=1", 10).json
+    assert (found["stage"], found["claims"]["broken"]) == ("overlaps", ["at_most_once"])
+    trace = found["groups"][0]["trace"]
+    again = quorate("replay", trace, "--against", "servers.py:Racy", "--json", "-")
+    assert again.json["traces"][0]["claims"] == found["claims"]
