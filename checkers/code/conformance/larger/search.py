@@ -31,7 +31,7 @@ from ..workers import together
 from .drawing import LONG, PilingDrawer, RunDrawer, RunPlan, SpecRun, drawn_plans
 from .driving import CodeUnderTest, RunCounts, RunFailure
 from .fixed_sizes import fixed_parameter, is_full, rests_on_loss
-from .keys.search import FEW_KEYS, KeyTester, many_keys
+from .keys.search import FEW_KEYS, KeyTester
 from .shrinking import FailureShrinker, followed, smallest_spec_failure
 from .sizes import GROWTHS, InstanceSizes, Parameters, Size
 from .steppers import InterpretedStepper, NativeStepper, Stepper, claims_of
@@ -246,7 +246,7 @@ class _Search:
         tester = KeyTester(instance, self.code)
         failure = tester.searched(self.key_plans, self.sizes.threshold, self._counts, tell)
         if failure is None:
-            self._keys = many_keys(self.sizes.threshold) if self.sizes.threshold else FEW_KEYS
+            self._keys = tester.most_keys
             return None
         failure = tester.shrunk(failure)
         if (small := self.sizes.fresh(size.small)) is not None:
@@ -310,9 +310,15 @@ class _Search:
         """
         usual = len(GROWTHS)
         plans = self.plans[at % usual :: usual * (1 if at < usual else 2)]
-        if self.sizes.threshold and sizes[at].length > LONG and not sizes[at].threshold:
+        can_pay = sizes[at].length > LONG and not sizes[at].threshold
+        if can_pay and any(size.threshold and not self._is_too_wide(size) for size in sizes):
             return plans[::2]
         return plans
+
+    def _is_too_wide(self, size: Size) -> bool:
+        """True if a size past the threshold would take too long to compile."""
+        instance = self.sizes.fresh(size.parameters)
+        return instance is None or (self.sizes.example.compiled and _is_wide(instance))
 
     def _tried(
         self, size: Size, plans: Sequence[RunPlan], tell: Callable[[int], None]
@@ -323,7 +329,7 @@ class _Search:
             return result
         if (instance := self.sizes.fresh(size.parameters)) is None:
             return _SizeResult(too_large="the spec cannot be built in that size")
-        if size.threshold and self.sizes.example.compiled and _is_wide(instance):
+        if size.threshold and self._is_too_wide(size):
             return _SizeResult(too_large="its states are too large")
         try:
             drawn = partial(self._drawn, instance, size, plans)

@@ -11,7 +11,7 @@ import pytest
 
 from quorate.benchmarks.mistakes.planting import PROJECTS, declare_keys, planted
 from quorate.checkers.code.conformance.larger import run_larger
-from quorate.checkers.code.conformance.larger.keys.constants import key_constant
+from quorate.checkers.code.conformance.larger.keys.constants import followed_key, key_constant
 from quorate.checkers.code.conformance.larger.keys.search import replayed
 from quorate.harness import Control, StepRefused
 from quorate.language import Spec, crash, instantiate, parameter, request, timeout, within
@@ -202,6 +202,10 @@ def test_a_wrong_declaration_is_an_error():
 )
 def test_the_followed_key_is_a_constant_that_is_passed_and_looked_up(source, found):
     assert key_constant(ast.parse(source)) == found
+
+
+def test_a_session_that_can_select_keys_is_named_as_well():
+    assert followed_key(sys.modules[__name__]) == "key 0"
 
 
 def test_the_commands_name_the_declaration_and_save_and_replay_a_failure(tmp_path, monkeypatch):

@@ -16,6 +16,7 @@ from ......harness.lockstep.session_run import (
     with_strings,
 )
 from ......language.instance import Instance
+from ......language.ir.capacity import CapacityLimitReached
 from ......language.values.core import State
 from ......language.values.labels import Label, Trap
 from ......support.plurals import counted
@@ -78,7 +79,7 @@ class KeyDriver:
                 code.adapter, self._judge.names, self.calls, code.patience, texts=self._texts
             )
             try:
-                with suppress(Undecidable):
+                with suppress(Undecidable, CapacityLimitReached):
                     self._drive(session, walk)
             except ReplayStopped as stopped:
                 self.failure = self._failed(stopped)

@@ -43,6 +43,7 @@ class KeyTester:
 
     instance: Instance
     code: CodeUnderTest
+    most_keys: int = 0
 
     def __post_init__(self) -> None:
         """Check the adapter's declaration."""
@@ -68,10 +69,11 @@ class KeyTester:
         counts = cycle(range(2, FEW_KEYS + 1))
         walks = [self._walk(plan, next(counts), _FEW_STEPS) for plan in plans]
         if threshold:
-            keys = many_keys(threshold)
+            keys = threshold + 2  # Some of them may stay unused.
             length = _STEPS_EACH * keys
             runs = max(_VIEWS * len(plans) // (keys * length), 1)
             walks += [self._walk(plan, keys, length) for plan in plans[:runs]]
+        self.most_keys = max(walk.keys for walk in walks)
         return self._driven(self.code, walks, done, tell).failure
 
     def repeated(self, start: State, keys: KeyedSteps) -> KeyDriver:
@@ -210,11 +212,6 @@ def replayed(
         reason = "the code has served the keys in another order, so some steps were not possible"
         return replace(ended, outcome=Outcome.INCONCLUSIVE, reason=reason)
     return ended
-
-
-def many_keys(threshold: int) -> int:
-    """The number of keys in a run that is to pass a threshold. Some of them may stay unused."""
-    return threshold + 2
 
 
 def _likeness(failure: KeyedFailure) -> tuple[str, object]:
