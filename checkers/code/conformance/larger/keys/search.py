@@ -34,7 +34,7 @@ _VIEWS = 120  # views of a key that runs with many keys may read, for each plan
 _READS = 0.25  # the share of steps that need not change the state of their key
 _SHARED = 0.5  # the share of shared steps in the last part of a run with many keys
 _STEP_LIMIT = 10.0  # seconds for a call of the session in a replay
-_SHRINKING = 300  # runs that a failure may cost
+_SHRINKING = 60_000  # views of a key that a failure may cost
 
 
 @dataclass
@@ -96,8 +96,8 @@ class KeyTester:
             nonlocal failure, budget
             if budget <= 0 or self.code.deadline.is_over:
                 return None
-            budget -= 1
             keys = 1 + max([failure.steps.failing, *(key for key, _ in steps)])
+            budget -= keys * (len(steps) + 1)
             walk = given_steps(failure.run.states[0], keys, steps)
             found = self._driven(code, [walk], RunCounts()).failure
             if found is not None and found.hangs:
@@ -109,7 +109,7 @@ class KeyTester:
 
         shrink(failure.steps.steps, tried)
         used = sorted({failure.steps.failing, *(key for key, _ in failure.steps.steps)})
-        budget += not failure.hangs
+        budget = 0 if failure.hangs else 1
         tried([(used.index(key), label) for key, label in failure.steps.steps])
         return failure
 
