@@ -8,7 +8,7 @@ design through that step, which a session of its own tests.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TypeVar
 
@@ -54,14 +54,16 @@ T = TypeVar("T")
 
 @dataclass(frozen=True)
 class FlawTester:
-    """Tests code for the flaws of traces.
+    """Tests code for the flaws of a trace.
 
-    `design` gives the traces' instance with other flaws. `switches` are passed to the adapter.
+    `design` gives the trace's instance with other flaws. `switches` are passed to the adapter.
+    `detours` keeps the searches for each flaw, so testers of one trace can share it.
     """
 
     design: Callable[[Flaws], Instance]
     adapter: AnyAdapter
     switches: tuple[str, ...] = ()
+    detours: dict[str, Trace | None] = field(default_factory=dict)
 
     def judged(self, trace: Trace, result: ReplayResult) -> ReplayResult:
         """Add the finding to the result of a replay that has reached the code."""
@@ -114,9 +116,12 @@ class FlawTester:
     def _on_detour(self, trace: Trace, name: str) -> FlawFinding | None:
         """Test for a flaw that changes none of the trace's steps alone, in a step near them."""
         alone = frozenset([name])
-        run, correct = self._in_design(trace, alone), self.design(frozenset())
-        search = partial(detour, _without_claim(run))
-        path = _on(self.design(alone), lambda own: _on(correct, partial(search, own)))
+        if name not in self.detours:
+            correct = self.design(frozenset())
+            search = partial(detour, _without_claim(self._in_design(trace, alone)))
+            found = _on(self.design(alone), lambda own: _on(correct, partial(search, own)))
+            self.detours[name] = found
+        path = self.detours[name]
         if path is None:
             return None
         pair = self._pair(path, alone, frozenset())
@@ -405,9 +410,9 @@ def _only(these: frozenset[Mismatch], those: frozenset[Mismatch]) -> Iterator[Mi
             yield mismatch
 
 
-def _overlap(field: str, other: str) -> bool:
+def _overlap(place: str, other: str) -> bool:
     """True if two fields are the same, or one is a part of the other."""
-    shorter, longer = sorted((field, other), key=len)
+    shorter, longer = sorted((place, other), key=len)
     return longer == shorter or longer.startswith((f"{shorter}[", f"{shorter}."))
 
 

@@ -50,6 +50,9 @@ class LoadedTrace:
     designs: dict[frozenset[str], Instance] = field(
         default_factory=dict, init=False, repr=False, compare=False
     )
+    detours: dict[str, Trace | None] = field(
+        default_factory=dict, init=False, repr=False, compare=False
+    )
 
     def design(self, flaws: frozenset[str]) -> Instance:
         """The trace's instance with these flaws."""
@@ -149,7 +152,7 @@ def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) ->
         about = loaded.trace.meta
         if not about.flaws:
             return result
-        tester = FlawTester(loaded.design, adapter, flaws)
+        tester = FlawTester(loaded.design, adapter, flaws, loaded.detours)
         if as_it_is or not flaws:
             return tester.judged(loaded.trace, result)
         # Code without a switch for the flaws follows a run that gets stuck, too.

@@ -94,7 +94,7 @@ def judged(loaded: LoadedTrace, variant: Variant) -> tuple[CodeGrade, ReplayResu
     trace, instance = loaded.trace, loaded.instance
     spec = instance.evaluator()
     result = replay(trace, spec, variant, ir=instance.ir, universe=instance.universe, flaws=())
-    result = FlawTester(loaded.design, variant).judged(trace, result)
+    result = FlawTester(loaded.design, variant, detours=loaded.detours).judged(trace, result)
     return of_correct(trace.meta, result).mark, result
 
 
