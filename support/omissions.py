@@ -288,6 +288,16 @@ class OmissionKind(Enum):
         "a second key beside {}, which needs `shared_steps` and `select_key`",
         "give the adapter the first, and its session the second",
     )
+    DROPPED_KEY_RUNS = (
+        _DOUBT,
+        "{} with several keys ended without a verdict",
+        "raise the spec's bounds, or return more variables from `project`",
+    )
+    UNSHARED_STEP = (
+        _DOUBT,
+        "steps that never ran with several keys, as some key did not allow them: {}",
+        "if such a step leaves that key alone, say so with `if` instead of `require`",
+    )
     FULL = (
         _DOUBT,
         "the code turns away {}, as if it were full",

@@ -244,7 +244,10 @@ class _Search:
         size = self.sizes.chosen()[0]
         instance = self.sizes.fresh(size.parameters) or self.sizes.example
         tester = KeyTester(instance, self.code)
-        failure = tester.searched(self.key_plans, self.sizes.threshold, self._counts, tell)
+        try:
+            failure = tester.searched(self.key_plans, self.sizes.threshold, self._counts, tell)
+        finally:
+            self._omissions += tester.doubts
         if failure is None:
             self._keys = tester.most_keys
             return None

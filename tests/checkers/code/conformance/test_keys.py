@@ -12,9 +12,24 @@ import pytest
 from quorate.benchmarks.mistakes.planting import PROJECTS, declare_keys, planted
 from quorate.checkers.code.conformance.larger import run_larger
 from quorate.checkers.code.conformance.larger.keys.constants import followed_key, key_constant
+from quorate.checkers.code.conformance.larger.keys.judging import (
+    KeyJudge,
+    KeyMismatch,
+    Undecidable,
+)
 from quorate.checkers.code.conformance.larger.keys.search import replayed
 from quorate.harness import Control, StepRefused
-from quorate.language import Spec, crash, instantiate, parameter, request, timeout, within
+from quorate.language import (
+    Spec,
+    choose,
+    crash,
+    instantiate,
+    parameter,
+    request,
+    require,
+    timeout,
+    within,
+)
 from quorate.language.cpython_fallback import under_cpython
 from quorate.support import programs
 from quorate.support.errors import UsageError
@@ -133,10 +148,10 @@ class HoldsFive(Counters):
         super().add()
 
 
-def larger(code, make=instantiate, threshold=0):
+def larger(code, make=instantiate, threshold=0, spec=Counter, runs=24):
     small = [{"max_count": 1, "max_sweeps": 1}]
     return run_larger(
-        lambda one: made(make, Counter, **one), small, code, (), runs=24, threshold=threshold
+        lambda one: made(make, spec, **one), small, code, (), runs=runs, threshold=threshold
     )
 
 
@@ -165,6 +180,112 @@ def test_a_mistake_between_keys_is_shrunk_and_repeats(code, threshold, actions):
     assert instance.parameters["max_sweeps"] == 1
     assert replayed(group.trace, instance, code(), ()).outcome is Outcome.STATE_MISMATCH
     assert replayed(group.trace, instance, Counters(), ()).outcome is Outcome.REPRODUCED
+
+
+class GuardedReboot(Counter):
+    @crash
+    def reboot(self) -> None:
+        require(self.count != 1)
+        self.count = 0
+
+
+class GuardedSweep(Counter):
+    @timeout
+    def sweep(self) -> None:
+        require(self.count != 1)
+        self.count = 0
+
+
+class ClearsAtReboot(Counters):
+    def reboot(self):
+        self.counts.clear()
+
+
+class ClearsAtSweep(Counters):
+    def sweep(self):
+        self.counts.clear()
+
+
+@pytest.mark.parametrize(
+    ("spec", "code"), [(GuardedReboot, ClearsAtReboot), (GuardedSweep, ClearsAtSweep)]
+)
+def test_a_shared_step_waits_until_all_keys_allow_it(spec, code):
+    found = larger(code(), under_cpython, spec=spec, runs=120)
+    assert (found.finding, found.omissions, found.keys) == (None, (), 3)
+
+
+class Owned(Counter):
+    """Only a key that has counted allows a reboot."""
+
+    @request
+    def add(self) -> None:
+        self.count = 1
+
+    @timeout
+    def sweep(self) -> None:
+        pass
+
+    @crash
+    def reboot(self) -> None:
+        require(self.count == 1)
+
+
+def test_a_shared_step_that_some_key_always_forbids_is_a_doubt():
+    class OneOwner(Counters):
+        shared_steps = ("add",)
+
+        def add(self):
+            self.counts[0] = 1
+
+        def sweep(self):
+            pass
+
+    found = larger(OneOwner(), under_cpython, spec=Owned)
+    assert found.finding is None
+    assert found.omissions == (OmissionKind.UNSHARED_STEP.of("reboot"),)
+    assert found.omissions[0].is_doubt
+
+
+class Growing(Counter):
+    """A sweep may add one, which the bound hides for a key at the highest count."""
+
+    @timeout
+    def sweep(self) -> None:
+        self.count += choose(range(2))
+        within(self.count <= self.max_count)
+
+
+@pytest.mark.parametrize(
+    ("counts", "blamed"), [((2, 0), None), ((1, 7), 1), ((2, 7), 1)], ids=["cut", "other", "both"]
+)
+def test_a_bound_excuses_only_the_key_that_has_reached_it(counts, blamed):
+    judge = KeyJudge(made(instantiate, Growing), Counters(), ["sweep"])
+    keys = [[judge.begun((1, 0))], [judge.begun((0, 0))]]
+    label = judge.steps((0, 0), "sweep")[0][0].label
+    views = [{"count": count} for count in counts]
+    with pytest.raises((KeyMismatch, Undecidable)) as raised:
+        judge.judged(keys, 1, label, views, None)
+    assert getattr(raised.value, "key", None) == blamed
+
+
+class Hidden(Counter):
+    """The code does not show `sweeps`, so 20 states fit a key after a sweep."""
+
+    @timeout
+    def sweep(self) -> None:
+        self.sweeps = choose(range(20))
+        self.count //= 2
+
+
+def test_a_run_without_a_verdict_is_a_doubt():
+    found = larger(Counters(), under_cpython, spec=Hidden)
+    (doubt,) = found.omissions
+    assert (found.finding, doubt.kind, doubt.is_doubt) == (
+        None,
+        OmissionKind.DROPPED_KEY_RUNS,
+        True,
+    )
+    assert "more than 16 states" in str(doubt)
 
 
 def test_a_refusal_among_many_keys_is_a_doubt():

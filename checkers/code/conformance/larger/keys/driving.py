@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import suppress
 from copy import deepcopy
 from typing import NamedTuple
 
@@ -19,6 +19,7 @@ from ......language.instance import Instance
 from ......language.ir.capacity import CapacityLimitReached
 from ......language.values.core import State
 from ......language.values.labels import Label, Trap
+from ......support.omissions import Omission, OmissionKind
 from ......support.plurals import counted
 from ......traces.partial_states import Named
 from ......traces.trace import KeyedSteps, Outcome, stored
@@ -53,7 +54,10 @@ class KeyedFailure(NamedTuple):
 
 
 class KeyDriver:
-    """Drives walks, each in a new session, until one fails. `taken` has the last one's steps."""
+    """Drives walks, each in a new session, until one fails. `taken` has the last one's steps.
+
+    `dropped` counts the walks that ended without a verdict, by their reason.
+    """
 
     def __init__(
         self, code: CodeUnderTest, instance: Instance, judge: KeyJudge, done: RunCounts
@@ -63,6 +67,9 @@ class KeyDriver:
         self.given_up = False
         self.failure: KeyedFailure | None = None
         self.taken: list[tuple[int, Label]] = []
+        self.dropped: Counter[str] = Counter()
+        self._held_back: set[str] = set()
+        self._agreed: set[str] = set()
         self._code = code
         self._instance = instance
         self._judge = judge
@@ -78,9 +85,12 @@ class KeyDriver:
             session = SessionRun(
                 code.adapter, self._judge.names, self.calls, code.patience, texts=self._texts
             )
+            is_judged = True
             try:
-                with suppress(Undecidable, CapacityLimitReached):
-                    self._drive(session, walk)
+                self._drive(session, walk)
+            except (Undecidable, CapacityLimitReached) as error:
+                self.dropped[str(error).partition("\n")[0]] += 1
+                is_judged = False
             except ReplayStopped as stopped:
                 self.failure = self._failed(stopped)
             except KeyMismatch as mismatch:
@@ -88,7 +98,7 @@ class KeyDriver:
             if (problem := session.close()) and not self.failure and not self.given_up:
                 outcome = Outcome.RAISED if session.has_raised else Outcome.ADAPTER_ERROR
                 self.failure = self._failed(ReplayStopped(outcome, problem))
-            self.done.runs += not self.given_up
+            self.done.runs += is_judged and not self.given_up
             if self.failure or self.given_up:
                 break
 
@@ -99,10 +109,14 @@ class KeyDriver:
         for key, label in walk.steps(self._keys):
             if self.given_up:
                 return
-            options = [list(judge.like(own.last, label)) for own in self._keys[key]]
-            if not all(options):
+            if not judge.allows(self._keys[key], label):
                 continue
-            step = next((step for step in options[0] if step.label == label), options[0][0])
+            is_shared = label.action in judge.shared
+            if is_shared and not all(judge.allows(own, label) for own in self._keys):
+                self._held_back.add(label.action)
+                continue
+            options = list(judge.like(self._keys[key][0].last, label))
+            step = next((step for step in options if step.label == label), options[0])
             assert not isinstance(step.target, Trap)
             self.taken.append((key, step.label))
             self.done.steps += 1
@@ -115,6 +129,13 @@ class KeyDriver:
             views = list(self._views(session))
             self._keys[:] = judge.judged(self._keys, key, step.label, views, result)
             self.done.actions[label.action] += 1
+            self._agreed.add(label.action)
+
+    def doubts(self) -> Iterator[Omission]:
+        """The walks that had no verdict, and the shared steps that some key always forbade."""
+        for reason, count in self.dropped.items():
+            yield OmissionKind.DROPPED_KEY_RUNS.of(counted(count, "run"), reason)
+        yield from OmissionKind.UNSHARED_STEP.each(sorted(self._held_back - self._agreed))
 
     def _views(self, session: SessionRun) -> Iterator[Named]:
         for key in range(len(self._keys)):

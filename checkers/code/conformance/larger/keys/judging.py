@@ -47,7 +47,7 @@ class KeyMismatch(Exception):
 
 
 class Undecidable(Exception):
-    """A key has reached a bound of the spec, or too many runs explain it."""
+    """A run cannot be judged any further. The message says why."""
 
 
 class _Fit(NamedTuple):
@@ -59,8 +59,9 @@ class _Fit(NamedTuple):
 class KeyJudge:
     """Judges steps of several keys. The actions in `shared` may concern any of them.
 
-    A step of one key must leave all others as they are. After a shared step, each key has either
-    taken it or stayed as it was, and at least one has taken it. No key escapes a fault.
+    A step of one key must leave all others as they are. A shared step needs all keys to allow it.
+    After it, each key has either taken it or stayed as it was, and at least one has taken it. No
+    key escapes a fault.
     """
 
     def __init__(self, instance: Instance, adapter: AnyAdapter, shared: Collection[str]) -> None:
@@ -96,6 +97,10 @@ class KeyJudge:
         steps, _ = self.steps(state, label.action)
         return (step for step in steps if step.label.parameters == label.parameters)
 
+    def allows(self, histories: Sequence[KeyHistory], label: Label) -> bool:
+        """True if a key can take a step, whichever of its histories is the true one."""
+        return all(any(self.like(history.last, label)) for history in histories)
+
     def judged(
         self,
         keys: Sequence[Sequence[KeyHistory]],
@@ -104,7 +109,7 @@ class KeyJudge:
         views: Sequence[Named],
         result: object,
     ) -> list[list[KeyHistory]]:
-        """The histories of all keys after a step. Raises KeyMismatch and Undecidable."""
+        """The histories of all keys after an allowed step. Raises KeyMismatch and Undecidable."""
         is_shared = label.action in self.shared
         fits: list[list[_Fit]] = []
         for key, (histories, view) in enumerate(zip(keys, views, strict=True)):
@@ -117,17 +122,22 @@ class KeyJudge:
                 if not moved or (is_shared and label.kind not in SHARED_KINDS):
                     differences = state_differences(self.named(history.last), view)
                     fits[key].append(_Fit(history, differences, has_moved=False))
-        if not any(fit.has_moved and not fit.differences for own in fits for fit in own):
+        unexplained = [key for key, own in enumerate(fits) if all(fit.differences for fit in own)]
+        is_taken = any(fit.has_moved and not fit.differences for own in fits for fit in own)
+        if not is_taken:
             fits[actor] = [fit for fit in fits[actor] if fit.has_moved]
-        try:
-            return [_agreeing(key, own) for key, own in enumerate(fits)]
-        except KeyMismatch:
-            if is_shared and any(self._is_cut(x.last, label) for own in keys for x in own):
-                raise Undecidable from None
-            raise
+        if is_taken and not unexplained:
+            return [_agreeing(own) for own in fits]
+        cut = {key for key, own in enumerate(keys) if is_shared and self._is_cut(own, label)}
+        for key in unexplained:
+            if key not in cut:
+                raise _mismatch(key, fits[key])
+        if cut:
+            raise Undecidable(f"`{label.action}` may have taken a key beyond a bound of the spec")
+        raise _mismatch(actor, fits[actor])
 
-    def _is_cut(self, state: State, label: Label) -> bool:
-        return self.steps(state, label.action)[1] and not any(self.like(state, label))
+    def _is_cut(self, histories: Sequence[KeyHistory], label: Label) -> bool:
+        return any(self.steps(history.last, label.action)[1] for history in histories)
 
     def _moved(
         self, history: KeyHistory, label: Label, view: Named, result: object
@@ -145,11 +155,13 @@ class KeyJudge:
             yield _Fit(KeyHistory(run, snapshots), differences, has_moved=True)
 
 
-def _agreeing(key: int, fits: Sequence[_Fit]) -> list[KeyHistory]:
+def _mismatch(key: int, fits: Sequence[_Fit]) -> KeyMismatch:
+    nearest = min(fits, key=lambda fit: len(fit.differences))
+    return KeyMismatch(key, nearest.history.run, nearest.differences)
+
+
+def _agreeing(fits: Sequence[_Fit]) -> list[KeyHistory]:
     histories = {fit.history.last: fit.history for fit in fits if not fit.differences}
-    if not histories:
-        nearest = min(fits, key=lambda fit: len(fit.differences))
-        raise KeyMismatch(key, nearest.history.run, nearest.differences)
     if len(histories) > _AMBIGUOUS:
-        raise Undecidable
+        raise Undecidable(f"more than {_AMBIGUOUS} states of the spec fit what a key shows")
     return list(histories.values())

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import random
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from itertools import cycle
@@ -17,6 +17,7 @@ from ......language.values.core import State
 from ......language.values.labels import Label
 from ......support.errors import UsageError
 from ......support.limits import NO_DEADLINE
+from ......support.omissions import Omission
 from ......support.shrinking import shrink
 from ......support.suggestions import unknown
 from ......traces.trace import KeyedSteps, Outcome, Trace, TraceMeta, stored
@@ -39,11 +40,15 @@ _SHRINKING = 60_000  # views of a key that a failure may cost
 
 @dataclass
 class KeyTester:
-    """Tests the code of a `KeyedAdapter` in an instance. Raises UsageError for a wrong adapter."""
+    """Tests the code of a `KeyedAdapter` in an instance. Raises UsageError for a wrong adapter.
+
+    `searched` sets `most_keys` and `doubts`.
+    """
 
     instance: Instance
     code: CodeUnderTest
     most_keys: int = 0
+    doubts: tuple[Omission, ...] = ()
 
     def __post_init__(self) -> None:
         """Check the adapter's declaration."""
@@ -74,11 +79,16 @@ class KeyTester:
             runs = max(_VIEWS * len(plans) // (keys * length), 1)
             walks += [self._walk(plan, keys, length) for plan in plans[:runs]]
         self.most_keys = max(walk.keys for walk in walks)
-        return self._driven(self.code, walks, done, tell).failure
+        drive = KeyDriver(self.code, self.instance, self._judge, done)
+        try:
+            is_stuck = self.code.gets_stuck(drive, walks, self.instance, tell)
+        finally:
+            self.doubts = tuple(drive.doubts())
+        return drive.stuck() if is_stuck else drive.failure
 
     def repeated(self, start: State, keys: KeyedSteps) -> KeyDriver:
         """Take saved steps, and return their driver."""
-        return self._driven(self.code, [given_steps(start, keys.count, keys.steps)], RunCounts())
+        return self._driven(self.code, given_steps(start, keys.count, keys.steps))
 
     def like(self, failure: KeyedFailure) -> KeyedFailure | None:
         """The same failure in this instance, if the steps of another one show it here."""
@@ -99,7 +109,7 @@ class KeyTester:
             keys = 1 + max([failure.steps.failing, *(key for key, _ in steps)])
             budget -= keys * (len(steps) + 1)
             walk = given_steps(failure.run.states[0], keys, steps)
-            found = self._driven(code, [walk], RunCounts()).failure
+            found = self._driven(code, walk).failure
             if found is not None and found.hangs:
                 budget = 0
             if found is None or _likeness(found) != _likeness(failure):
@@ -128,15 +138,9 @@ class KeyTester:
         trace = Trace(self._judge.names, failure.run.states, failure.run.labels, meta)
         return DivergenceGroup(failure.divergence, 1, trace)
 
-    def _driven(
-        self,
-        code: CodeUnderTest,
-        walks: Iterable[KeyedWalk],
-        done: RunCounts,
-        tell: Callable[[int], None] = lambda steps: None,
-    ) -> KeyDriver:
-        drive = KeyDriver(code, self.instance, self._judge, done)
-        if code.gets_stuck(drive, walks, self.instance, tell):
+    def _driven(self, code: CodeUnderTest, walk: KeyedWalk) -> KeyDriver:
+        drive = KeyDriver(code, self.instance, self._judge, RunCounts())
+        if code.gets_stuck(drive, [walk], self.instance, lambda steps: None):
             drive.failure = drive.stuck()
         return drive
 
@@ -209,7 +213,8 @@ def replayed(
         ended = replace(ended, outcome=first.outcome, differences=first.differences)
         return replace(ended, reason=first.reason)
     if ended.steps < len(keys.steps):
-        reason = "the code has served the keys in another order, so some steps were not possible"
+        left_out = "some steps were not possible in the states that the keys had reached"
+        reason = next(iter(drive.dropped), left_out)
         return replace(ended, outcome=Outcome.INCONCLUSIVE, reason=reason)
     return ended
 
