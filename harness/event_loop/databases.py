@@ -15,6 +15,7 @@ from .resources import Point, PointKind
 from .scheduler import HostDied, Scheduler, TaskGroup, unscheduled
 from .sqlite_commits import CommitWatcher, is_in_transaction
 from .sqlite_locks import abort, close, sqlite_module
+from .threads import current_group
 
 SQLITE = "sqlite"
 _FACTORY = 4  # the position of that argument of `connect`, after the database
@@ -25,12 +26,16 @@ _SYNCHRONOUS = "OFF", "NORMAL"  # the levels below FULL
 class SqliteDatabases:
     """The connections of one run. See `Resource`.
 
-    It refers to connections and cursors only weakly, since dropping one frees its lock.
+    It refers to cursors and to hosts' connections only weakly, since dropping one frees its lock.
     """
+
+    name = SQLITE
 
     def __init__(self, loop: Any) -> None:
         self._loop = loop
         self._owners = WeakKeyDictionary[Any, TaskGroup]()
+        self._borrowed: dict[Any, TaskGroup] = {}
+        """The connections that no host has opened, with the host whose transaction is open."""
         self._readers = WeakSet[Any]()
         self.watchers: dict[TaskGroup, CommitWatcher] = {}
         """The transactions of each host in the step that is watched, or was watched last."""
@@ -60,7 +65,7 @@ class SqliteDatabases:
         if not commits:
             return
         text = f"before a commit to SQLite ({self._loop.files.line()})"
-        point = Point(PointKind.COMMIT, SQLITE, text, partial(self.roll_back, host))
+        point = Point(PointKind.COMMIT, SQLITE, text)
         self._loop.hosts.announce(host, point)
         self._is_announced = True
         if setting := _unsafe_setting(connection):
@@ -94,15 +99,21 @@ class SqliteDatabases:
                 self._owners[connection] = host
         return connection
 
-    def note(self, result: object) -> None:
-        """Remember the result of a method if it is a cursor or a blob."""
-        if isinstance(result, sqlite_module().Cursor | sqlite_module().Blob):
+    def note(self, subject: Any, result: object) -> None:
+        """Remember what a method of a connection or a cursor has left unfinished."""
+        sqlite = sqlite_module()
+        if isinstance(result, sqlite.Cursor | sqlite.Blob):
             self._readers.add(result)
+        connection = subject.connection if isinstance(subject, sqlite.Cursor) else subject
+        if not is_in_transaction(connection):
+            self._borrowed.pop(connection, None)
+        elif (host := current_group()) and host.is_called and connection not in self._owners:
+            self._borrowed.setdefault(connection, host)
 
     def _readers_of(self, connection: Any) -> list[Any]:
         return [x for x in self._readers if any(y is connection for y in gc.get_referents(x))]
 
-    def roll_back(self, host: TaskGroup) -> None:
+    def abort(self, host: TaskGroup) -> None:
         """End the transactions and queries that a host has left unfinished in the watched step."""
         if (watcher := self.watchers.get(host)) is None:
             return
@@ -119,7 +130,11 @@ class SqliteDatabases:
 
     def release(self, host: TaskGroup) -> str:
         """Roll back the host's transactions, and close the databases that it has opened."""
-        self.roll_back(host)
+        self.abort(host)
+        for connection in [x for x, user in self._borrowed.items() if user is host]:
+            with suppress(sqlite_module().ProgrammingError):  # It is closed, or another thread's.
+                abort(connection, self._readers_of(connection))
+            del self._borrowed[connection]
         for connection in [x for x, owner in self._owners.items() if owner is host]:
             close(connection, self._readers_of(connection))
             del self._owners[connection]

@@ -48,6 +48,8 @@ class FileWatcher:
     switched off, and so does all of `disk`.
     """
 
+    name = FILES
+
     def __init__(self, loop: Any) -> None:
         self.disk, self._loop, self._scheduler = Disk(), loop, loop.scheduler
         self.is_on = bool(mortal_functions(self._scheduler.chooser.schedule.faults))
@@ -327,6 +329,9 @@ class FileWatcher:
             self.disk.record(Naming(inode, target=target))
 
     # -- a crash -----------------------------------------------------------------------------------
+
+    def abort(self, host: TaskGroup) -> None:
+        """Undo nothing: each operation has happened or has not."""
 
     def release(self, host: TaskGroup) -> str:
         """Take its files and their locks from a dead host. Describe what it had buffered."""

@@ -42,6 +42,8 @@ class Hosts:
         """Tells a resource, by its name, which host uses it now. None is no host."""
         self.on_point: Callable[[TaskGroup, Point], None] = lambda *_: None
         """Is told of each point, and raises HostDied if the host crashes there."""
+        self.frozen: set[str] = set()
+        """The hosts whose crash has begun, and is not complete."""
         self.holders = WeakKeyDictionary[asyncio.Lock, object]()
         """The task that has last taken each lock."""
         self._callers: dict[object, list[TaskGroup | None]] = {}
@@ -68,7 +70,9 @@ class Hosts:
             self._announce_call(f"before a call of {name}")
         elif outer is not None and outer.dead:
             raise HostDied
-        life = self.life(name)
+        if name in self.frozen and self.owner(CALLS) is not None:
+            raise HostDied
+        life = self.lives[name] if name in self.frozen else self.life(name)
         self._callers.setdefault(running_actor(), []).append(outer)
         self._move(life if outer is None or outer.is_called else outer)
 
@@ -114,30 +118,38 @@ class Hosts:
 
         With `jobs_run`, the jobs that its tasks have just handed to threads win the race.
         """
+        self.freeze(host)
+        self.frozen.discard(host.name)
+        for socket in self._sockets_of(host):
+            socket.last_fd = socket.fileno()
+            Context().run(socket.close)
+        if host.is_called:
+            self._abandon_tasks(host, jobs_run=jobs_run)
+            self._free_thread_locks()
+        return "".join(resource.release(host) for resource in self.resources)
+
+    def freeze(self, host: TaskGroup) -> None:
+        """Begin a crash: the host's code stands still, but nobody can notice that yet."""
+        loop = self._loop
         host.dead = True
         host.held = False
-        self._close_sockets(host)
+        self.frozen.add(host.name)
+        for socket in self._sockets_of(host):
+            loop._remove_reader(socket.fileno())
+            loop._remove_writer(socket.fileno())
         if host.before_wait is None:  # else it is unwound
-            self._loop.parks = True
-            for timer in self._loop._scheduled:
+            loop.parks = True
+            for timer in loop._scheduled:
                 if timer._context.get(TASK_GROUP) is host:
                     timer.cancel()
             self._stop_threads(host)
-            if host.is_called:
-                self._abandon_tasks(host, jobs_run=jobs_run)
-        return "".join(resource.release(host) for resource in self.resources)
 
     def lose_power(self, host: TaskGroup, way: int) -> int:
         """Let a dead host lose what it has not synced: see `Resource.lose_power`."""
         return max([resource.lose_power(host, way) for resource in self.resources])
 
-    def _close_sockets(self, host: TaskGroup) -> None:
-        loop = self._loop
-        for socket in [x for x in loop.network.open.values() if x.group is host]:
-            loop._remove_reader(socket.fileno())
-            loop._remove_writer(socket.fileno())
-            socket.last_fd = socket.fileno()
-            Context().run(socket.close)
+    def _sockets_of(self, host: TaskGroup) -> list[Any]:
+        return [socket for socket in self._loop.network.open.values() if socket.group is host]
 
     def _stop_threads(self, host: TaskGroup) -> None:
         """Stop the host's own threads. A job is like a request that was sent, and goes on."""
@@ -150,7 +162,10 @@ class Hosts:
                 thread.group = TaskGroup(host.name, held=True)
             elif host.is_called and (service is not None or not is_job):
                 thread.is_held = True
-        for lock, holder in service.holders.items() if service and host.is_called else ():
+
+    def _free_thread_locks(self) -> None:
+        service = self._loop.threads.service
+        for lock, holder in service.holders.items() if service else ():
             if holder is not None and holder.is_held:
                 with suppress(RuntimeError):  # it is free already
                     lock.release()
@@ -165,7 +180,7 @@ class Hosts:
             if not jobs_run:
                 loop.threads.dropped.add(task.label)
             if type(task._fut_waiter) in (asyncio.Future, NumberedFuture):
-                task._fut_waiter.cancel()  # so that no lock or queue picks it
+                _abandon(loop, task._fut_waiter)
         for task in tasks:
             asyncio.Future.cancel(task)
             for semaphore in _semaphores_of(task.get_coro()):
@@ -177,6 +192,16 @@ class Hosts:
         loop.killed += tasks
         if tasks:
             loop._asyncgens.clear()  # some are theirs, and must not be wound up
+
+
+def _abandon(loop: Any, future: Any) -> None:
+    """Cancel a dead task's future, so that no lock or queue picks it. A late answer is dropped."""
+    future.cancel()
+    if isinstance(future, NumberedFuture):
+        vars(future).update(dict.fromkeys(("set_result", "set_exception"), lambda _: None))
+        for handle in (*loop._ready, *loop._scheduled):
+            if getattr(handle._callback, "__self__", None) is future:
+                handle.cancel()
 
 
 def acquire(scheduler: Scheduler, lock: asyncio.Lock) -> Any:
@@ -206,6 +231,12 @@ def task_of(handle: Any) -> Any:
     """The task that a callback of the loop resumes, or None."""
     owner = getattr(handle._callback, "__self__", None)
     return owner if isinstance(owner, asyncio.Task) else None
+
+
+def host_of(handle: Any) -> TaskGroup | None:
+    """The declared host that a callback or a timer belongs to, or None."""
+    group: TaskGroup | None = handle._context.get(TASK_GROUP)
+    return group if group is not None and group.is_called else None
 
 
 def running_actor() -> Any:

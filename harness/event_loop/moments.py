@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Collection, Iterator
+from contextvars import Context
 from typing import Any
 
 from ..user_errors import is_foreign
 from .frames import Line, await_stack
-from .hosts import detach, task_of
+from .hosts import detach, host_of, task_of
 from .loop import SimulatedLoop
 from .scheduler import TaskGroup
 from .threads import ScheduledThread, wait
@@ -27,6 +28,8 @@ class StepMoments:
     def __init__(self, loop: SimulatedLoop, tell: Callable[[int], None]) -> None:
         self._loop, self._tell, self._outer = loop, tell, loop.before_turn
         self._service = loop.threads.service
+        self._around = loop.threads.around
+        self._callbacks: list[asyncio.TimerHandle] = []
         self._idle = {one: _places(one) for one in (*loop.tasks, *self._threads())}
         self._stopped: set[ScheduledThread] = set()
         self._timers = {id(one): one for one in loop._scheduled}
@@ -44,17 +47,39 @@ class StepMoments:
         self.has_run, self._loop.before_turn = True, self._before_turn
         if self._service is not None:
             self._service.at_moment = self._stop
+        else:
+            self._loop.threads.around = self._run_thread
 
     def end(self) -> None:
         """Stop counting."""
         self._loop.before_turn = self._outer
+        self._loop.threads.around = self._around
         self._stopped.clear()
         if self._service is not None:
             self._service.at_moment = None
 
     def _threads(self) -> list[ScheduledThread]:
-        threads = self._loop.threads.alive.values() if self._service else ()
-        return [one for one in threads if not one.is_held]
+        threads = self._loop.threads.alive.values()
+        return [x for x in threads if not x.is_held and (self._service or _is_hosts_own(x))]
+
+    def _run_thread(self, thread: ScheduledThread, run: Callable[[], None]) -> None:
+        """Let a moment follow each time that a declared host's thread has run until it waits."""
+        self._around(thread, run)
+        if _is_hosts_own(thread):
+            self.has_run = True
+            self._loop.call_soon(int, context=Context())
+
+    def _has_callback_run(self) -> bool:
+        """True if a declared host's timer has called its code since the last turn."""
+        has_run = any(not (x._scheduled or x.cancelled()) for x in list[Any](self._callbacks))
+        timers = list[Any](self._loop._scheduled) if self._loop.hosts.lives else ()
+        self._callbacks = [x for x in timers if host_of(x) is not None and not _is_sleep(x)]
+        return has_run
+
+    def have_hosts_timers(self) -> bool:
+        """True if a declared host that is alive has set a timer since the step began."""
+        timers = (x for x in self._loop._scheduled if id(x) not in self._timers)
+        return any(not timer.cancelled() and host_of(timer) is not None for timer in timers)
 
     def _stop(self, thread: ScheduledThread) -> None:
         """Stop a thread until the next turn, unless the loop's thread needs it to go on."""
@@ -75,6 +100,7 @@ class StepMoments:
             self._outer()
         due = dict.fromkeys(self._due())
         self._woken |= due
+        self.has_run |= self._has_callback_run()
         if due or self.has_run:
             self._reach(is_within_turn=False)
             self.has_run = bool(due)
@@ -122,10 +148,14 @@ class StepMoments:
             thread.is_held = True
         detach(loop, tasks)
         for timer in list[Any](loop._scheduled):
-            is_sleep = getattr(timer._callback, "__module__", "") == "asyncio.futures"
-            if id(timer) not in self._timers and not is_sleep:
+            if id(timer) not in self._timers and not _is_sleep(timer):
                 timer.cancel()
         self._held |= dict.fromkeys(working)
+
+    @property
+    def is_holding(self) -> bool:
+        """True if some tasks or threads are held."""
+        return bool(self._held)
 
     def kill(self) -> None:
         """Crash a host that has the working tasks and threads, and the step's new sockets."""
@@ -150,6 +180,16 @@ class StepMoments:
             return True
         working = (x for x in self.working() if getattr(x, "task", x) not in besides)
         return any(_stack(x) for x in working) or any(x not in besides for x in self._due())
+
+
+def _is_sleep(timer: Any) -> bool:
+    return getattr(timer._callback, "__module__", "") == "asyncio.futures"
+
+
+def _is_hosts_own(thread: ScheduledThread) -> bool:
+    """True for a thread of a declared host that runs no job of a pool."""
+    is_job = not thread.name or thread.name != thread.actor
+    return not is_job and thread.group is not None and thread.group.is_called
 
 
 def _stack(one: Any) -> list[Line]:

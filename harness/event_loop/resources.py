@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import dataclass
 from enum import Enum
 from typing import Protocol
@@ -28,8 +27,6 @@ class Point:
     kind: PointKind
     resource: str
     text: str
-    abort: Callable[[], None] = lambda: None
-    """Undoes what the resource has begun. If the host dies here, it is called in that thread."""
 
 
 @dataclass(frozen=True, order=True)
@@ -53,8 +50,13 @@ class Resource(Protocol):
     Each run has resources of its own.
     """
 
+    name: str
+
     def watch(self, *, is_on: bool) -> None:
         """Begin or end a step that a crash may interrupt at any of its points."""
+
+    def abort(self, host: TaskGroup) -> None:
+        """Undo what a host has begun, in the thread in which it dies, before that is unwound."""
 
     def release(self, host: TaskGroup) -> str:
         """Take back what a dead host holds, as its system would. Describe what is lost."""

@@ -228,7 +228,7 @@ def _routed(real: Any, method: Callable[..., Any]) -> Callable[..., Any]:
             result = method(watcher, real, *args, **options)
         else:
             result = real(*args, **options)
-        scheduler.databases.note(result)
+        scheduler.databases.note(args[0], result)
         return result
 
     return routed

@@ -6,19 +6,18 @@ import inspect
 import sys
 from collections import defaultdict
 from collections.abc import Collection, Sequence
-from contextlib import nullcontext
+from contextlib import ExitStack, nullcontext
 from types import FrameType
 from typing import Any, NamedTuple
 
 from .....harness.adapter import NondeterministicStep
 from .....harness.event_loop.frames import program_frames, program_lines
 from .....harness.event_loop.hosts import running_actor
-from .....harness.event_loop.moments import StepMoments
 from .....harness.event_loop.resources import Moment, Point
 from .....harness.event_loop.schedule import CRASH
 from .....harness.event_loop.scheduler import TaskGroup
 from .....harness.event_loop.sessions import SessionDriver
-from .....harness.event_loop.threads import current_group
+from .....harness.event_loop.threads import ScheduledThread, current_group
 from .....harness.history import CallerVariables
 from .....harness.user_errors import is_adapters_frame, is_foreign
 from .....support.omissions import Omission
@@ -42,25 +41,62 @@ class DeclaredHosts:
     """A `Victim` of the hosts with some names."""
 
     def __init__(self, driver: SessionDriver, names: Collection[str]) -> None:
+        self._driver = driver
         self._loop = driver.loop
         self._points: CrashPoints = driver.points
+        self._waiting = ExitStack()
+        self._is_complete = True
+        self._jobs_run = False
         self._names = sorted(names)
         self._dead: list[TaskGroup] = []
         self._lost = ""
         self.ways = 0
         self.doubts: list[Omission] = []
 
-    def crash(self, moments: StepMoments, call: Any) -> None:
-        """See `Victim`."""
+    def crash(self, lone: LoneStep) -> None:
+        """See `Victim`. A caller outside the hosts first gets what they have already sent."""
         hosts = self._loop.hosts
         self._dead = [hosts.lives[name] for name in self._names if name in hosts.lives]
-        for host in self._dead[:1]:
-            moments.give_held_to(host)
-            threads = (x for x in self._loop.threads.alive.values() if x.task is call)
-            for actor in (call, *threads) if call is not None else ():
-                actor.group = host
+        self._jobs_run = lone.moments.is_within_turn
         for host in self._dead:
-            self._lost += hosts.crash(host, jobs_run=moments.is_within_turn)
+            hosts.freeze(host)
+        if self._dead and self._may_hear_more(lone):
+            self._waiting.enter_context(self._points.without_aftermath())
+            self._is_complete = False
+        else:
+            self._complete(lone)
+
+    def _may_hear_more(self, lone: LoneStep) -> bool:
+        """True if the step's task waits outside the hosts. A thread's crash may have woken it."""
+        call: Any = lone.task
+        unwound = self._points.unwound
+        if call is None or call.done() or lone.moments.is_holding or self._loop.threads.service:
+            return False
+        is_outside = not any(x in self._dead for x in (call.group, *self._loop.hosts.callers(call)))
+        return is_outside and unwound is not call and not isinstance(unwound, ScheduledThread)
+
+    def _complete(self, lone: LoneStep) -> None:
+        hosts = self._loop.hosts
+        self._waiting.close()
+        self._is_complete = True
+        for host in self._dead[:1]:
+            lone.moments.give_held_to(host)
+            threads = (x for x in self._loop.threads.alive.values() if x.task is lone.task)
+            for actor in list[Any]((lone.task, *threads)) if lone.task else ():
+                if not any(caller in self._dead for caller in hosts.callers(actor)):
+                    actor.group = host  # Otherwise it dies once the other host has answered.
+        for host in self._dead:
+            self._lost += hosts.crash(host, jobs_run=self._jobs_run)
+
+    async def settle(self, lone: LoneStep, seconds: float) -> None:
+        """See `Victim`."""
+        if not self._is_complete:
+            await self._loop.idle()
+            self._complete(lone)
+        await self._loop.idle()
+        limit = self._loop.scheduler.now + seconds
+        while lone.moments.have_hosts_timers() and await self._driver.next_timer(limit):
+            pass
 
     def lose(self, way: int) -> str:
         """See `Victim`."""
@@ -91,13 +127,13 @@ class _Await(NamedTuple):
     have_run: frozenset[str]
 
     def can_crash(self, hosts: frozenset[str]) -> bool:
-        """True unless the crash would have to stop another host in the middle of its work."""
-        others = [x for x in self.actors if x.host != _NO_HOST and x.host not in hosts]
-        if any(actor.works_for(hosts) for actor in others):
-            return False  # The beginning and the end of that call are points.
-        is_working = any(actor.host in hosts for actor in self.actors)
-        has_run = not self.have_run.isdisjoint(hosts)
-        return is_working or (has_run and not any(actor.is_step for actor in others))
+        """True if the hosts are at work, or have run and the step is in no other host."""
+        if any(actor.host in hosts for actor in self.actors):
+            return True
+        others = (actor for actor in self.actors if actor.host != _NO_HOST)
+        if any(actor.is_step or actor.works_for(hosts) for actor in others):
+            return False  # The beginning and the end of a call of another host are points.
+        return not self.have_run.isdisjoint(hosts)
 
     def is_alone(self, hosts: frozenset[str]) -> bool:
         """True if no other host is at work."""

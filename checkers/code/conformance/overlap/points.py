@@ -15,9 +15,10 @@ from functools import partial
 
 from .....harness.event_loop.files import FILES
 from .....harness.event_loop.frames import program_frames
-from .....harness.event_loop.loop import SimulatedLoop
+from .....harness.event_loop.hosts import running_actor
 from .....harness.event_loop.resources import Moment, Point
 from .....harness.event_loop.scheduler import HostDied, TaskGroup
+from .....harness.event_loop.sessions import SessionDriver
 from .....harness.event_loop.threads import current_group
 from .....harness.user_errors import is_adapters_frame
 from .....traces.partial_states import Named
@@ -35,8 +36,9 @@ class CrashPoints:
     If the machine `keeps_power`, a crash loses only what is in Python's buffers.
     """
 
-    def __init__(self, loop: SimulatedLoop, *, keeps_power: bool) -> None:
-        self._loop = loop
+    def __init__(self, driver: SessionDriver, *, keeps_power: bool) -> None:
+        self._driver = driver
+        loop = self._loop = driver.loop
         self.keeps_power = keeps_power
         self.undeclared = TaskGroup("file")  # Saved schedules name their losses by this word.
         self.counts = Counter[str]()
@@ -44,18 +46,29 @@ class CrashPoints:
         self.struck_at: Point | None = None
         self.unwinding_changed: set[str] = set()
         """The variables that `except` and `finally` blocks have changed after the crash."""
+        self.unwound: object = None
+        """The task or the thread in which the host has died."""
+        self.aftermath: list[object] = []
+        """The callbacks and the events that the unwinding has added, unlike a real crash."""
         self.has_survived = False
         """True if the code has caught the crash again and again."""
         self._attempts = 0
+        self._is_heard_out = False
         self._listener: Listener | None = None
         loop.files.is_on = True
         loop.hosts.owner = self._owner
         loop.hosts.on_point = self._reach
 
+    @property
+    def has_silenced(self) -> bool:
+        """True if a step that returns now cannot have been answered before the crash."""
+        return self.struck_at is not None and not self._is_heard_out
+
     def _owner(self, resource: str) -> TaskGroup | None:
         frames = list(program_frames(sys._getframe()))
-        if any(frame.f_code.co_name == "project" for frame in frames):  # It reads all hosts.
-            return None
+        named = (frame for frame in frames if frame.f_code.co_name == "project")
+        if any(frame.f_locals.get("self") is self._driver.session for frame in named):
+            return None  # It reads all hosts.
         host = current_group()
         if host is None and resource == FILES and frames and is_adapters_frame(frames[0]):
             return None  # The adapter's own files always last.
@@ -104,21 +117,46 @@ class CrashPoints:
 
         `look` returns the state.
         """
+        loop = self._loop
 
-        def unwound(last: Named) -> None:
+        def unwound(last: Named, due: set[int]) -> None:
             self.undeclared.dead = False  # It also stands for the code that survives.
             self.end()
+            self.aftermath = [x for x in self._under_way() if id(x) not in due]
             now = look().items()
             self.unwinding_changed = {name for name, x in now if last.get(name, x) != x}
             strike()
 
         def reach(moment: Moment, host: TaskGroup, point: Point) -> None:
-            if moment == fatal:
-                point.abort()
-                then = partial(unwound, look())
-                host.dead = True
-                self.struck_at = point
-                self._loop._ready.appendleft(asyncio.Handle(then, (), self._loop, Context()))
-                raise HostDied
+            if moment != fatal:
+                return
+            for resource in loop.hosts.resources:
+                if host.is_called or resource.name == point.resource:
+                    resource.abort(host)
+            then = partial(unwound, look(), set(map(id, self._under_way())))
+            host.dead = True
+            self.struck_at = point
+            self.unwound = running_actor()
+            loop._ready.appendleft(asyncio.Handle(then, (), loop, Context()))
+            raise HostDied
 
         self.begin(reach)
+
+    def _under_way(self) -> list[object]:
+        return [*self._loop._ready, *self._loop.scheduler._fresh]
+
+    @contextmanager
+    def without_aftermath(self) -> Iterator[None]:
+        """Hold back what the unwinding has begun, for the length of a block."""
+        queues = self._loop._ready, self._loop.scheduler._fresh
+        callbacks, events = ([x for x in queue if x in self.aftermath] for queue in queues)
+        for queue, held in zip(queues, (callbacks, events), strict=True):
+            for item in held:
+                queue.remove(item)
+        self._is_heard_out = True
+        try:
+            yield
+        finally:
+            self._is_heard_out = False
+            self._loop._ready.extend(callbacks)
+            self._loop.scheduler._fresh.extend(events)

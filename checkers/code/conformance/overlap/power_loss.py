@@ -12,12 +12,12 @@ from typing import NamedTuple, Self
 from .....harness.adapter import NondeterministicStep
 from .....harness.event_loop.disk import Place
 from .....harness.event_loop.files import FILES
-from .....harness.event_loop.moments import StepMoments
 from .....harness.event_loop.resources import Moment, Point
 from .....harness.event_loop.scheduler import TaskGroup
 from .....harness.event_loop.sessions import SessionDriver
 from .....support.omissions import Omission, OmissionKind
 from .points import MOST, CrashPoints
+from .runner import LoneStep
 
 _UNOPENED = "since the restart opens no file in its folder"
 
@@ -47,9 +47,12 @@ class InferredHost:
         self.ways = 0
         self.doubts: list[Omission] = []
 
-    def crash(self, moments: StepMoments, _: object) -> None:
+    def crash(self, lone: LoneStep) -> None:
         """See `Victim`."""
-        moments.kill()
+        lone.moments.kill()
+
+    async def settle(self, lone: LoneStep, seconds: float) -> None:
+        """Wait for nothing: all that worked for the step has died with the node."""
 
     def lose(self, way: int) -> str:
         """See `Victim`."""
@@ -57,7 +60,7 @@ class InferredHost:
         owned = self._owned
         code = self._points.undeclared
         if owned.has_transactions and not owned.has_peers:
-            self._loop.databases.roll_back(code)
+            self._loop.databases.abort(code)
         buffered = files.empty_buffers(lambda inode: not inode.places.isdisjoint(owned.certain))
         if not self._points.keeps_power:
             spared = [x for x in files.disk.unsynced if x.inode.places & owned.doubtful]

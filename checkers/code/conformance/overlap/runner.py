@@ -136,7 +136,7 @@ class CaseRunner(ABC):
         loop.scheduler.fault_free = True
         loop.scheduler.is_trivial = not case.fault  # until its steps are seen to overlap
         if case.fault == CRASH:
-            driver.points = CrashPoints(loop, keeps_power=self._keeps_power)
+            driver.points = CrashPoints(driver, keeps_power=self._keeps_power)
         try:
             await driver.start(self.adapter, stored(self.instance.parameters), self.flaws)
             await driver.begin(self._paths.named(case.states[0]))
@@ -300,7 +300,7 @@ class LoneStep:
         self.moments.begin()
         result = await self._driver.call("apply", label, dict(before), dict(after))
         points = self._driver.points
-        is_dead = points is not None and points.struck_at is not None  # It has caught the crash.
+        is_dead = points is not None and points.has_silenced  # It has caught the crash.
         self.is_answered = not is_dead and is_answer(self._driver, label, result)
 
     async def run(self) -> None:

@@ -6,15 +6,14 @@ import asyncio
 import errno
 import re
 from abc import ABC, abstractmethod
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
-from typing import Any, Protocol
+from typing import Protocol
 
 from .....harness.adapter import NondeterministicStep, StepRefused
 from .....harness.event_loop.frames import innermost_line
-from .....harness.event_loop.moments import StepMoments
 from .....harness.event_loop.resources import Moment, PointKind
 from .....harness.event_loop.schedule import CANCEL, ScheduleDecision
 from .....harness.event_loop.scheduler import AbortKind, AbortReason
@@ -61,8 +60,11 @@ class Victim(Protocol):
     ways: int
     doubts: list[Omission]
 
-    def crash(self, moments: StepMoments, call: Any, /) -> None:
-        """Stop the hosts, and the task of the `call` that waits for them."""
+    def crash(self, lone: LoneStep) -> None:
+        """Stop the hosts in the middle of a step."""
+
+    async def settle(self, lone: LoneStep, seconds: float) -> None:
+        """Let others finish what the hosts have asked of them, for at most some time."""
 
     def lose(self, way: int) -> str:
         """Lose changes once the jobs have ended, and describe what was buffered.
@@ -93,6 +95,7 @@ class FaultTrial(ABC):
         self._points: CrashPoints | None = self.driver.points
         self._history = self._paths.history(self.case)
         self._call = self._history.add(Call(self._step.label, self.probe.caller))
+        self._began = self.driver.loop.scheduler.now
         self._struck = self.driver.loop.create_future()
         self._is_after = self._is_answered = self._has_lost = False
         self._order = *self.case.steps, *self.case.recovery
@@ -123,6 +126,7 @@ class FaultTrial(ABC):
         await self._follow()
         scheduler.fault_free = True
         if self.is_judged and (judgement := await self._observe()):
+            self._require_real_crash(set(), self.probe.caller.before | self.probe.caller.after)
             await self._go_on(judgement)
 
     @property
@@ -140,7 +144,7 @@ class FaultTrial(ABC):
     def _strike(self) -> None:
         """Let the fault happen, while no task runs."""
         self._note_fault()
-        self.victim.crash(self._lone.moments, self._lone.task)
+        self.victim.crash(self._lone)
 
     @abstractmethod
     async def _follow(self) -> None:
@@ -222,6 +226,8 @@ class FaultTrial(ABC):
 
         No code runs in a real crash, so none is to blame if the adapter's way to stop it raises.
         """
+        if self._points is not None and not self._has_lost:
+            await self._settle()
         await self.driver.loop.idle()
         if self._points is not None and not self._has_lost:  # now that its jobs have ended
             self._lose(self._points)
@@ -234,6 +240,15 @@ class FaultTrial(ABC):
                 if raised_by_code(error, self.subjects.adapter) and not is_imitation:
                     raise
                 raise NondeterministicStep(f"{step.label.action}: {error_line(error)}") from None
+
+    async def _settle(self) -> None:
+        """Let the survivors go on for twice as long as the step took. Its answer may yet arrive."""
+        was_waiting = self._lone.task is not None and not self._lone.task.done()
+        await self.victim.settle(self._lone, 2 * (self.probe.ends - self._began) + _MARGIN)
+        if was_waiting and self._lone.is_answered and not self._is_answered:
+            self._is_answered = True
+            self._history.add(Answer(self._call))
+            self._text += ", when its answer is on its way"
 
     def _lose(self, points: CrashPoints) -> None:
         loop = self.driver.loop
@@ -296,6 +311,14 @@ class FaultTrial(ABC):
         early = [_value_text(x, "already") for x in state_differences(undone, shown) if x.right]
         return ", but ".join([*early[:1], late[0]]) if late else ""
 
+    def _require_real_crash(self, wrong: set[str], free: Collection[str] = ()) -> None:
+        """Give no verdict that may rest on what the code did while it was unwound."""
+        lasting = self._step.changes.difference(*(step.changes for step in self._then))
+        deciding = (lasting | wrong | set(self.case.messages)).difference(free)
+        if late := self._points and deciding & self._points.unwinding_changed:
+            culprit = "a `finally` block, or other code that a real crash would have stopped,"
+            raise NondeterministicStep(f"{culprit} has changed `{min(late)}`")
+
     def _diverge(
         self,
         text: str,
@@ -304,10 +327,7 @@ class FaultTrial(ABC):
         shown: Named | None = None,
     ) -> None:
         """End the run. The `history` may show half a step that does no harm."""
-        lasting = self._step.changes.difference(*(step.changes for step in self._then))
-        lasting |= {*self.case.messages, *(re.split(r"[\[.]", x.field)[0] for x in found)}
-        if late := self._points and lasting & self._points.unwinding_changed:
-            raise NondeterministicStep(f"a `finally` or `except` block has changed `{min(late)}`")
+        self._require_real_crash({re.split(r"[\[.]", x.field)[0] for x in found})
         half = self.subjects.judge.half(history) if history and self.case.recovery else None
         order = ClosestOrder(self._order, found, half).showing(shown)
         ending = AbortReason(AbortKind.RAISED, f"{self._text}, {text}", "not atomic", data=order)
@@ -403,7 +423,7 @@ class CrashInOverlap(FaultTrial):
             why = f"meanwhile {step_text(second.label)} raised {error_line(error)}"
             self.doubts.append(OmissionKind.UNJUDGED_FAULT.of(self._step.label.action, why))
         self._note_fault(*([] if self._second is None else [self._second]))
-        self.victim.crash(self._lone.moments, self._lone.task)
+        self.victim.crash(self._lone)
         await self._recover(then)
 
     def _complaint(self, shown: Named) -> str:

@@ -221,7 +221,7 @@ def test_code_that_catches_the_crash_and_returns_has_not_answered(quorate):
         ),
         (
             block("try: self.own.add('debit')", "finally: self.kept.credits += 1"),
-            "block has changed `credit`",
+            "stopped, has changed `credit`",
         ),
     ],
 )
@@ -395,7 +395,7 @@ def left_by_crash(work, level, fatal):
 
     def die(host, point):
         if next(commits) == fatal:
-            point.abort()
+            here.scheduler.databases.abort(host)
             host.dead = True
             raise HostDied
 

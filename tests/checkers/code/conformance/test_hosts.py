@@ -76,6 +76,10 @@ def test_a_record_for_an_invariant_may_come_late(tested, hosts, spec):
     [
         ("InABackgroundTask", "the step half done"),
         ("TwoCallsOfAnotherHost", "after a call of store"),
+        ("TwoWritesBesideAnotherHost", "the step half done"),
+        ("InTwoTimers", "the step half done"),
+        ("InItsOwnThread", "the step half done"),
+        ("RepliesThenCommits", "when its answer is on its way"),
         ("TwoCommits", "before a commit to SQLite"),
         ("NeverCommits", "some or all of the step is lost"),
         ("UnsyncedFile", "the code raised AssertionError"),
@@ -92,7 +96,9 @@ def test_a_declared_host_crashes_at_the_points_of_all_that_it_owns(quorate, test
     "service",
     [
         "OneCallOfAnotherHost",
+        "WaitsForAnotherHost",
         "OneCommit",
+        "CommitsThenReplies",
         "SyncedFile",
         "Listens",
         "HoldsTheFileLock",
@@ -155,8 +161,9 @@ def test_a_write_past_the_interception_is_named_without_a_power_loss_too(tested)
     assert kinds(found) == {"unseen_write"}
 
 
-def test_a_trial_that_cannot_be_run_is_a_doubt(tested):
-    _, found, _ = tested("CannotRestartAfterAMove")
+@pytest.mark.parametrize("service", ["CannotRestartAfterAMove", "RepairsInAFinallyBlock"])
+def test_a_crash_that_cannot_be_imitated_is_a_doubt(tested, service):
+    _, found, _ = tested(service)
     assert "unjudged_fault" in kinds(found), found
 
 

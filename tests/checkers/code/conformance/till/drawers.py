@@ -6,6 +6,7 @@ import json
 import mmap
 import os
 import sqlite3
+import threading
 import time
 from pathlib import Path
 
@@ -127,6 +128,40 @@ class TwoCallsOfAnotherHost(OneWrite):
         await self.outside.transfer("right")
 
 
+class WaitsForAnotherHost(OneWrite):
+    async def write(self):
+        await self.outside.submit(left=-1, right=1)
+
+
+class TwoWritesBesideAnotherHost(TwoWrites):
+    async def write(self):
+        audit = asyncio.create_task(self.outside.audit())
+        await super().write()
+        await audit
+
+
+class InTwoTimers(OneWrite):
+    async def write(self):
+        loop, done = asyncio.get_running_loop(), asyncio.Event()
+        loop.call_later(0.001, lambda: self.store.add_now(left=-1))
+        loop.call_later(0.002, lambda: self.store.add_now(right=1) or done.set())
+        await done.wait()
+
+
+class InItsOwnThread(OneWrite):
+    async def write(self):
+        loop, done = asyncio.get_running_loop(), asyncio.Event()
+
+        def work():
+            self.store.add_now(left=-1)
+            time.sleep(0.001)
+            self.store.add_now(right=1)
+            loop.call_soon_threadsafe(done.set)
+
+        threading.Thread(target=work).start()
+        await done.wait()
+
+
 class Listens(OneWrite):
     async def start(self):
         self.server = await asyncio.start_server(print, "127.0.0.1", 7000)
@@ -235,6 +270,39 @@ class NeverCommits(OneCommit):
     def transfer(self):
         self.add("left", -1)
         self.add("right", 1)
+
+
+class CommitsThenReplies(OneCommit):
+    async def start(self):
+        await super().start()
+        self.server = await asyncio.start_server(self.serve, "127.0.0.1", 7000)
+
+    async def serve(self, reader, writer):
+        await reader.readline()
+        self.transfer()
+        writer.write(b"done\n")
+        writer.close()
+
+    async def move(self):
+        await self.outside.ask(7000)
+        self.outside.receipt(self.totals()["right"])
+
+
+class RepliesThenCommits(CommitsThenReplies):
+    async def serve(self, reader, writer):
+        await reader.readline()
+        writer.write(b"done\n")
+        self.transfer()
+        writer.close()
+
+
+class RepairsInAFinallyBlock(SyncedFile):
+    async def write(self):
+        self.store.add_now(left=-1)
+        try:
+            (self.folder / "log").write_text("moved")
+        finally:
+            self.store.add_now(right=1)
 
 
 class UnsyncedCommit(OneCommit):

@@ -2,7 +2,7 @@
 
 import asyncio
 import tempfile
-from contextlib import nullcontext
+from contextlib import closing, nullcontext
 
 import drawers
 
@@ -33,12 +33,36 @@ class Session:
             for name in names:
                 await self.store.add(**{name: 1 if name == "right" else -1})
 
+    def submit(self, **amounts):
+        """Return the future of a write that the store makes in a task of its own."""
+        done = asyncio.get_running_loop().create_future()
+
+        async def work():
+            await self.store.add(**amounts)
+            done.set_result(None)
+
+        with self.host("store"):
+            self.job = asyncio.create_task(work())
+        return done
+
+    async def audit(self):
+        with self.host("audit"):
+            await asyncio.sleep(0.05)
+
+    async def ask(self, port):
+        reader, writer = await asyncio.open_connection("127.0.0.1", port)
+        with closing(writer):
+            writer.write(b"move\n")
+            if not await reader.readline():
+                raise ConnectionError
+
     async def apply(self, label, before, after):
         if label.action == "reboot":
             return await self.reboot()
         self.asked += 1
         try:
-            with nullcontext() if self.forgets == "with" else self.host():
+            caller = "client" if isinstance(self.service, drawers.CommitsThenReplies) else "till"
+            with nullcontext() if self.forgets == "with" else self.host(caller):
                 return await self.service.move()
         except LookupError:
             self.asked -= 1
