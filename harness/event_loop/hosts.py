@@ -198,7 +198,8 @@ def _abandon(loop: Any, future: Any) -> None:
     """Cancel a dead task's future, so that no lock or queue picks it. A late answer is dropped."""
     future.cancel()
     if isinstance(future, NumberedFuture):
-        vars(future).update(dict.fromkeys(("set_result", "set_exception"), lambda _: None))
+        for answer in ("set_result", "set_exception"):
+            setattr(future, answer, lambda _: None)
         for handle in (*loop._ready, *loop._scheduled):
             if getattr(handle._callback, "__self__", None) is future:
                 handle.cancel()
