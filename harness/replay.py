@@ -74,7 +74,7 @@ class ReplayResult:
     steps on which both agreed. `expected` comes from the trace's header. For code without the
     trace's flaws, `allowed` means that the correct spec takes the step too, so the code is wrong.
     `shown` has the states of an implementation that agreed to the end; `blind` explains why that
-    proves nothing (see `unproven`). With `lifted`, steps are those of that run. `omissions` are
+    proves nothing. With `lifted`, steps are those of that run. `omissions` are
     the doubts that hidden state and unfinished work leave; `notes` has them in words too.
     `reason_parts` are those of `reason`, if the code has stopped the replay. `seen` has the code's
     states for as long as they agreed, twice around a loop, and `stopped_in` is its state after the
@@ -469,7 +469,8 @@ def unproven(trace: Trace, shown: Sequence[Named], correct: Semantics) -> str:
     """Explain why agreement with a flawed design proves nothing about the code; else return "".
 
     `correct` is the design without the flaw. If all that the adapter has `shown` fits that design
-    too, the two cannot be distinguished.
+    too, the two cannot be distinguished. This is for callers of `replay`, whose result has no
+    `blind` until a `FlawTester` has judged it.
     """
     found = compare(trace, shown, correct)
     return "" if found.is_told_apart else found.hidden
