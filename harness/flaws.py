@@ -24,7 +24,7 @@ from ..traces.differences import state_differences
 from ..traces.formatting import step_text
 from ..traces.partial_states import Named
 from ..traces.trace import OF_RUNS, Outcome, Trace
-from .adapter import AnyAdapter, TrustingAdapter
+from .adapter import AnyAdapter, is_trusted
 from .designs import (
     Alternative,
     Comparison,
@@ -46,7 +46,7 @@ STUCK = ("always_possible", "deadlock", *OF_RUNS)
 _OF_STATES = ("always", "step", "sometimes", "sometimes_step", "refinement")
 """Kinds of claim that the states of a trace decide, whatever the code would do next."""
 _NEITHER = "it does neither what the flawed design does, nor what the correct one does"
-_MOST_TRIED = 3  # runs of a design that are tried on the code for one step
+_MOST_COUNTERPARTS = 3  # that are tried on the code for one refused step
 
 Flaws = frozenset[str]
 T = TypeVar("T")
@@ -214,9 +214,9 @@ class _DesignPair:
             refused.append((found.step, found.alternatives[0].run))
         if not refused:
             return None
-        adapter, label = self.tester.adapter, steps.labels[refused[0][0] - 1]
-        trusted = adapter.trusted if isinstance(adapter, TrustingAdapter) else ()
-        return refused[0] if {label.action, label.kind} & {*trusted, *BY_ENVIRONMENT} else None
+        label = steps.labels[refused[0][0] - 1]
+        is_assumed = label.kind in BY_ENVIRONMENT or is_trusted(self.tester.adapter, label)
+        return refused[0] if is_assumed else None
 
     def _exposed(self, result: ReplayResult) -> ReplayResult:
         """Judge code whose environment has broken an assumption of the correct design.
@@ -270,7 +270,7 @@ class _DesignPair:
             and not _taken(self.flawed, before, transition.label)
         ]
         alike = [other for other in own if other.labels[-1].action == label.action]
-        return (alike or own)[:_MOST_TRIED]
+        return (alike or own)[:_MOST_COUNTERPARTS]
 
     # The code has left the trace
 
@@ -289,14 +289,35 @@ class _DesignPair:
             looks_alike = all(_look_alike(shown, flawed, state) for state in states)
             if looks_alike and result.outcome is Outcome.STATE_MISMATCH:
                 return _left_earlier(result)
-        tried = found.alternatives[:_MOST_TRIED]
-        if any(self._does(steps, step, alternative) for alternative in tried):
+        possible = found.alternatives
+        if shown is not None and result.outcome is Outcome.STATE_MISMATCH and not has_run_on:
+            possible = _fitting(possible, shown, result.seen)
+        if any(self._has_done(steps, step, alternative, result) for alternative in possible):
             # Code that has taken a refused step may be flawed, and refuse this one by accident.
             is_doubtful = found.refused and (refuses or result.outcome is Outcome.STEP_REFUSED)
             return _not_shown(result, found.hidden) if is_doubtful else _cleared(result)
         if result.outcome is Outcome.STEP_REFUSED and not refuses:
             return _left_earlier(result)
         return _with(result, FlawEvidence.NEITHER, _NEITHER)
+
+    def _has_done(
+        self, steps: Trace, step: int, alternative: Alternative, result: ReplayResult
+    ) -> bool:
+        """True if an alternative explains how the code has left the trace.
+
+        That the code can make a correct choice says nothing of its answer to the trace's choice.
+        It must refuse that one, or end as the alternative does.
+        """
+        if not step or alternative.refuses or result.outcome is Outcome.STEP_REFUSED:
+            return self._does(steps, step, alternative)
+        run = alternative.run
+        label = steps.labels[step - 1]
+        before = replace(run, states=run.states[:-1], labels=run.labels[:-1])
+        if self._does(steps, step, Alternative(extended(before, label, run.states[-1]))):
+            return True
+        if run.labels[-1] == label:
+            return False
+        return self._refuses(before, label) and self._does(steps, step, alternative)
 
     def _does(self, steps: Trace, step: int, alternative: Alternative) -> bool:
         """True if the code does what the correct design does at a step."""
@@ -394,6 +415,15 @@ def _continued(trace: Trace, correct: Instance) -> Trace | None:
     if trace.meta.property_kind in OF_RUNS:
         return escape_path(trace, semantics, correct.ir, correct.universe)
     return can_continue(trace, semantics, correct.ir)
+
+
+def _fitting(
+    alternatives: tuple[Alternative, ...], shown: Named, seen: Sequence[Named]
+) -> tuple[Alternative, ...]:
+    """The alternatives that fit the code's state. All do if it has ignored the step."""
+    if seen and shown == seen[-1]:
+        return alternatives
+    return tuple(other for other in alternatives if not state_differences(other.state, shown))
 
 
 def _sides_with(shown: Named, flawed: Named, correct: Named) -> bool:

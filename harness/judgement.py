@@ -9,6 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from functools import partial
 
+from ..support.omissions import OmissionKind
 from ..support.results import Status, VerdictEnum
 from ..traces.formatting import step_text
 from ..traces.trace import Outcome, TraceMeta
@@ -45,6 +46,7 @@ _MISTAKE = "the code has this mistake"
 _PROVES_NOTHING = "reproduced, which proves nothing"
 _UNDECIDED = "undecided for the code"
 NO_MISTAKE = "the code does not have this mistake"
+PARTLY_CLEARED = "the code does not follow this counterexample"
 _AS_IT_SHOULD = "reproduced, as it should be"
 
 
@@ -122,12 +124,20 @@ def _of_finding(about: TraceMeta, result: ReplayResult, finding: FlawFinding) ->
         case _ if result.outcome is Outcome.RAISED:
             return _untold(result)
         case FlawEvidence.CORRECT:
-            return _good(NO_MISTAKE, finding.detail)
+            return _cleared(result, finding)
         case FlawEvidence.NOT_SHOWN:
             return _open(_PROVES_NOTHING if reproduced else _UNDECIDED, finding.detail)
         case _:
             differs = f"the code differs from the spec {_place(result)}"
             return _bad(differs, f"{finding.detail}, so the code is not cleared of the mistake")
+
+
+def _cleared(result: ReplayResult, finding: FlawFinding) -> ReplayVerdict:
+    doubts = (doubt for doubt in result.omissions if doubt.kind is OmissionKind.UNREACHED_FLAW)
+    untested = ", ".join(doubt.subject for doubt in doubts)
+    if untested:
+        return _good(PARTLY_CLEARED, f"{finding.detail}, but it may still have {untested}")
+    return _good(NO_MISTAKE, finding.detail)
 
 
 _UNTOLD = (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR, Outcome.DIVERGED_ON_SPEC, Outcome.RAISED)

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from rich.text import Text
 
-from ...harness.judgement import NO_MISTAKE, CodeGrade, ReplayVerdict
+from ...harness.judgement import NO_MISTAKE, PARTLY_CLEARED, CodeGrade, ReplayVerdict
 from ...harness.replay import ALL_AGREE, IMPLEMENTATION, PARTED, ReplayResult
 from ...reports.summaries import ReplaySummary
 from ...support.omissions import sentences, within
@@ -139,7 +139,7 @@ def _one(replayed: FinishedReplay) -> Iterator[Line]:
     loaded, result, reading = replayed.loaded, replayed.result, replayed.reading
     meta, width = loaded.trace.meta, window().width - 2
     is_told = reading is None or result.reason in (reading.detail, ALL_AGREE)
-    lacks_mistake = reading is not None and reading.headline == NO_MISTAKE
+    lacks_mistake = reading is not None and reading.headline in (NO_MISTAKE, PARTLY_CLEARED)
     if result.on == IMPLEMENTATION:
         spec = "the flawed design" if lacks_mistake else "the spec"
         details = [*difference_lines(result, said=is_told, brief=not is_verbose(), spec=spec)]

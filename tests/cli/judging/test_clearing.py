@@ -184,6 +184,68 @@ def test_a_flaw_behind_another_is_tested_alone_or_named(quorate, acts_alone, not
     trace = counterexample(quorate, steps, spec=spec, flaws=("doubles", "early"))
     ran = quorate("replay", trace, "--fixed", "--json", "-")
     assert (ran.status, [doubt["subject"] for doubt in ran.json["doubts"]]) == (status, doubts)
+    reading = ran.json["traces"][0]["reading"]
+    assert ("does not have" in reading) == (status == 0 and not doubts)
+    assert ("may still have doubles" in reading) == bool(doubts)
+
+
+PICK = """
+from quorate.language import Spec, choose, flaw, invariant, request, require
+
+
+class Pick(Spec):
+    any_slot: bool = flaw("a reserved slot may be picked")
+    slot: int = 0
+
+    @request
+    def pick(self) -> None:
+        require(self.slot == 0)
+        if self.any_slot:
+            self.slot = choose([1, 2, 3, 4, 5, 8])
+        else:
+            self.slot = choose([1, 2, 3, 4, 5])
+
+    @invariant
+    def not_reserved(self) -> bool:
+        return self.slot < 8
+"""
+PICKER = """
+from quorate.harness import Control, StepRefused
+
+def refuse(): raise StepRefused("no such slot")
+
+class Adapter:
+    control = Control.IN_PROCESS
+    slot = 0
+    def start(self, parameters, flaws): return Adapter()
+    def apply(self, label, before, after):
+        (told,) = label.choices
+        self.slot = {}
+    def project(self): return dict(slot=self.slot)
+    def close(self): pass
+"""
+
+
+@pytest.mark.parametrize(
+    ("slot", "evidence"),
+    [
+        ("told", "flawed"),
+        ("told if told < 8 else 9", "neither"),
+        ("after['slot'] if after['slot'] < 8 else 9", "neither"),
+        ("told if told < 8 else 0", "correct"),
+        ("told if told < 8 else refuse()", "correct"),
+        ("told if told == 5 else refuse()", "correct"),
+        ("min(told, 5)", "correct"),
+        ("5", "correct"),
+    ],
+)
+def test_the_answer_to_an_option_that_the_flaw_adds_decides(quorate, slot, evidence):
+    write(Path(), "pick.py", PICK)
+    write(Path(), "picker.py", PICKER.format(slot))
+    assert quorate("check", "pick.py", "--flaw", "any_slot").status == 1
+    (trace,) = Path().rglob("*.itf.json")
+    ran = quorate("replay", trace, "--fixed", "--against", "picker.py:Adapter", "--json", "-")
+    assert (ran.status, ran.json["traces"][0]["evidence"]) == (evidence != "correct", evidence)
 
 
 @pytest.mark.parametrize(
