@@ -89,6 +89,13 @@ class StepOutcome(NamedTuple):
     result: Value = None
 
 
+class ClaimValue(NamedTuple):
+    """The truth of a claim, with the variables that were `read` to find it."""
+
+    holds: bool
+    read: frozenset[str]
+
+
 class ObservableSemantics(Semantics, Protocol):
     """A `Semantics` with all that is needed to compare it with observed code.
 
@@ -122,6 +129,14 @@ class ObservableSemantics(Semantics, Protocol):
 
     def combined(self, state: State, other: State, names: Collection[str]) -> State | None:
         """A state with some variables of another; None if those cannot be taken apart."""
+
+    def claim_with(
+        self, name: str, states: Sequence[State], values: Mapping[str, Value]
+    ) -> ClaimValue:
+        """A claim on one state or two, with other values in the last, whatever their bounds.
+
+        Raises TypeError if it reads a value of another type, and whatever the claim raises.
+        """
 
     def assigned(self, state: State, values: Mapping[str, Value]) -> State | None:
         """A state with new values in some variables; None if their types do not allow those."""

@@ -2,24 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
 
 from ...harness.replay import ReplayResult
-from ...language.cpython.semantics import CPythonSemantics
 from ...language.instance import Instance
-from ...language.ir import types
-from ...language.ir.types import Type
+from ...language.observable import observable
+from ...language.semantics import ObservableSemantics
 from ...language.values.core import FrozenBag, FrozenMap, State, Value
-from ...language.values.domains import is_value
 from ...language.values.frozen_dicts import FrozenDict
-from ...language.values.tuples import field_value
-from ...language.values.universe import Universe
+from ...language.values.labels import Trap
 from ...reports.findings import code_violates
 from ...reports.json_objects import Json
 from ...support.plurals import counted
-from ...traces.claims.verification import variables_read
 from ...traces.differences import filled, hides_anything, state_differences
 from ...traces.display.glossary import summary
 from ...traces.partial_states import IGNORE, Named
@@ -113,7 +109,7 @@ def claims_after(
     if trace.meta.overlap is not None:
         return claims_at_end(model, instance, trace, shown)
     if result.outcome is Outcome.STEP_REFUSED:
-        return _judged(model, instance, trace, [trace.states[max(0, result.step - 1)]], shown)
+        return _judged(model, instance, trace, [max(0, result.step - 1)], shown)
     agrees = not state_differences(trace.named(min(result.step, len(trace) - 1)), shown)
     if agrees and result.outcome is Outcome.UNEXPECTED_EFFECT:
         return ClaimsInCode()  # The fault is not in this state, as with a crash inside the step.
@@ -124,105 +120,81 @@ def claims_at(
     model: Model, instance: Instance, trace: Trace, step: int, shown: Named
 ) -> ClaimsInCode:
     """Judge the claims in the state that code shows after a step, which may be a forbidden one."""
-    states = [trace.states[step - 1]] if step else []
-    states.append(trace.states[min(step, len(trace) - 1)])
-    return _judged(model, instance, trace, states, shown)
+    places = [step - 1] if step else []
+    places.append(min(step, len(trace) - 1))
+    return _judged(model, instance, trace, places, shown)
 
 
 def claims_at_end(model: Model, instance: Instance, trace: Trace, shown: Named) -> ClaimsInCode:
     """Judge the invariants after a race or a crash, whose steps the spec cannot tell apart."""
-    return _judged(model, instance, trace, [trace.states[-1]], shown)
+    return _judged(model, instance, trace, [len(trace) - 1], shown)
 
 
 def _judged(
-    model: Model, instance: Instance, trace: Trace, states: Sequence[State], shown: Named
+    model: Model, instance: Instance, trace: Trace, places: Sequence[int], shown: Named
 ) -> ClaimsInCode:
-    """Judge the claims with `shown` in place of the last of one or two states of the spec."""
-    expected = dict(zip(trace.variables, states[-1], strict=True))
+    """Judge the claims with `shown` in place of the last of one or two states of the trace."""
+    semantics = observable(instance)
+    run = _states_in(semantics, trace, places[-1])
+    if run is None:
+        return ClaimsInCode()
+    states = [run[place] for place in places]
+    expected = trace.named(places[-1])
+    changed = _changed(expected, shown)
     visible = {n for n, value in expected.items() if not _is_partial(value, shown.get(n, IGNORE))}
     broken: list[ClaimBrokenByCode] = []
     holding: list[str] = []
     unjudged: dict[str, tuple[str, ...]] = {}
-    for claim in instance.ir.properties:
-        span = 2 if claim.kind.of_steps else 1
-        if claim.kind.value not in ("always", "step") or len(states) < span:
+    for name, kind in semantics.safety.items():
+        span = 2 if kind.of_steps else 1
+        if len(states) < span:
             continue
         try:
-            holds, read = _value(instance, claim.name, states[-span:], expected, shown)
+            holds, read = semantics.claim_with(name, states[-span:], changed)
         except Exception:  # noqa: BLE001 - the code's values need not fit the spec's types
-            unjudged[claim.name] = ()
+            unjudged[name] = ()
+            continue
+        if any(changed.get(variable) is IGNORE for variable in read):
+            unjudged[name] = ()
             continue
         hidden = tuple(sorted(read - visible))
         if not holds:
-            text = summary(model.definition(claim.name).__doc__ or "")
-            broken.append(ClaimBrokenByCode(claim.name, text, hidden))
+            text = summary(model.definition(name).__doc__ or "")
+            broken.append(ClaimBrokenByCode(name, text, hidden))
         if hidden:
-            unjudged[claim.name] = hidden
+            unjudged[name] = hidden
         elif holds:
-            holding.append(claim.name)
+            holding.append(name)
     return ClaimsInCode(True, tuple(broken), tuple(holding), unjudged)
 
 
-def _value(
-    instance: Instance, name: str, states: Sequence[State], expected: Named, shown: Named
-) -> tuple[bool, frozenset[str]]:
-    """The value of a claim, with the spec's values for what is hidden, and the variables it reads.
+def _states_in(semantics: ObservableSemantics, trace: Trace, last: int) -> list[State] | None:
+    """A trace's states up to an index, as the semantics has them. None if it lacks one."""
+    run: list[State] = []
+    for at in range(last + 1):
+        if at:
+            targets = [end.target for end in semantics.outcomes(run[-1], trace.labels[at - 1])]
+        else:
+            targets = list(semantics.initial_states())
+        same = (x for x in targets if not isinstance(x, Trap) and x == trace.states[at])
+        if (state := next(same, None)) is None:
+            return None
+        run.append(state)
+    return run
 
-    Raises any exception if the claim has no value.
+
+def _changed(expected: Named, shown: Named) -> dict[str, Value]:
+    """The code's values that differ from the spec's, with the spec's parts for hidden ones.
+
+    A value that cannot be completed so is IGNORE.
     """
-    semantics = instance.evaluator()
-    if isinstance(semantics, CPythonSemantics):
-        state = semantics.with_values(states[-1], _changed(expected, shown, expected))
-        if state is None:
-            raise TypeError("the code's values cannot be put into the spec's objects")
-        theirs = [*states[:-1], state]
-        return semantics.holds(name, *theirs), frozenset(semantics.variables_read(name, theirs))
-    read = variables_read(name, instance.ir)
-    changed = _changed(expected, shown, read)
-    for variable in instance.ir.variables:
-        if variable.name in changed and not _has_form(
-            changed[variable.name], variable.type, instance.universe
-        ):
-            raise TypeError(f"{variable.name} has another type in the code")
-    own = tuple({**expected, **changed}.values())
-    if len(states) == 1:
-        return semantics.holds(name, own), read
-    return semantics.holds(name, states[0], own), read
-
-
-def _changed(expected: Named, shown: Named, names: Iterable[str]) -> dict[str, Value]:
-    """The code's values of those variables that differ from the spec's."""
-    values = {name: filled(expected[name], shown.get(name, IGNORE)) for name in names}
+    values: dict[str, Value] = {}
+    for name, ours in expected.items():
+        try:
+            values[name] = filled(ours, shown.get(name, IGNORE))
+        except TypeError:
+            values[name] = IGNORE
     return {name: value for name, value in values.items() if value is not expected[name]}
-
-
-def _has_form(value: Value, kind: Type, universe: Universe) -> bool:
-    """True for a value of a type, whatever its bounds.
-
-    A claim is false of a list in place of a set, or of another class's member, for that alone.
-    """
-
-    def all_have(values: Iterable[Value], inner: Type) -> bool:
-        return all(_has_form(one, inner, universe) for one in values)
-
-    match kind, value:
-        case (types.IntType(), int()) | (types.EnumType("str"), str()) | (types.OptionType(), None):
-            return True
-        case types.OptionType(inner), _:
-            return all_have([value], inner)
-        case types.DictType() | types.MapType(), Mapping():
-            return all_have(value, kind.key) and all_have(value.values(), kind.value)
-        case (
-            (types.SetType(inner), frozenset())
-            | (types.SeqType(inner), tuple())
-            | (types.BagType(inner), Mapping())
-        ):
-            return all_have(value, inner)
-        case types.UnionType(variants), _:
-            return any(all_have([value], one) for one in variants)
-        case types.RecordType(name, fields), _ if type(value) is universe.records[name]:
-            return all(all_have([field_value(value, one)], inner) for one, inner in fields)
-    return is_value(value, kind, universe)
 
 
 def _is_partial(ours: Value, theirs: Value) -> bool:

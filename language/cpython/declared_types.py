@@ -253,7 +253,7 @@ class DeclaredRecord(DeclaredType):
             return items
         return self.cls(**dict(zip(self.fields, items, strict=True)))
 
-    def _items(self, value: Any) -> dict[Any, Any] | None:
+    def items(self, value: Any) -> dict[Any, Any] | None:
         """The fields of a value; None if it is of another class."""
         if self.cls is tuple:
             fits = isinstance(value, tuple | list | Seq) and len(value) == len(self.fields)
@@ -266,7 +266,7 @@ class DeclaredRecord(DeclaredType):
 
     def has(self, value: Any) -> bool:
         """True for an object of the class. The items of a tuple have to fit, too."""
-        items = self._items(value)
+        items = self.items(value)
         if items is None or self.cls is not tuple:
             return items is not None
         return all(self.fields[at].has(item) for at, item in items.items())
@@ -285,7 +285,7 @@ class DeclaredRecord(DeclaredType):
         """The value, with each field as its declaration stores it."""
         if id(value) in self._open or hasattr(type(value), "__quorate_record__"):
             return value
-        if (items := self._items(value)) is None:
+        if (items := self.items(value)) is None:
             return super().stored(value, subject, mode)
         self._open.add(id(value))
         try:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import io
-from collections.abc import Callable, Container, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterator, Sequence
 from contextlib import AbstractContextManager
 from typing import Any
 
@@ -41,11 +41,6 @@ class AliasedState(tuple[Value, ...]):
 
     def __reduce__(self) -> tuple[Any, ...]:
         return tuple, (tuple(self),)
-
-
-def _plain_like(value: Any, model: object) -> Any:
-    """A frozen collection as the list, set or dict that a variable holds."""
-    return type(model)(value) if type(model) in (list, set, dict) else value  # type: ignore[call-arg]
 
 
 class CPythonSemantics:
@@ -166,34 +161,6 @@ class CPythonSemantics:
     def _is_true(self, function: Any, states: Sequence[State], arguments: Sequence[Value]) -> bool:
         with self._entered():
             return self.machine.is_true(function, list(map(self._snapshot, states)), arguments)
-
-    def with_values(self, state: State, values: Mapping[str, Value]) -> AliasedState | None:
-        """A state with other values for some variables. Raises `Trapped` outside their bounds.
-
-        Returns None if one of these variables has objects that its value does not give back.
-        """
-        own = dict(zip(self.machine.program.names, state, strict=True))
-        with self._entered():
-            snapshot = self._snapshot(state)
-            if self._replaced(snapshot, {name: own[name] for name in values}) != snapshot:
-                return None
-            return AliasedState.of(self.machine, self._replaced(snapshot, values))
-
-    def _replaced(self, snapshot: Snapshot, values: Mapping[str, Value]) -> Snapshot:
-        objects = self.machine.objects
-        live, _ = objects.live(snapshot)
-        own = objects.complete(live)
-        for name, value in values.items():
-            own[name] = _plain_like(value, own[name])
-        return objects.snapshot(live)
-
-    def variables_read(self, property_name: str, states: Sequence[State]) -> set[str]:
-        """The variables that a claim reads in one state or, if it is about steps, in two."""
-        names = list(self.machine.program.variables)
-        with self._entered():
-            made = [self.machine.objects.live(self._snapshot(state)) for state in states]
-            self.machine.rules.claims[property_name].function(*(live for live, _ in made))
-        return {names[at] for _, reader in made for at in reader.values}
 
     def abstract(self, refinement_name: str, state: State) -> AliasedState:
         """See `Semantics`."""

@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from functools import cached_property
+from typing import Any
 
 from ..base.kinds import Kind
 from ..cpython.declared_types import StoreMode
 from ..cpython.machine import MachineStep, SpecMachine
 from ..cpython.semantics import AliasedState, CPythonSemantics
 from ..cpython.snapshots import UnstorableError
-from ..semantics import StepOutcome, VariableRoles
+from ..semantics import ClaimValue, StepOutcome, VariableRoles
 from ..values.core import State, Value
 from ..values.labels import Label, Transition, Trap, Trapped
+from .foreign_values import thawed
 from .reads import ReadAnalysis
 
 
@@ -82,6 +84,32 @@ class ObservableClass(CPythonSemantics):
             every = zip(self.machine.program.variables, ours, theirs, strict=True)
             snapshot = tuple(new if name in names else old for name, old, new in every)
             return AliasedState.of(self.machine, snapshot)
+
+    def claim_with(
+        self, name: str, states: Sequence[State], values: Mapping[str, Value]
+    ) -> ClaimValue:
+        """See `ObservableSemantics`."""
+        objects = self.machine.objects
+        frozen = dict(zip(self.variables, states[-1], strict=True))
+
+        def value_of(variable: str, own: Any) -> Any:
+            if variable not in values:
+                return own
+            declared = self.machine.program.variables[variable].declared
+            if thawed(frozen[variable], declared, own) != own:
+                raise TypeError(f"{variable} has objects that its value does not give back")
+            return thawed(values[variable], declared, own)
+
+        with self._entered():
+            made = [objects.live(self._snapshot(state)) for state in states]
+            last, reader = made[-1]
+            reader.read = lambda at, _, own: value_of(self.variables[at], own)
+            if reader.values:  # Variables that share an object are all made at once.
+                attributes = objects.complete(last)
+                attributes.update({key: value_of(key, attributes[key]) for key in values})
+            holds = bool(self.machine.rules.claims[name].function(*(live for live, _ in made)))
+        read = (self.variables[at] for _, reader in made for at in reader.values)
+        return ClaimValue(holds, frozenset(read))
 
     def assigned(self, state: State, values: Mapping[str, Value]) -> State | None:
         """See `ObservableSemantics`."""

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from ..evaluation.evaluator import IREvaluator
 from ..ir.bounds import without_bounds
 from ..ir.nodes import Assign, For, If, Kind, Mutate, Require, SpecIR
 from ..ir.walk import state_read, statements_of
-from ..semantics import SAFETY, StepOutcome, VariableRoles
+from ..semantics import SAFETY, ClaimValue, StepOutcome, VariableRoles
 from ..values.core import State, Value
 from ..values.domains import is_value
 from ..values.labels import Label, Transition
@@ -42,6 +42,19 @@ class ObservableIR(IREvaluator):
     def combined(self, state: State, other: State, names: Collection[str]) -> State | None:
         """See `ObservableSemantics`."""
         return self.assigned(state, {name: other[self.variables.index(name)] for name in names})
+
+    def claim_with(
+        self, name: str, states: Sequence[State], values: Mapping[str, Value]
+    ) -> ClaimValue:
+        """See `ObservableSemantics`. All variables that the claim mentions count as read."""
+        (claim,) = (claim for claim in self.spec.properties if claim.name == name)
+        read = frozenset(state_read(claim.predicate))
+        last = self.assigned(states[-1], {key: values[key] for key in read & values.keys()})
+        if last is None:
+            raise TypeError(f"{name} reads a value that its variable cannot hold")
+        if len(states) == 1:
+            return ClaimValue(self.holds(name, last), read)
+        return ClaimValue(self.holds(name, states[0], last), read)
 
     def assigned(self, state: State, values: Mapping[str, Value]) -> State | None:
         """See `ObservableSemantics`."""

@@ -304,3 +304,81 @@ def test_a_divergence_says_whether_a_claim_is_false(quorate, spec, steps, hidden
     assert found["claims"]["verdict"] == verdict
     assert words in " ".join(ran.out.split())
     assert words in " ".join(again.out.split())
+
+
+SHELF = """
+from enum import Enum
+from typing import Annotated
+
+from quorate.language import Map, Set, Spec, between, each, invariant, request, require
+
+
+class Side(Enum):
+    LEFT = 1
+    RIGHT = 2
+
+
+class Shelf(Spec):
+    count: Annotated[int, between(0, 1)] = 0
+    spare: int = 0
+    plain: set[int] = set()
+    tags: Set[int] = Set()
+    sides: Map[bool, Side] = each(Side.LEFT)
+
+    @request
+    def add(self) -> None:
+        require(self.count == 0)
+        self.count = 1
+
+    @invariant
+    def few(self) -> bool:
+        return self.count < 2 or self.spare > 0
+
+    @invariant
+    def positive(self) -> bool:
+        return self.count >= 0
+
+    @invariant
+    def empty(self) -> bool:
+        return self.plain == set() and len(self.tags) == 0
+
+    @invariant
+    def left(self) -> bool:
+        return self.sides[True] is Side.LEFT
+"""
+SHELF_CODE = """
+from quorate.harness import Control
+from shelf import Side
+
+class Adapter:
+    control = Control.IN_PROCESS
+    def start(self, parameters, flaws): return Adapter()
+    def begin(self, initial): self.state = {{n: v for n, v in initial.items() if n != "spare"}}
+    def apply(self, label, before, after): self.state |= dict({})
+    def project(self): return self.state
+    def close(self): pass
+"""
+
+
+@pytest.mark.parametrize("compiled", [True, False])
+@pytest.mark.parametrize(
+    ("values", "broken", "not_judged"),
+    [
+        ("count=0", [], {}),
+        ("count=2", [], {"few": ["spare"]}),
+        ("count=-1", ["positive"], {}),
+        ("count=0, plain=[]", [], {"empty": []}),
+        ("plain={1}", ["empty"], {}),
+        ("tags={1}", ["empty"], {}),
+        ("sides={False: Side.LEFT, True: Side.RIGHT}", ["left"], {}),
+        ("sides={False: Side.LEFT, True: 7}", [], {"left": []}),
+    ],
+)
+def test_the_compiler_changes_no_claim(quorate, compiled, values, broken, not_judged):
+    spec = SHELF if compiled else edited(SHELF, ("self.count = 1", "self.count = eval('1')"))
+    write(Path(), "shelf.py", spec)
+    write(Path(), "code_of_shelf.py", SHELF_CODE.format(values))
+    against = "--against", "code_of_shelf.py:Adapter", "--json", "-"
+    ran = quorate("conform", "shelf.py", "--stages", "transitions", *against)
+    assert load(Path(ran.json["groups"][0]["trace"])).instance.compiled is compiled
+    assert (ran.json["claims"]["broken"], ran.json["claims"]["not_judged"]) == (broken, not_judged)
