@@ -191,7 +191,7 @@ def test_the_run_follows_the_trace_and_only_flawed_code_follows_the_run(quorate)
     correct = quorate("replay", TRACE, "--against", "real/correct")
     assert correct.status == 1
     assert "4 admit(caller1)  = enter(guest1)" in correct.out
-    assert "the code does not have this mistake" in correct.out
+    assert "the code does not follow this counterexample" in correct.out
     assert "for replay only: real" in quorate("replay", TRACE, "--against", "reel").err
     # A report draws the abstract trace, which has two steps.
     drawn = report_data._shown(TRACE, "real").lanes
