@@ -117,6 +117,11 @@ class OmissionKind(Enum):
     NO_OVERLAP = _LIMIT, "races: steps never overlapped", "use an adapter with `Control.SCHEDULED`"
     FIXED_SLEEPS = _LIMIT, "other orders of sleeps with fixed lengths", "sleep for random times"
     NO_CRASH = _LIMIT, "crashes inside steps, as no instance allows one", "raise its bound"
+    REPLAYED_CRASH = (
+        _LIMIT,
+        "a power loss: a replay's crash comes between steps, and keeps unsynced writes",
+        "run `quorate conform`",
+    )
     OTHER_MOMENTS = (
         _LIMIT,
         (
@@ -192,6 +197,16 @@ class OmissionKind(Enum):
         "these functions write twice, and no crash was tried between the writes: {}",
         f"if the function runs on the node, {_DECLARE}",
     )
+    UNHEARD_REPLY = (
+        _DOUBT,
+        "a crash undid these steps after a server had replied, and no client heard that: {}",
+        _DECLARE,
+    )
+    UNSPLIT_WAIT = (
+        _DOUBT,
+        "timers or threads of these steps write twice, and no crash was tried between: {}",
+        f"{_DECLARE}, and set `threaded = True` if the writes are in a job of a thread pool",
+    )
     UNSEEN_WRITE = (
         _DOUBT,
         "no crash was tried before some writes, which Quorate noticed only afterwards: {}",
@@ -230,7 +245,7 @@ class OmissionKind(Enum):
     UNCRASHED_HOST = (
         _DOUBT,
         "these crashes were never tried inside a step, as they crash no host that takes one: {}",
-        "call `Host(name).crash()` in that step, and the host's code inside `with Host(name):`",
+        "call `Host(name).crash()` in that step, and use the same name in `with Host(name):`",
     )
     UNINTERRUPTED = (
         _DOUBT,

@@ -41,6 +41,8 @@ class StepMoments:
         """True if a task has run since the last moment."""
         self.others: set[object] = {asyncio.current_task()}
         """The tasks that are no part of the step."""
+        self.after_work: Callable[[int], None] = lambda _: None
+        """Is told the number of the last moment, whenever a turn or a thread's run has ended."""
 
     def begin(self) -> None:
         """Start counting. The step's first task calls it."""
@@ -65,6 +67,7 @@ class StepMoments:
     def _run_thread(self, thread: ScheduledThread, run: Callable[[], None]) -> None:
         """Let a moment follow each time that a declared host's thread has run until it waits."""
         self._around(thread, run)
+        self.after_work(self._count)
         if _is_hosts_own(thread):
             self.has_run = True
             self._loop.call_soon(int, context=Context())
@@ -98,6 +101,7 @@ class StepMoments:
     def _before_turn(self) -> None:
         if self._outer is not None:
             self._outer()
+        self.after_work(self._count)
         due = dict.fromkeys(self._due())
         self._woken |= due
         self.has_run |= self._has_callback_run()

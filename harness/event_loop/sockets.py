@@ -69,6 +69,8 @@ class SimulatedNetwork:
         """By port or path, the address and line that dialled it; empty once it has been bound."""
         self._outside: set[Any] = set()
         """The ports and paths among those at which a real server listens."""
+        self.replies = 0
+        """How often the accepting end of a connection has sent."""
         self.files: list[str] = []
         self.fds, self.ports = FIRST_FD, 40_000
 
@@ -160,7 +162,7 @@ class SocketEndpoint:
         self.remote: Any = None
         self.peer: SocketEndpoint | None = None
         self._listens = self._connecting = self._eof = self._shut = self._broken = False
-        self.is_pair = False
+        self.is_pair = self._is_accepted = False
         self._finished = False  # the peer has sent all
         self._data, self._queue = bytearray(), deque[Any]()  # bytes; datagrams or connections
         self._unread = self._sent = self._error = 0
@@ -345,6 +347,7 @@ class SocketEndpoint:
             other = SocketEndpoint(self.network, self.family, self.kind, f"{self.name} peer")
             other.local, other.remote, other.peer = target, self._source(), self
             other.group, other.home = listener.group, listener.home
+            other._is_accepted = True
             self.remote, self.peer = target, other
             listener._queue.append(other)
             listener._stir()
@@ -398,6 +401,7 @@ class SocketEndpoint:
             raise _error(errno.EPIPE)
         fits = memoryview(data).cast("B")[: _WINDOW - self._unread]
         self._unread += len(fits)
+        self.network.replies += self._is_accepted
         for at in range(0, len(fits), _SEGMENT):
             part = bytes(fits[at : at + _SEGMENT])
             self._transfer(repr(part[:24]), peer, partial(peer._arrived, part, self))

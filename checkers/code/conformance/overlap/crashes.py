@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from .....harness.adapter import CancellableAdapter, StepRefused, is_trusted
 from .....harness.event_loop.resources import Moment, PointKind
-from .....harness.event_loop.schedule import CANCEL, CRASH, FORGET
+from .....harness.event_loop.schedule import CANCEL, CRASH
 from .....harness.event_loop.scheduler import AbortKind, AbortReason
 from .....harness.event_loop.sessions import SessionDriver
 from .....harness.history import History
@@ -23,7 +23,6 @@ from .....traces.formatting import step_text
 from .....traces.trace import Trace
 from ...interleaving import Interleaving
 from ...interleaving.alarm import BLOCKS
-from ...interleaving.result import SavedSchedule
 from ..graph import SpecGraph
 from ..result import CrashCoverage, DivergenceGroup
 from .cases import OverlapCase
@@ -145,10 +144,10 @@ class CrashTester(CaseRunner):
         return [name for name, some in halves.items() if not self._judge.are_harmful(some)]
 
     def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
-        """A harmless half step is no failure here either."""
+        """Run the saved fault, and then the step's others. A harmless half step is no failure."""
         found, group = super().repeated(trace)
-        if group is None and found.obstacle is None and (lossy := self._with_a_loss(trace)):
-            found = self._shown_again(lossy)
+        if group is None and found.obstacle is None and (moved := self._failing_elsewhere()):
+            found = self._shown_again(moved)
             group = self._group(found)
         half = found.ending.data.half if found.ending and found.ending.data else None
         if half is None or self._judge.are_harmful([half]):
@@ -156,25 +155,20 @@ class CrashTester(CaseRunner):
         doubt = OmissionKind.HALF_STEP.of(self.cases[0].steps[0].action)
         return Interleaving(schedules=1, different=1, omissions=(doubt,)), None
 
-    def _with_a_loss(self, trace: Trace) -> OverlapCase | None:
-        """The prepared case with a loss that makes it fail, if the trace has lost changes.
+    def _failing_elsewhere(self) -> OverlapCase | None:
+        """The prepared case at a moment and with a loss at which it fails, if there are any.
 
-        A schedule names each change by its host and a number, and both may be others by now.
+        A change of the code may have moved the mistake, and with it the numbers of both. An
+        inferred node is struck in no other callee, since that may be another node.
         """
-        assert trace.meta.overlap is not None
-        saved = SavedSchedule.of(trace.meta.overlap.schedule).schedule
-        if all(decision.kind != FORGET for decision in saved.decisions):
-            return None
-
-        def runs_of(case: OverlapCase) -> list[_FaultRun]:
-            struck = _StruckStep(self._probe, [], [])
-            self._with_each_loss(case, frozenset(), struck)
-            return struck.runs
-
         (case,) = self.cases
-        (runs,) = self._each(runs_of, [case], 1, NO_DEADLINE)
-        failed = (run for run in runs if _has_failed(case, run, ()))
-        return next((replace(case, loss=run.loss) for run in failed), None)
+        saved = (moment.callees for moment in self._probe.moments if moment.at == case.moment)
+        callees = next(saved, frozenset[str]())
+        (struck,) = self._each(self._struck, [case], 1, NO_DEADLINE)
+        own = (run for run in struck.runs if run.callees <= callees)
+        runs = [(replace(case, moment=run.moment, loss=run.loss), run) for run in own]
+        harmless = self._harmless(runs)
+        return next((moved for moved, run in runs if _has_failed(moved, run, harmless)), None)
 
     def prepare(self, trace: Trace) -> None:
         """Also learn whose the variables are and where faults may strike, in the present code."""
@@ -362,6 +356,8 @@ def _doubts(results: Results, runs: Runs) -> Iterator[Omission]:
                 yield OmissionKind.OPEN_TRANSACTION.of(action)
             if struck.node.skips_points:
                 yield OmissionKind.SKIPPED_POINT.of(action)
+            if struck.probe and struck.probe.has_unsplit_wait:
+                yield OmissionKind.UNSPLIT_WAIT.of(action)
         if struck.runs and struck.probe and struck.probe.has_too_many_points:
             yield OmissionKind.TOO_MANY_POINTS.of(action)
         if struck.probe and struck.probe.has_unowned_work and not struck.probe.inferred:
@@ -379,7 +375,8 @@ def _unstruck(results: Results, runs: Runs, of_roles: Container[str]) -> Iterato
         is_declared = struck.probe.inferred is None
         if crash not in striking and not case.is_of_restart:
             kind = OmissionKind.UNCRASHED_HOST if is_declared else OmissionKind.UNPLACED_CRASH
-            yield kind.of(crash)
+            names = ", ".join(f"`{name}`" for name in sorted(struck.probe.hosts))
+            yield kind.of(f"{crash}, which crashes {names}" if names else crash)
         if is_declared or not striking or action in hit or case.is_of_restart:
             continue
         if action in of_roles:

@@ -29,6 +29,7 @@ from .probes import (
     StateChanges,
     StepMoment,
     StepProbe,
+    UnsplitWaits,
     await_moment,
     profiling,
 )
@@ -51,6 +52,7 @@ class DeclaredHosts:
         self._dead: list[TaskGroup] = []
         self._lost = ""
         self.ways = 0
+        self.has_unheard_reply = False
         self.doubts: list[Omission] = []
 
     def crash(self, lone: LoneStep) -> None:
@@ -170,6 +172,7 @@ class HostProber:
         driver = self._driver
         points: CrashPoints | None = driver.points
         watching = points.watching(self._at_point) if points else nullcontext()
+        unsplit = UnsplitWaits(driver, self._lone)
         with watching, profiling(driver, self._profile):
             await self._lone.run()
         self._end_stretch()
@@ -195,6 +198,7 @@ class HostProber:
             is_theirs=is_theirs,
             has_unowned_work=self._has_unowned_work,
             has_too_many_points=too_many or len(awaits) > MOST_AWAITS,
+            has_unsplit_wait=unsplit.are_found,
         )
 
     def _moments(

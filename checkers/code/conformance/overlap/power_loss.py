@@ -44,11 +44,14 @@ class InferredHost:
         self._loop = driver.loop
         self._points: CrashPoints = driver.points
         self._owned = owned
+        self._replies = self._loop.network.replies
         self.ways = 0
+        self.has_unheard_reply = False
         self.doubts: list[Omission] = []
 
     def crash(self, lone: LoneStep) -> None:
         """See `Victim`."""
+        self.has_unheard_reply = self._loop.network.replies > self._replies
         lone.moments.kill()
 
     async def settle(self, lone: LoneStep, seconds: float) -> None:

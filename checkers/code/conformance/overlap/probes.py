@@ -65,6 +65,7 @@ class StepProbe:
 
     A crash strikes the declared `hosts`, or else the `inferred` node, and only if the step
     `is_theirs`. It `has_unowned_work` if it waits or writes in code that belongs to no host.
+    For `has_unsplit_wait`, see `UnsplitWaits`.
     """
 
     moments: tuple[StepMoment, ...] = ()
@@ -75,6 +76,7 @@ class StepProbe:
     is_theirs: bool = True
     has_unowned_work: bool = False
     has_too_many_points: bool = False
+    has_unsplit_wait: bool = False
 
 
 def await_moment(lone: LoneStep, number: int, last: StepMoment | None) -> StepMoment:
@@ -120,6 +122,21 @@ class StateChanges:
             other = await self._driver.shown()
         own.update(now)
         return frozenset(name for name, value in shown.items() if value != other.get(name))
+
+
+class UnsplitWaits:
+    """Notices if a step changes the state, waits, and changes it again, with no moment between."""
+
+    def __init__(self, driver: SessionDriver, lone: LoneStep) -> None:
+        self._changes = StateChanges(driver)
+        self._changed_after: int | None = None
+        self.are_found = False
+        lone.moments.after_work = self._look
+
+    def _look(self, moment: int) -> None:
+        if self._changes.since_last():
+            self.are_found |= self._changed_after == moment
+            self._changed_after = moment
 
 
 @contextmanager

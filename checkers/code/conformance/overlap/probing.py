@@ -39,6 +39,7 @@ from .probes import (
     StateChanges,
     StepMoment,
     StepProbe,
+    UnsplitWaits,
     await_moment,
     profiling,
     projected,
@@ -155,6 +156,7 @@ class StepProber:
         driver = self.driver
         own = _CallWatcher(driver)
         self._keeps_last = True
+        waits = UnsplitWaits(driver, self._lone)
         with own.watching(lambda: self._lone.task), FileUse(driver, self._note_write) as step_use:
             await self._lone.run()
         self._frames.clear()  # Their variables may hold locks, as a cursor does.
@@ -193,6 +195,7 @@ class StepProber:
             ends=ends,
             inferred=InferredNode(_names(classes), files, unsplit, node.is_holder, skips_points),
             has_too_many_points=too_many,
+            has_unsplit_wait=waits.are_found,
         )
 
     async def _node(

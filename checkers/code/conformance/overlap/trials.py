@@ -59,6 +59,8 @@ class Victim(Protocol):
 
     ways: int
     doubts: list[Omission]
+    has_unheard_reply: bool
+    """True if a client may have died with the hosts, after a server had sent to it."""
 
     def crash(self, lone: LoneStep) -> None:
         """Stop the hosts in the middle of a step."""
@@ -311,10 +313,14 @@ class FaultTrial(ABC):
         early = [_value_text(x, "already") for x in state_differences(undone, shown) if x.right]
         return ", but ".join([*early[:1], late[0]]) if late else ""
 
+    @property
+    def _lasting(self) -> frozenset[str]:
+        """The variables that the step changes, and the recovery does not."""
+        return frozenset(self._step.changes.difference(*(step.changes for step in self._then)))
+
     def _require_real_crash(self, wrong: set[str], free: Collection[str] = ()) -> None:
         """Give no verdict that may rest on what the code did while it was unwound."""
-        lasting = self._step.changes.difference(*(step.changes for step in self._then))
-        deciding = (lasting | wrong | set(self.case.messages)).difference(free)
+        deciding = (self._lasting | wrong | set(self.case.messages)).difference(free)
         if late := self._points and deciding & self._points.unwinding_changed:
             culprit = "a `finally` block, or other code that a real crash would have stopped,"
             raise NondeterministicStep(f"{culprit} has changed `{min(late)}`")
@@ -347,6 +353,9 @@ class CrashInStep(FaultTrial):
     async def _go_on(self, judgement: Judgement) -> None:
         self._excuse(judgement)
         label = self._step.label
+        is_undone = len(judgement.order) == len(self._then)
+        if is_undone and self.victim.has_unheard_reply and self._lasting:
+            self.doubts.append(OmissionKind.UNHEARD_REPLY.of(label.action))
         if self._is_after or not judgement.is_exact or not self._ends(*judgement.order, label):
             return
         self._order = *judgement.order, label
@@ -360,8 +369,7 @@ class CrashInStep(FaultTrial):
                 raise
         else:
             self._history.add(Answer(self._history.add(Call(label))))
-            is_once = len(judgement.order) == len(self._then)
-            if await self._observe("and the state is not the spec's") and is_once:
+            if await self._observe("and the state is not the spec's") and is_undone:
                 await self._survive_a_crash()
 
 
