@@ -283,6 +283,11 @@ class PowerLossAdapter(Protocol):
         """True by default: a crash loses unsynced writes. With False, only the process dies."""
 
 
+def loses_power(adapter: object) -> bool:
+    """True unless an adapter has `power_loss = False`."""
+    return not isinstance(adapter, PowerLossAdapter) or bool(adapter.power_loss)
+
+
 @runtime_checkable
 class DeclaresVariables(Protocol):
     """An adapter that names the variables it needs, so that Quorate can refuse a wrong spec."""

@@ -13,6 +13,7 @@ from functools import partial
 from typing import TypeVar
 
 from ..language.instance import Instance
+from ..language.ir.nodes import Kind
 from ..language.retries import with_capacity
 from ..language.semantics import Semantics
 from ..language.values.core import State
@@ -24,7 +25,7 @@ from ..traces.differences import state_differences
 from ..traces.formatting import step_text
 from ..traces.partial_states import Named
 from ..traces.trace import OF_RUNS, Outcome, Trace
-from .adapter import AnyAdapter, is_trusted
+from .adapter import AnyAdapter, Control, is_trusted, loses_power
 from .designs import (
     Alternative,
     Comparison,
@@ -67,6 +68,14 @@ class FlawTester:
 
     def judged(self, trace: Trace, result: ReplayResult) -> ReplayResult:
         """Add the finding to the result of a replay that has reached the code."""
+        judged = self._with_finding(trace, result)
+        is_cleared = judged.finding is not None and judged.finding.evidence is FlawEvidence.CORRECT
+        may_lose = self.adapter.control is Control.SCHEDULED and loses_power(self.adapter)
+        if is_cleared and may_lose and any(label.kind is Kind.CRASH for label in trace.labels):
+            return omitting(judged, [OmissionKind.REPLAYED_CRASH.of()])
+        return judged
+
+    def _with_finding(self, trace: Trace, result: ReplayResult) -> ReplayResult:
         flaws = frozenset(trace.meta.flaws)
         whole = self._pair(trace, flaws, frozenset()).judged(result)
         if len(flaws) == 1 or result.outcome is Outcome.ADAPTER_ERROR:

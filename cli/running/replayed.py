@@ -13,7 +13,7 @@ from rich.text import Text
 from ...harness.judgement import NO_MISTAKE, PARTLY_CLEARED, CodeGrade, ReplayVerdict
 from ...harness.replay import ALL_AGREE, IMPLEMENTATION, PARTED, ReplayResult
 from ...reports.summaries import ReplaySummary
-from ...support.omissions import sentences, within
+from ...support.omissions import limits_among, sentences, within
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status, gravest
 from ...traces.claims.explanation import explain_violation
@@ -151,6 +151,8 @@ def _one(replayed: FinishedReplay) -> Iterator[Line]:
     yield from (f"  {line}" for line in details)
     for note in (one for one in result.notes if one not in sentences(result.omissions)):
         yield f"  {note}" if is_verbose() else Text("  ") + clipped(note, 2 * width - 10)
+    if is_verbose():
+        yield from (f"not checked: {limit}" for limit in limits_among(result.omissions))
     settings = assignments(non_defaults(loaded.model, meta.parameters))
     about = " ".join([meta.model, *settings, *(f"+{flaw}" for flaw in meta.flaws)])
     claim = f", and is about {meta.property}" if meta.property else ""

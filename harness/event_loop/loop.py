@@ -48,7 +48,7 @@ from .sockets import FIRST_FD, SimulatedNetwork, SimulatedSocket, SocketEndpoint
 _TURN = 10e-6
 """The time of a turn. It is added in hundreds, and only to a loop that does not rest."""
 _EAGER = getattr(asyncio, "eager_task_factory", None)
-_FORWARDING = FileWatcher.__module__, f"{__package__}.intercepting"
+_FORWARDING = [f"{__package__}.{name}" for name in ("files", "intercepting", "sqlite_commits")]
 _SPINNING = 2000  # turns
 _NUMBER = re.compile(r"#\d+|(?<= job) \d+|(?<= thread) \d+")
 """The part of a label that tells the tasks, threads or jobs of one function apart."""

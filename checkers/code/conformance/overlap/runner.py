@@ -17,9 +17,9 @@ from .....harness.adapter import (
     AnyAdapter,
     ConcurrentAdapter,
     NondeterministicStep,
-    PowerLossAdapter,
     StepRefused,
     is_threaded,
+    loses_power,
 )
 from .....harness.event_loop.frames import IN_PYTHON
 from .....harness.event_loop.intercepting import intercepting, number_newer_classes, wrap_all_locks
@@ -106,7 +106,7 @@ class CaseRunner(ABC):
         adapter = self.adapter
         self._concurrent = isinstance(adapter, ConcurrentAdapter) and bool(adapter.concurrent)
         self._threaded = is_threaded(adapter)
-        self._keeps_power = isinstance(adapter, PowerLossAdapter) and not adapter.power_loss
+        self._keeps_power = not loses_power(adapter)
 
     @abstractmethod
     async def _test(self, case: OverlapCase, driver: SessionDriver) -> object:

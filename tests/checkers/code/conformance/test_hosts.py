@@ -142,6 +142,22 @@ def test_a_dead_host_holds_no_lock_and_no_commit_is_passed_over(
     assert (found[0], kinds(found[1])) == (status, doubts), found
 
 
+@pytest.mark.parametrize(
+    ("service", "hosts"), [("InTwoTimers", False), ("InItsOwnThread", False), ("InAJob", True)]
+)
+def test_a_wait_between_two_writes_that_has_no_point_is_a_doubt(tested, service, hosts):
+    _, found, _ = tested(service, hosts=hosts)
+    assert "unsplit_wait" in kinds(found), found
+
+
+@pytest.mark.parametrize(
+    ("service", "is_early"), [("RepliesThenCommits", True), ("CommitsThenReplies", False)]
+)
+def test_a_reply_that_dies_with_an_inferred_node_is_a_doubt(tested, service, is_early):
+    _, found, _ = tested(service, hosts=False)
+    assert ("unheard_reply" in kinds(found)) is is_early, found
+
+
 def test_points_beyond_the_limit_are_a_doubt(tested, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "crashes=6")
     _, found, _ = tested("CommitsVeryOften")
@@ -154,6 +170,22 @@ def test_a_saved_loss_shows_again_once_the_adapter_declares_hosts(quorate, teste
         tested(service, stages="transitions")[2] for service in ("UnsyncedFile", "SyncedFile")
     )
     assert [quorate("replay", trace, "--against", x).status for x in adapters] == [1, 0]
+
+
+@pytest.mark.parametrize("hosts", [True, False])
+def test_a_saved_crash_shows_again_once_its_point_has_moved(quorate, tested, hosts):
+    trace = tested("TwoCommits", hosts=hosts)[1]["groups"][0]["trace"]
+    moved = tested("TwoCommitsAfterAnother", stages="transitions", hosts=hosts)[2]
+    assert quorate("replay", trace, "--against", moved).status == 1
+
+
+@pytest.mark.parametrize("power_loss", [True, False])
+def test_a_replay_that_clears_the_code_names_the_power_loss(quorate, tested, power_loss):
+    code = tested("UnsyncedFile", stages="transitions", power_loss=power_loss)[2]
+    quorate("check", "till.py:Forgetful", "--flaw", "forgets", "--property", "nothing_is_lost")
+    (trace,) = Path("quorate-traces").glob("*.json")
+    ran = quorate("replay", trace, "--fixed", "--against", code, "-v")
+    assert (ran.status, "not checked: a power loss" in ran.out) == (0, power_loss)
 
 
 def test_a_write_past_the_interception_is_named_without_a_power_loss_too(tested):

@@ -117,6 +117,11 @@ class InAThread(OneWrite):
         self.outside.receipt(self.totals()["right"])
 
 
+class InAJob(OneWrite):
+    async def move(self):
+        await asyncio.to_thread(InAThread.move, self)
+
+
 class OneCallOfAnotherHost(OneWrite):
     async def write(self):
         await self.outside.transfer("left", "right")
@@ -258,6 +263,13 @@ class TwoCommits(OneCommit):
             self.add("right", 1)
 
 
+class TwoCommitsAfterAnother(TwoCommits):
+    def transfer(self):
+        with self.db:
+            self.add("left", 0)
+        super().transfer()
+
+
 class CommitsVeryOften(TwoCommits):
     def transfer(self):
         for _ in range(41):
@@ -273,9 +285,16 @@ class NeverCommits(OneCommit):
 
 
 class CommitsThenReplies(OneCommit):
+    server = None
+
     async def start(self):
         await super().start()
         self.server = await asyncio.start_server(self.serve, "127.0.0.1", 7000)
+
+    def close(self):
+        if self.server:
+            self.server.close()
+        super().close()
 
     async def serve(self, reader, writer):
         await reader.readline()
