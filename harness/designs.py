@@ -140,13 +140,17 @@ def retaken(trace: Trace, other: Semantics) -> Trace:
 
     The result has the trace's claim, unchecked, only if it has all the steps.
     """
-    run = _starts(trace, other)[0].run
-    for step in range(1, len(trace)):
+    return with_claim(with_rest(_starts(trace, other)[0].run, trace, 0, other), trace)
+
+
+def with_rest(run: Trace, trace: Trace, taken: int, other: Semantics) -> Trace:
+    """Extend a run of the other design by the steps after `taken`, up to one that it refuses."""
+    for step in range(taken + 1, len(trace)):
         nearest = _after([run], trace, step, other)[0]
         if nearest.refuses:
-            return run
+            break
         run = nearest.run
-    return with_claim(run, trace)
+    return run
 
 
 def with_process_run_on(run: Trace, semantics: Semantics) -> Trace:

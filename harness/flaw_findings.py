@@ -5,9 +5,13 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum
 
+from ..language.values.labels import Label
+from ..traces.differences import FieldDiff
+from ..traces.partial_states import Named
+
 
 class FlawEvidence(Enum):
-    """The behaviour of the code at the first step at which the adapter tells the designs apart."""
+    """The behaviour of the code where the adapter tells the designs apart."""
 
     FLAWED = "flawed"
     CORRECT = "correct"
@@ -17,11 +21,25 @@ class FlawEvidence(Enum):
 
 
 @dataclass(frozen=True)
+class LaterDivergence:
+    """The step at which code leaves the correct design, after it did right where the flaw acts.
+
+    `shown` is the code's state after that step. The `differences` are from the correct design.
+    """
+
+    step: int
+    label: Label
+    shown: Named
+    differences: tuple[FieldDiff, ...]
+
+
+@dataclass(frozen=True)
 class FlawFinding:
     """The evidence, with a `detail` that says in words where it was seen."""
 
     evidence: FlawEvidence
     detail: str
+    later: LaterDivergence | None = None
 
     @property
     def only_differs(self) -> bool:

@@ -2,7 +2,8 @@
 
 The step that counts is the first at which the flawed and the correct design differ in something
 that the adapter shows. To leave the flawed trace clears nothing: the code has to follow the correct
-design through that step, which a session of its own tests.
+design through that step, which a session of its own tests. Nor may it fall back to the flawed
+design's values in the rest of the trace, as when a crash undoes a write that looked right.
 """
 
 from __future__ import annotations
@@ -36,8 +37,9 @@ from .designs import (
     twice_around,
     with_claim,
     with_process_run_on,
+    with_rest,
 )
-from .flaw_findings import FlawEvidence, FlawFinding
+from .flaw_findings import FlawEvidence, FlawFinding, LaterDivergence
 from .lockstep.line_tracing import Mismatch, mismatches
 from .lockstep.session_run import BY_ENVIRONMENT
 from .replay import PARTED, ReplayResult, follow, omitting
@@ -47,6 +49,7 @@ STUCK = ("always_possible", "deadlock", *OF_RUNS)
 _OF_STATES = ("always", "step", "sometimes", "sometimes_step", "refinement")
 """Kinds of claim that the states of a trace decide, whatever the code would do next."""
 _NEITHER = "it does neither what the flawed design does, nor what the correct one does"
+_MAY_BE_FLAWED = "it shows a value of the flawed design, which may have another cause"
 _MOST_COUNTERPARTS = 3  # that are tried on the code for one refused step
 
 Flaws = frozenset[str]
@@ -301,13 +304,60 @@ class _DesignPair:
         possible = found.alternatives
         if shown is not None and result.outcome is Outcome.STATE_MISMATCH and not has_run_on:
             possible = _fitting(possible, shown, result.seen)
-        if any(self._has_done(steps, step, alternative, result) for alternative in possible):
+        done = next(filter(lambda own: self._has_done(steps, step, own, result), possible), None)
+        if done is not None:
             # Code that has taken a refused step may be flawed, and refuse this one by accident.
             is_doubtful = found.refused and (refuses or result.outcome is Outcome.STEP_REFUSED)
-            return _not_shown(result, found.hidden) if is_doubtful else _cleared(result)
+            if is_doubtful:
+                return _not_shown(result, found.hidden)
+            relapse = None if done.refuses else self._relapse(steps, step, done.run)
+            return replace(result, finding=relapse) if relapse else _cleared(result)
         if result.outcome is Outcome.STEP_REFUSED and not refuses:
             return _left_earlier(result)
         return _with(result, FlawEvidence.NEITHER, _NEITHER)
+
+    def _relapse(self, steps: Trace, taken: int, done: Trace) -> FlawFinding | None:
+        """Take the code on from a correct run, and find if it then shows the flaw's values.
+
+        `done` is the correct design's run up to the step `taken`, without the steps it refuses.
+        """
+        run = _on(self.correct, partial(with_rest, done, steps, taken))
+        if len(run) == len(done):
+            return None
+        followed = self.tester.follow(run, self.correct)
+        at = len(followed.seen)
+        shown = followed.stopped_in
+        if shown is None or not len(done) <= at < len(run):
+            return None
+        if followed.outcome is Outcome.STEP_REFUSED:  # Both designs take the step.
+            return None
+        step = taken + 1 + at - len(done)
+        correct = run.named(at)
+        evidence = _later_evidence(followed.seen[-1], shown, steps.named(step), correct)
+        if evidence is None or self._is_other_choice(run, at, shown):
+            return None
+        if self.correct.flaws and self._follows_flawless(steps, step):
+            return None
+        differences = state_differences(correct, shown)
+        later = LaterDivergence(step, steps.labels[step - 1], shown, differences)
+        # The code of a process that misses a state runs on, so it may be several steps further.
+        if evidence is FlawEvidence.FLAWED and steps.move(step) is None:
+            detail = f"it looks right at step {taken}, but {_as_flawed(steps, step)}"
+            return FlawFinding(evidence, detail, later)
+        return FlawFinding(FlawEvidence.NEITHER, _MAY_BE_FLAWED, later)
+
+    def _is_other_choice(self, run: Trace, step: int, shown: Named) -> bool:
+        """True if the correct design can also end a step of its run in the code's state."""
+        ends = _taken(self.correct, run.states[step - 1], run.labels[step - 1])
+        targets = (end.target for end in ends if not isinstance(end.target, Trap))
+        states = (dict(zip(run.variables, target, strict=True)) for target in targets)
+        return any(not state_differences(state, shown) for state in states)
+
+    def _follows_flawless(self, steps: Trace, step: int) -> bool:
+        """True if the code is right up to a step, and so only lacks the trace's other flaws."""
+        flawless = self.tester.design(frozenset())
+        followed = self.tester.follow(_on(flawless, partial(retaken, steps)), flawless)
+        return followed.outcome is Outcome.REPRODUCED or len(followed.seen) > step
 
     def _has_done(
         self, steps: Trace, step: int, alternative: Alternative, result: ReplayResult
@@ -439,6 +489,25 @@ def _sides_with(shown: Named, flawed: Named, correct: Named) -> bool:
     """True if the code has the flawed design's values where the two designs differ."""
     from_flawed, from_correct = mismatches(flawed, shown), mismatches(correct, shown)
     return any(_only(from_correct, from_flawed)) and not any(_only(from_flawed, from_correct))
+
+
+def _later_evidence(
+    before: Named, shown: Named, flawed: Named, correct: Named
+) -> FlawEvidence | None:
+    """Judge a step on which the code has left the correct design. None if the flaw has no part.
+
+    A value that the code has merely kept may be the flawed design's by chance, as after a dropped
+    message. So may one among other wrong values.
+    """
+    wrong = mismatches(correct, shown)
+    as_flawed = frozenset(_only(wrong, mismatches(flawed, shown)))
+    if not as_flawed:
+        return None
+    if as_flawed != wrong:
+        is_ignored = shown == before
+        return None if is_ignored else FlawEvidence.NEITHER
+    is_kept = as_flawed <= mismatches(correct, before)
+    return FlawEvidence.NEITHER if is_kept else FlawEvidence.FLAWED
 
 
 def _only(these: frozenset[Mismatch], those: frozenset[Mismatch]) -> Iterator[Mismatch]:

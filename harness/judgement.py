@@ -13,7 +13,7 @@ from ..support.omissions import OmissionKind
 from ..support.results import Status, VerdictEnum
 from ..traces.formatting import step_text
 from ..traces.trace import Outcome, TraceMeta
-from .flaw_findings import FlawEvidence, FlawFinding
+from .flaw_findings import FlawEvidence, FlawFinding, LaterDivergence
 from .replay import ReplayResult
 
 
@@ -128,7 +128,7 @@ def _of_finding(about: TraceMeta, result: ReplayResult, finding: FlawFinding) ->
         case FlawEvidence.NOT_SHOWN:
             return _open(_PROVES_NOTHING if reproduced else _UNDECIDED, finding.detail)
         case _:
-            differs = f"the code differs from the spec {_place(result)}"
+            differs = f"the code differs from the spec {_place(finding.later or result)}"
             return _bad(differs, f"{finding.detail}, so the code is not cleared of the mistake")
 
 
@@ -157,7 +157,7 @@ def _untold(result: ReplayResult) -> ReplayVerdict:
             return _open(_UNDECIDED, result.reason)
 
 
-def _place(result: ReplayResult) -> str:
+def _place(result: ReplayResult | LaterDivergence) -> str:
     label = "" if result.label is None else f", {step_text(result.label)}"
     return f"at step {result.step}{label}"
 

@@ -85,7 +85,7 @@ class ClaimsInCode:
         if self.broken or not self.has_state:
             return
         if not self.unjudged:
-            yield "the code only differs from the spec: no invariant is false in its state"
+            yield "the code only differs from the spec: no invariant is false in its state yet"
             return
         hidden = ", ".join(sorted({name for read in self.unjudged.values() for name in read}))
         without = f"without {hidden}" if hidden else "on these values"
@@ -106,6 +106,8 @@ def claims_after(
     shown = result.stopped_in
     if shown is None or result.lifted is not None:
         return ClaimsInCode()
+    if result.finding is not None and (later := result.finding.later) is not None:
+        return _judged(model, instance, trace, [min(later.step, len(trace) - 1)], later.shown)
     if trace.meta.overlap is not None:
         return claims_at_end(model, instance, trace, shown)
     if result.outcome is Outcome.STEP_REFUSED:

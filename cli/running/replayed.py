@@ -10,7 +10,8 @@ from pathlib import Path
 
 from rich.text import Text
 
-from ...harness.judgement import NO_MISTAKE, PARTLY_CLEARED, CodeGrade, ReplayVerdict
+from ...harness.flaw_findings import FlawEvidence
+from ...harness.judgement import NO_MISTAKE, PARTLY_CLEARED, CodeGrade, ReplayVerdict, has_mistake
 from ...harness.replay import ALL_AGREE, IMPLEMENTATION, PARTED, ReplayResult
 from ...reports.summaries import ReplaySummary
 from ...support.omissions import limits_among, sentences, within
@@ -140,9 +141,20 @@ def _one(replayed: FinishedReplay) -> Iterator[Line]:
     meta, width = loaded.trace.meta, window().width - 2
     is_told = reading is None or result.reason in (reading.detail, ALL_AGREE)
     lacks_mistake = reading is not None and reading.headline in (NO_MISTAKE, PARTLY_CLEARED)
-    if result.on == IMPLEMENTATION:
-        spec = "the flawed design" if lacks_mistake else "the spec"
+    finding = result.finding
+    later = finding.later if finding else None
+    if later is not None:
+        details = ["compared with the correct design:"]
+        details += contrast(later.differences, "the correct design", "the code")
+        details += replayed.claims.lines() if replayed.claims else ()
+    elif result.on == IMPLEMENTATION:
+        is_third = finding is not None and finding.evidence is FlawEvidence.NEITHER
+        spec = (
+            "the flawed design" if lacks_mistake or is_third or has_mistake(result) else "the spec"
+        )
         details = [*difference_lines(result, said=is_told, brief=not is_verbose(), spec=spec)]
+        if is_third and result.differences:
+            details.insert(0, "compared with the flawed design:")
         details += _cause(replayed)
     else:
         details = [*contrast(result.differences, "the trace", "the spec")]
@@ -157,7 +169,7 @@ def _one(replayed: FinishedReplay) -> Iterator[Line]:
     about = " ".join([meta.model, *settings, *(f"+{flaw}" for flaw in meta.flaws)])
     claim = f", and is about {meta.property}" if meta.property else ""
     yield f"the trace has {counted(len(loaded.trace.labels), 'step')} of {about}{claim}"
-    if reading is not None and meta.property and not lacks_mistake:
+    if reading is not None and meta.property and not lacks_mistake and later is None:
         yield _ended(replayed)
     if result.outcome is not result.expected and result.expected is not Outcome.REPRODUCED:
         yield f"the trace expects: {result.expected.words}"

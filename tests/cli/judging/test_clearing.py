@@ -144,6 +144,39 @@ def test_the_first_step_that_shows_a_difference_decides(
     assert ("changes: noted; report that" in found["reading"]) == (status == 3)
 
 
+KEEPS_DEBT = (
+    ("booked: int = 0", "booked: int = 0\n    owed: int = 1"),
+    ("self.booked = self.noted", "self.booked = self.noted\n        self.owed = self.noted - 1"),
+)
+
+
+@pytest.mark.parametrize(
+    ("edits", "book", "evidence"),
+    [
+        ((), {"noted": 2, "booked": 2}, "flawed"),
+        ((), {"booked": 2}, "flawed"),
+        ((), {"booked": 2, "light": 0}, "neither"),
+        ((), {"booked": 3}, "correct"),
+        ((), {"light": 0}, "correct"),
+        (KEEPS_DEBT, {}, "neither"),
+        (KEEPS_DEBT, {"booked": 0}, "correct"),
+    ],
+)
+def test_code_that_looks_right_at_first_is_taken_through_the_rest(quorate, edits, book, evidence):
+    trace = counterexample(quorate, {"book": book}, spec=edited(SPEC, *edits))
+    ran = quorate("replay", trace, "--fixed", "--json", "out.json")
+    (found,) = json.loads(Path("out.json").read_text())["traces"]
+    assert (ran.status, found["evidence"]) == (evidence != "correct", evidence)
+    assert ("at step 3, book" in found["reading"]) == (evidence != "correct")
+    assert ("the correct design" in ran.out) == (evidence != "correct")
+
+
+def test_a_third_thing_is_listed_against_the_design_that_it_was_compared_with(quorate):
+    ran = quorate("replay", counterexample(quorate, {"pay": {"noted": 3}}), "--fixed")
+    assert "compared with the flawed design:" in ran.out
+    assert "2 in the flawed design" in ran.out
+
+
 @pytest.mark.parametrize(
     ("steps", "evidence"),
     [
