@@ -70,7 +70,7 @@ class SimulatedNetwork:
         self._outside: set[Any] = set()
         """The ports and paths among those at which a real server listens."""
         self.replies = 0
-        """How often the accepting end of a connection has sent."""
+        """The number of sends by the accepting end of a connection."""
         self.files: list[str] = []
         self.fds, self.ports = FIRST_FD, 40_000
 
