@@ -42,7 +42,8 @@ class StepMoments:
         self.others: set[object] = {asyncio.current_task()}
         """The tasks that are no part of the step."""
         self.after_work: Callable[[int], None] = lambda _: None
-        """Is told the number of the last moment, whenever a turn or a thread's run has ended."""
+        """Is told the last moment's number before and after threads or timers' callbacks run."""
+        self._has_taskless_work = False
 
     def begin(self) -> None:
         """Start counting. The step's first task calls it."""
@@ -101,7 +102,7 @@ class StepMoments:
     def _before_turn(self) -> None:
         if self._outer is not None:
             self._outer()
-        self.after_work(self._count)
+        self._report_work()
         due = dict.fromkeys(self._due())
         self._woken |= due
         self.has_run |= self._has_callback_run()
@@ -113,6 +114,13 @@ class StepMoments:
         turns = [at for at, one in enumerate(ready) if task_of(one) in due]
         for at in reversed(turns[1:]):
             ready.insert(at, asyncio.Handle(self._within_turn, (), self._loop))
+
+    def _report_work(self) -> None:
+        had_work = self._has_taskless_work
+        timers = (x for x in self._loop._scheduled if id(x) not in self._timers)
+        self._has_taskless_work = bool(self._loop.threads.alive) or not all(map(_is_sleep, timers))
+        if had_work or self._has_taskless_work:
+            self.after_work(self._count)
 
     def _within_turn(self) -> None:
         if self._loop.before_turn == self._before_turn:

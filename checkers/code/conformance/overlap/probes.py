@@ -134,7 +134,9 @@ class UnsplitWaits:
         lone.moments.after_work = self._look
 
     def _look(self, moment: int) -> None:
-        if self._changes.since_last():
+        with unprofiled():
+            changed = self._changes.since_last()
+        if changed:
             self.are_found |= self._changed_after == moment
             self._changed_after = moment
 
@@ -152,8 +154,23 @@ def profiling(
         yield
     finally:
         service.profile = None
-        # Under cProfile, Python 3.11 gives the profiler itself, which cannot be called.
-        getattr(outer, "enable", partial(sys.setprofile, outer))()
+        _set_profile(outer)
+
+
+@contextmanager
+def unprofiled() -> Iterator[None]:
+    """Hide a look at the state from the profile function, which would take it for work."""
+    profile = sys.getprofile()
+    sys.setprofile(None)
+    try:
+        yield
+    finally:
+        _set_profile(profile)
+
+
+def _set_profile(profile: Any) -> None:
+    """Under cProfile, Python 3.11 gives the profiler itself, which cannot be called."""
+    getattr(profile, "enable", partial(sys.setprofile, profile))()
 
 
 def projected(session: Any) -> Named:

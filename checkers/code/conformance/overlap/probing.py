@@ -43,6 +43,7 @@ from .probes import (
     await_moment,
     profiling,
     projected,
+    unprofiled,
 )
 from .runner import LoneStep
 from .writes import Invocation, WriteMoment, of_the_node
@@ -82,6 +83,7 @@ class StepProber:
     def __post_init__(self) -> None:
         self._lone = LoneStep(self.driver, self.step, self._note)
 
+    @unprofiled()
     def _note(self, number: int) -> None:
         self._latest = number
         moments = self._lone.moments
