@@ -80,9 +80,13 @@ class StepMoments:
         self._callbacks = [x for x in timers if host_of(x) is not None and not _is_sleep(x)]
         return has_run
 
+    def _new_timers(self) -> list[asyncio.TimerHandle]:
+        """The timers that have been set since the step began."""
+        return [timer for timer in self._loop._scheduled if id(timer) not in self._timers]
+
     def have_hosts_timers(self) -> bool:
         """True if a declared host that is alive has set a timer since the step began."""
-        timers = (x for x in self._loop._scheduled if id(x) not in self._timers)
+        timers = self._new_timers()
         return any(not timer.cancelled() and host_of(timer) is not None for timer in timers)
 
     def _stop(self, thread: ScheduledThread) -> None:
@@ -117,7 +121,7 @@ class StepMoments:
 
     def _report_work(self) -> None:
         had_work = self._has_taskless_work
-        timers = (x for x in self._loop._scheduled if id(x) not in self._timers)
+        timers = self._new_timers()
         self._has_taskless_work = bool(self._loop.threads.alive) or not all(map(_is_sleep, timers))
         if had_work or self._has_taskless_work:
             self.after_work(self._count)
@@ -159,8 +163,8 @@ class StepMoments:
         for thread in {*working} - {*tasks}:
             thread.is_held = True
         detach(loop, tasks)
-        for timer in list[Any](loop._scheduled):
-            if id(timer) not in self._timers and not _is_sleep(timer):
+        for timer in self._new_timers():
+            if not _is_sleep(timer):
                 timer.cancel()
         self._held |= dict.fromkeys(working)
 
@@ -187,7 +191,7 @@ class StepMoments:
     def has_work(self, within: float, besides: Collection[object] = ()) -> bool:
         """True if a task, a thread or a timer of the step is at work, or will be within a time."""
         soon = self._loop.scheduler.now + within
-        timers = (x for x in self._loop._scheduled if id(x) not in self._timers)
+        timers = self._new_timers()
         if any(timer.when() < soon and not timer.cancelled() for timer in timers):
             return True
         working = (x for x in self.working() if getattr(x, "task", x) not in besides)

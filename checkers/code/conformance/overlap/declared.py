@@ -214,7 +214,10 @@ class HostProber:
         return _thinned([seen.moment for seen in awaits]), list(map(StepMoment, points))
 
     async def _caller(self, hosts: frozenset[str]) -> CallerVariables:
-        before, inside, after, stored = set[str](), set[str](), set[str](), set[str]()
+        before: set[str] = set()
+        inside: set[str] = set()
+        after: set[str] = set()
+        stored: set[str] = set()
         has_entered = False
         for actor, is_session, changed in self._stretches:
             has_entered |= actor.works_for(hosts)

@@ -224,7 +224,9 @@ class LaneRun:
 
     async def run_processes(self) -> list[asyncio.Task[Any]]:
         """Let processes run, and read the state whenever all of them sleep or wait."""
-        case, driver, loop = self.case, self.driver, self.driver.loop
+        case = self.case
+        driver = self.driver
+        loop = driver.loop
         processes = self.subjects.instance.processes
         tasks = []
         for (label,) in case.lanes:

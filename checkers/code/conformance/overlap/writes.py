@@ -44,7 +44,9 @@ def of_the_node(
 
     `mine` has the `id` of the node's objects. An object `is_part` of the node if it dies with it.
     """
-    moments, unsplit, seen = [], [], set[tuple[Invocation, int]]()
+    moments = []
+    unsplit = []
+    seen: set[tuple[Invocation, int]] = set()
     for write in writes:
         owners = [one for _, one in write.calls]
         first = next((at for at, one in enumerate(owners) if id(one) in mine), None)
