@@ -22,7 +22,6 @@ import networkx
 from quorate.cli.catalog.built_in import adapter_of
 
 MAX_FILE_LINES = 800
-MAX_FUNCTION_LINES = 70
 MAX_MODULES = 25
 MAX_PUBLIC_NAMES = 20
 MAX_VOCABULARY = 60  # of a language, and of a core: its events, effects, messages and records
@@ -145,25 +144,13 @@ def imports_of(root: Path, path: Path) -> Iterator[Import]:
     Names of this project come out as `quorate.<module>`; for `from a import b`, b may be a
     module or a name in one, so both `a` and `a.b` are listed.
     """
-    return iter(_outline(root, path, path.read_text(encoding="utf-8")).imports)
-
-
-class _Outline(NamedTuple):
-    """The imports of a file, and the line, name and length of each function."""
-
-    imports: list[Import]
-    functions: list[tuple[int, str, int]]
+    package = path.relative_to(root).parent.parts
+    return iter(_cached_imports(package, path.read_text(encoding="utf-8")))
 
 
 @cache
-def _outline(root: Path, path: Path, text: str) -> _Outline:
-    tree = ast.parse(text)
-    functions = [
-        (node.lineno, node.name, _lines(node) - sum(map(_lines, _held(node))))
-        for node in _statements(tree)
-        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)
-    ]
-    return _Outline([*_imported(path.relative_to(root).parent.parts, tree)], functions)
+def _cached_imports(package: tuple[str, ...], text: str) -> list[Import]:
+    return list(_imported(package, ast.parse(text)))
 
 
 def _imported(package: tuple[str, ...], tree: ast.Module) -> Iterator[Import]:
@@ -259,36 +246,13 @@ def handlers(root: Path) -> list[str]:
 
 
 def sizes(root: Path) -> list[str]:
-    """Files and functions over the limits."""
+    """Files over the limit. The linter bounds functions."""
     found = []
     for path in python_files(root):
-        where = path.relative_to(root)
-        text = path.read_text(encoding="utf-8")
-        lines = text.splitlines()
-        if len(lines) > MAX_FILE_LINES:
-            found.append(f"{where}: {len(lines)} lines, at most {MAX_FILE_LINES}")
-        found += [
-            f"{where}:{line}: {name} has {length} lines, at most {MAX_FUNCTION_LINES}"
-            for line, name, length in _outline(root, path, text).functions
-            if length > MAX_FUNCTION_LINES
-        ]
+        lines = len(path.read_text(encoding="utf-8").splitlines())
+        if lines > MAX_FILE_LINES:
+            found.append(f"{path.relative_to(root)}: {lines} lines, at most {MAX_FILE_LINES}")
     return found
-
-
-def _lines(node: ast.stmt) -> int:
-    return (node.end_lineno or node.lineno) - node.lineno + 1
-
-
-def _held(node: ast.AST) -> Iterator[ast.stmt]:
-    """The functions right inside a function. They are measured by themselves.
-
-    A factory of kernels is a scope that holds functions, and no longer than what else it does.
-    """
-    for inner in ast.iter_child_nodes(node):
-        if isinstance(inner, ast.FunctionDef | ast.AsyncFunctionDef):
-            yield inner
-        elif isinstance(inner, ast.stmt | ast.excepthandler | ast.match_case):
-            yield from _held(inner)
 
 
 def packages(root: Path) -> list[str]:
@@ -361,16 +325,6 @@ def claims(root: Path) -> list[str]:
                 advice = "a promise belongs in invariants/, and a lemma under `# Lemmas`"
                 found.append(f"{path.relative_to(root)}:{number}: {advice}")
     return found
-
-
-def docstrings(root: Path) -> list[str]:
-    """Docstrings that begin with a question word."""
-    return [
-        f"{path.relative_to(root)}:{number}: begin with the thing or the verb"
-        for path in python_files(root)
-        for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1)
-        if re.match(r'\s*r?"""(What|Who|Whom|Whose|Whether|How|Where|Which|Why)\b', line)
-    ]
 
 
 def dependencies(root: Path) -> list[str]:

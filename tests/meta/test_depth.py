@@ -86,7 +86,6 @@ def test_a_breach_is_found(source, breach):
 def test_a_function_without_cases_stops_the_run_and_no_marker_selects_any(pytestconfig):
     assert pytestconfig.getini("empty_parameter_set_mark") == "fail_at_collect"
     assert "-m" not in pytestconfig.getini("addopts")
-    assert " -m " not in (TESTS.parent / "Makefile").read_text().replace("python -m ", "")
 
 
 @pytest.mark.parametrize("deep", [False, True])

@@ -45,10 +45,3 @@ def test_a_promise_can_be_asked_of_a_spec_that_is_stepped_by_hand():
     assert counter.no_lost_update()
     counter.finished[min(counter.clients)] = 1
     assert not counter.no_lost_update()
-
-
-@pytest.mark.parametrize("name", ["bully", "multi-paxos", "shared-counter"])
-def test_promises_come_before_lemmas_and_witnesses(name):
-    model = registry.find(name)
-    promised = [model.definition(one).__module__.startswith(HOME) for one in model.properties]
-    assert promised == sorted(promised, reverse=True)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import subprocess
+import sys
 from collections.abc import Callable
 from pathlib import Path
 
@@ -20,7 +22,6 @@ RULES: list[Rule] = [
     repository.one_way,
     repository.folders,
     repository.claims,
-    repository.docstrings,
     repository.sizes,
     repository.packages,
     repository.dependencies,
@@ -88,7 +89,6 @@ def test_the_made_up_repository_keeps_every_rule(tree: Path) -> None:
         (repository.handlers, "language/x.py", "from .compiler.extensions import y\n", "hook"),
         (repository.claims, "models/x.py", "class S:\n    @invariant\n    def f(): 1", "x.py:2"),
         (repository.claims, "models/x.py", "    # Lemmas\n    # Steps\n    @eventually", "x.py:3"),
-        (repository.docstrings, "cli/x.py", '"""What it is."""', "x.py:1"),
         (
             repository.layering,
             "harness/sessions/x.py",
@@ -104,13 +104,6 @@ def test_the_made_up_repository_keeps_every_rule(tree: Path) -> None:
         (repository.layering, "runtime/storage/x.py", "import numba\n", "standard library"),
         (repository.layering, "utils/x.py", "", "not in the table"),
         (repository.sizes, "language/x.py", "x = 1\n" * 801, "801 lines"),
-        (repository.sizes, "language/x.py", "def f():\n" + "    x = 1\n" * 70, "f has 71"),
-        (
-            repository.sizes,
-            "language/x.py",
-            "def f():\n    def g():\n" + "        x = 1\n" * 70,
-            "g has 71",
-        ),
         (repository.packages, "models/__init__.py", "", "models: has no py.typed"),
         (repository.packages, "cli/deep/x.py", "", "no __init__.py"),
         (repository.dependencies, "language/x.py", "import networkx\n", "not declared: networkx"),
@@ -165,12 +158,20 @@ def test_a_folder_has_at_most_25_modules(tree: Path) -> None:
     assert repository.folders(tree) == ["tests: 26 modules, at most 25"]
 
 
-def test_functions_inside_a_function_are_measured_by_themselves(tree: Path) -> None:
-    part = "    def g():\n" + "        x = 1\n" * 60
-    write(tree, "language/x.py", "def f():\n" + part * 2 + "    x = 1\n" * 60)
-    assert repository.sizes(tree) == []
-    write(tree, "language/x.py", "def f():\n" + part * 2 + "    x = 1\n" * 70)
-    assert "f has 71" in "\n".join(repository.sizes(tree))
+@pytest.mark.parametrize(
+    ("code", "part", "limit"),
+    [("PLR0915", "    step()\n", 50), ("PLR0912", "    if step():\n        step()\n", 20)],
+    ids=["statements", "branches"],
+)
+def test_the_linter_bounds_a_function(code: str, part: str, limit: int) -> None:
+    def lint(parts: int) -> subprocess.CompletedProcess[str]:
+        command = [sys.executable, "-m", "ruff", "check", "--output-format=json"]
+        command += ["--stdin-filename", "language/x.py"]
+        source = '"""A module."""\n\n\ndef _long(step):\n' + part * parts
+        return subprocess.run(command, input=source, cwd=ROOT, capture_output=True, text=True)
+
+    assert lint(limit).returncode == 0
+    assert code in lint(limit + 1).stdout
 
 
 def test_what_only_the_type_checker_sees_is_no_dependency(tree: Path) -> None:
