@@ -270,7 +270,8 @@ class _DesignPair:
 
         They reveal a hidden difference, such as the message that was sent in place of another.
         """
-        label, before = steps.labels[step - 1], steps.states[step - 1]
+        label = steps.labels[step - 1]
+        before = steps.states[step - 1]
         if run.states[-1] == before:
             return []
         enabled = _on(self.correct, lambda semantics: semantics.successors(run.states[-1]))
@@ -287,7 +288,8 @@ class _DesignPair:
     # The code has left the trace
 
     def _left(self, steps: Trace, result: ReplayResult, found: Comparison) -> ReplayResult:
-        step, shown = found.step, result.stopped_in
+        step = found.step
+        shown = result.stopped_in
         flawed = steps.named(step)
         states = [alternative.state for alternative in found.alternatives]
         refuses = any(alternative.refuses for alternative in found.alternatives)
@@ -400,7 +402,8 @@ class _DesignPair:
     # The code has followed the trace
 
     def _followed(self, result: ReplayResult, found: Comparison) -> ReplayResult:
-        about, run = self.trace.meta, found.alternatives[0].run
+        about = self.trace.meta
+        run = found.alternatives[0].run
         if found.hidden:
             # The adapter may compare more than it shows, as when `effects` reads the next state.
             followed = self.tester.follow(run, self.correct)
@@ -487,7 +490,8 @@ def _fitting(
 
 def _sides_with(shown: Named, flawed: Named, correct: Named) -> bool:
     """True if the code has the flawed design's values where the two designs differ."""
-    from_flawed, from_correct = mismatches(flawed, shown), mismatches(correct, shown)
+    from_flawed = mismatches(flawed, shown)
+    from_correct = mismatches(correct, shown)
     return any(_only(from_correct, from_flawed)) and not any(_only(from_flawed, from_correct))
 
 

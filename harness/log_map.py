@@ -48,7 +48,8 @@ def consistent_cut(lines: Iterable[tuple[int, dict[str, Any]]]) -> list[tuple[in
     found = list(lines)
     last: dict[str, int] = {}
     for number, line in found:
-        node, time = line.get("node"), line.get("time")
+        node = line.get("node")
+        time = line.get("time")
         if not isinstance(node, str) or not isinstance(time, int) or "event" not in line:
             raise ValueError(f"line {number} is not an event of a served node")
         last[node] = max(time, last.get(node, 0))

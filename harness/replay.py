@@ -319,7 +319,8 @@ class _CodeReplay:
                 if index == 0:
                     shown = run.start(trace.meta.parameters, flaws, trace.named(0))
                 else:
-                    before, after = trace.named(index - 1), trace.named(index)
+                    before = trace.named(index - 1)
+                    after = trace.named(index)
                     shown = run.step(trace.labels[index - 1], before, after)
                     if index == len(trace.labels) and trace.meta.engine == "conform":
                         self._tear(run, trace.states[index - 1], trace.labels[index - 1])
@@ -335,7 +336,8 @@ class _CodeReplay:
         """Repeat the loop of a lasso, since equal projections can hide a counter. None: agreed."""
         trace = self.trace
         for index in filter(trace.repeats, range(len(trace)) if trace.is_lasso else ()):
-            before, after = trace.named(index - 1), trace.named(index)
+            before = trace.named(index - 1)
+            after = trace.named(index)
             try:
                 shown = run.step(trace.labels[index - 1], before, after)
             except ReplayStopped as stopped:
@@ -345,7 +347,8 @@ class _CodeReplay:
 
     def _for_ever(self, run: SessionRun, shown: Named, last: int) -> ReplayResult:
         """Decide if the code, which has followed a lasso, can stay in its loop in a fair run."""
-        trace, adapter = self.trace, self.adapter
+        trace = self.trace
+        adapter = self.adapter
         agree = "all steps agree" + ("" if trace.stops else ", twice around the loop")
         if self.semantics is None or self.universe is None:
             return self._agreed(Outcome.INCONCLUSIVE, last, "all steps agree; no way out was tried")
@@ -380,7 +383,8 @@ class _CodeReplay:
     def _forbidden(self, run: SessionRun, label: Label) -> ReplayResult:
         """Check if the code still takes the forbidden step after the last state."""
         last = len(self.trace.states) - 1
-        state, here = self.trace.states[last], self.trace.named(last)
+        state = self.trace.states[last]
+        here = self.trace.named(last)
         semantics = self.semantics
         steps = steps_from(state, semantics) if semantics and label.kind in UNAIMED else ()
         targets = [self._named(target) for one, target in steps if one.kind is label.kind]
@@ -397,7 +401,8 @@ class _CodeReplay:
 
     def _judged(self, run: SessionRun, shown: Named, flaws: tuple[str, ...]) -> ReplayResult:
         """Check the trace's claim on the implementation, after all steps agreed."""
-        last, about = len(self.trace.states) - 1, self.trace.meta
+        last = len(self.trace.states) - 1
+        about = self.trace.meta
         if about.trap is not None:
             reason = (
                 f"all steps agree; the next, {step_text(about.trap.label)}, has no next state in "
@@ -460,7 +465,8 @@ class _CodeReplay:
 
     def _ended(self, outcome: Outcome, index: int, reason: str) -> ReplayResult:
         label = self.trace.labels[index - 1] if index else None
-        expected, steps = self.trace.meta.outcome, max(0, index - 1)
+        expected = self.trace.meta.outcome
+        steps = max(0, index - 1)
         ended = ReplayResult(outcome, IMPLEMENTATION, index, label, reason, expected, steps)
         return changed(ended, control=self.adapter.control)
 
@@ -478,5 +484,6 @@ def unproven(trace: Trace, shown: Sequence[Named], correct: Semantics) -> str:
 
 def omitting(result: ReplayResult, doubts: list[Omission]) -> ReplayResult:
     """The result with further doubts."""
-    notes, omissions = (*result.notes, *sentences(doubts)), (*result.omissions, *doubts)
+    notes = (*result.notes, *sentences(doubts))
+    omissions = (*result.omissions, *doubts)
     return changed(result, notes=notes, omissions=omissions)

@@ -69,7 +69,8 @@ def raised_by_code(error: BaseException, adapter: AnyAdapter) -> bool:
     is_alone = not is_apart and not any(map(_imports_code, adapters))
     in_library = False
     for frame in reversed(frames):
-        file, owner = frame.f_code.co_filename, type(frame.f_locals.get("self"))
+        file = frame.f_code.co_filename
+        owner = type(frame.f_locals.get("self"))
         if not _is_projects(file):
             in_library |= is_foreign(file)
         elif not _is_adapters(frame.f_globals):

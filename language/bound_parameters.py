@@ -79,7 +79,8 @@ def bound_names(spec: type) -> BoundNames:
         followed |= left
         guards |= _names(part for name in left for part in definitions[name])
     parts = (part for call in _calls(nodes, "between", "at_most") for part in ast.walk(call))
-    sizes, counts = _names(map(_unquoted, parts)), _names(_upper_ends(nodes))
+    sizes = _names(map(_unquoted, parts))
+    counts = _names(_upper_ends(nodes))
     fixed = tuple(sorted(set(_fixed_bounds(nodes))))
     return BoundNames(frozenset(guards), frozenset(sizes), frozenset(counts), fixed)
 

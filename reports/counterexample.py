@@ -25,7 +25,9 @@ from ..traces.formatting import move_text, show, sorted_values, step_text
 from ..traces.partial_states import Named
 from ..traces.trace import Outcome, Trace
 
-TRUE, FALSE, NONE = "+", "-", "."
+TRUE = "+"
+FALSE = "-"
+NONE = "."
 """Characters that encode a property's value in a row."""
 
 
@@ -122,7 +124,8 @@ def counterexample(
     labels = list(trace.labels)
     if trace.meta.trap is not None:
         labels.append(trace.meta.trap.label)
-    sent, found = sent_in(trace, labels), events_of(trace)
+    sent = sent_in(trace, labels)
+    found = events_of(trace)
     properties = property_values(trace, semantics, ir, universe)
     nodes = dict.fromkeys(one for at in range(len(trace)) for one in _nodes(trace.named(at)))
     rows = _steps(trace, labels, found, sent, properties)
@@ -234,7 +237,8 @@ def _there(name: str, value: Value) -> FieldDiff:
 
 def changes_of(before: Named, after: Named) -> Iterator[FieldDiff]:
     """The cells of a state that a step changes."""
-    old, now = dict(_cells(before)), dict(_cells(after))
+    old = dict(_cells(before))
+    now = dict(_cells(after))
     for name in (name for name in old if name not in now):  # a key that a dict has lost
         yield FieldDiff(name, (show(old[name]),), ())
     for name, value in now.items():
@@ -244,7 +248,8 @@ def changes_of(before: Named, after: Named) -> Iterator[FieldDiff]:
         earlier = old[name]
         if earlier == value:
             continue
-        here, there = _elements(earlier), _elements(value)
+        here = _elements(earlier)
+        there = _elements(value)
         if here is None or there is None:
             yield FieldDiff(name, (show(earlier),), (show(value),))
             continue

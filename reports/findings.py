@@ -113,7 +113,8 @@ def _surprising(judged: JobResult) -> Iterator[ReportedFinding]:
     details = "\n".join(judged.surprises)
     unexpected = [v for v in judged.check.violations if v.property != judged.violates]
     for violation in unexpected:
-        name, text = violation.property, violation.message
+        name = violation.property
+        text = violation.message
         if violation.length:
             steps = counted(violation.length - 1, "step")
             when = f"after {steps}" if violation.length > 1 else "at the start"

@@ -53,7 +53,8 @@ def _inputs(inputs: RunInputs) -> Json:
 
 def check_json(check: CheckSummary) -> Json:
     """The object of `quorate check`."""
-    result, opinion = check.result, check.result.second_opinion
+    result = check.result
+    opinion = check.result.second_opinion
     counted = result.distinct_states is not None and result.seconds > 0
     return {
         **_inputs(check.inputs),
@@ -72,7 +73,8 @@ def check_json(check: CheckSummary) -> Json:
 
 def conformance_json(test: ConformanceSummary) -> Json:
     """The object of `quorate conform`."""
-    result, overlaps = test.result, test.result.overlaps
+    result = test.result
+    overlaps = test.result.overlaps
     return {
         **_inputs(test.inputs),
         **_attributes(test, "against", "verdict", "about_the_spec", "divergences", "seconds"),

@@ -160,7 +160,8 @@ class JobResult:
     @property
     def premises(self) -> dict[str, list[str]]:
         """The assumptions of each claim of progress, and if a run satisfies them."""
-        assumed, fair = self.result.assumed, self.result.fair_runs
+        assumed = self.result.assumed
+        fair = self.result.fair_runs
         found = {name: premises(texts, fair.get(name)) for name, texts in assumed.items()}
         for name, text in self.result.remarks:
             if name in found:

@@ -17,7 +17,9 @@ from .findings import SPEC_FIRST, is_broken
 from .judged import CiVerdict, JobResult
 from .summaries import ConformanceSummary, FlawVerdict, ReplayPair, ViolationSummary
 
-WRONG, OPEN, KNOWN = "wrong", "open", "known"
+WRONG = "wrong"
+OPEN = "open"
+KNOWN = "known"
 """A problem is new, or it is not decided if there is one, or the manifest lists it."""
 
 _EMPTY = {
@@ -104,13 +106,15 @@ def _of_design(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
 
 def _of_review(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
     for finding in protocol.review.findings if protocol.review else ():
-        weight, where = WRONG, ", ".join(finding.instances)
+        weight = WRONG
+        where = ", ".join(finding.instances)
         if finding.kind.is_empty:
             told = f"says nothing in {where}: {_EMPTY[finding.kind]}"
         elif finding.change:
             told = f"holds in {where}, but is broken with {finding.change}"
         elif finding.kind is FindingKind.FAIR_FAULT:
-            weight, told = OPEN, finding.text
+            weight = OPEN
+            told = finding.text
         else:
             continue
         told = f"The promise {promise(protocol, finding.subject)} {told}."
@@ -144,7 +148,9 @@ def _violation(
     weight: str,
     link: str,
 ) -> ReportedProblem:
-    name, kind, length = violation.property, violation.kind, violation.length
+    name = violation.property
+    kind = violation.kind
+    length = violation.length
     said = promise(protocol, name)
     steps = "at the very start" if length == 1 else f"after {counted((length or 1) - 1, 'step')}"
     if kind.startswith("sometimes"):
@@ -173,7 +179,8 @@ def _mistake(case: ReportedInstance) -> str:
 def _of_code(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
     for code in protocol.code:
         for judged in code.judged:
-            link, subject = f"{protocol.name}/code", f"The code ({code.name})"
+            link = f"{protocol.name}/code"
+            subject = f"The code ({code.name})"
             if judged.ci_verdict is CiVerdict.FAILED:
                 told = f"{subject} could not be compared with the design: {judged.problem}"
                 yield ReportedProblem(WRONG, told, link, judged.place)
@@ -188,7 +195,8 @@ def _case_of(protocol: ProtocolReport, judged: JobResult) -> ReportedInstance | 
 
 
 def _undecided(protocol: ProtocolReport, judged: JobResult, subject: str) -> str:
-    reason, case = judged.reason, _case_of(protocol, judged)
+    reason = judged.reason
+    case = _case_of(protocol, judged)
     if not (judged.readings and case and case.flaws):
         return f"{subject} was compared only in part: {reason}."
     why = next(one.detail for one in judged.readings if one.mark is CodeGrade.OPEN)
@@ -232,7 +240,8 @@ def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> Re
         told += f" {SPEC_FIRST}" * any(is_broken(case.judged) for case in protocol.cases)
         link = f"{protocol.name}/code/{judged.implementation}"
         return ReportedProblem(weight, told, link, judged.place, has_run=True)
-    case, link = _case_of(protocol, judged), f"{protocol.name}/{judged.instance}"
+    case = _case_of(protocol, judged)
+    link = f"{protocol.name}/{judged.instance}"
     if case and _follows(judged):
         told = f"{subject} breaks the promise {promise(protocol, case.judged.violates or '')}"
         if isinstance(judged.evidence, ReplayPair) and judged.evidence.fails_without_flaws:
@@ -259,7 +268,8 @@ def _parting(shown: CounterexampleView) -> str:
 
 
 def _difference(one: FieldDiff) -> str:
-    ours, theirs = ", ".join(one.left), ", ".join(one.right)
+    ours = ", ".join(one.left)
+    theirs = ", ".join(one.right)
     if one.elements:
         parts = [f"lacks {ours}"] * bool(ours) + [f"also has {theirs}"] * bool(theirs)
         return f"{one.field} {' and '.join(parts)}"

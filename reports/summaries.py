@@ -52,7 +52,8 @@ class ViolationSummary:
     @classmethod
     def of(cls, violation: Violation, saved: Mapping[str, Path], why: tuple[str, ...] = ()) -> Self:
         """Summarise a violation; `saved` has the files of traces by property."""
-        trace, path = violation.trace, saved.get(violation.property)
+        trace = violation.trace
+        path = saved.get(violation.property)
         length, loop = (None, None) if trace is None else (len(trace), trace.loop)
         file = None if path is None else str(path)
         return cls(violation.property, violation.kind, length, loop, file, violation.message, why)

@@ -128,7 +128,9 @@ class ProcessPool:
         else:
             with contextlib.suppress(ConnectionError):  # `poll` reports its death
                 worker.pipe.send(task)
-        worker.busy, worker.number, worker.task = True, number, task
+        worker.busy = True
+        worker.number = number
+        worker.task = task
         worker.deadline = self.deadline.within(self.time_limit(task))
 
     def _collect(self, workers: list[_WorkerProcess]) -> Iterator[FinishedTask[Any, Any]]:
@@ -155,7 +157,8 @@ class ForkedWorker:
     """A pool's worker for a caller that learns its tasks one by one, and waits for each."""
 
     def __init__(self, pool: ProcessPool, work: Callable[[Any], Any]) -> None:
-        self._pool, self._work = pool, work
+        self._pool = pool
+        self._work = work
         self._workers: list[_WorkerProcess] = []
 
     def do(self, task: Any, seconds: float) -> FinishedTask[Any, Any]:

@@ -230,7 +230,8 @@ class Trace:
             return ""
         if self.stops:
             return f"stays in state {self.loop} for ever"
-        first, last = self.loop + 1, len(self.labels)
+        first = self.loop + 1
+        last = len(self.labels)
         steps = f"step {last}" if first == last else f"steps {first} to {last}"
         return f"repeats {steps} for ever"
 

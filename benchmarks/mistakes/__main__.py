@@ -42,7 +42,8 @@ def _ci(
     """The exit status, the results for implementations, and the seconds."""
     quorate = str(Path(sys.executable).with_name("quorate"))
     with programs.scratch_folder() as folder:
-        copy, begun = planted(project, mistake, folder), time.perf_counter()
+        copy = planted(project, mistake, folder)
+        begun = time.perf_counter()
         if setup.is_patient:
             lift_time_limit(copy)
         if setup.has_keys:

@@ -39,7 +39,10 @@ def lift_time_limit(copy: Path) -> None:
 
 def changed_lines(patch: str) -> set[tuple[str, int]]:
     """The lines that a patch adds or changes. If it only deletes, those beside the gaps."""
-    added, beside, file, number = set(), set(), "", 0
+    added = set()
+    beside = set()
+    file = ""
+    number = 0
     for line in patch.splitlines():
         if line.startswith(("--- ", "+++ ")):
             file = line.split()[1].partition("/")[2]

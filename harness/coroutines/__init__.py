@@ -162,7 +162,8 @@ async def _finished(result: Any) -> Any:
 
 
 async def _awaited(result: Any, future: Future[Any]) -> Any:
-    task, loop = asyncio.ensure_future(result), asyncio.get_running_loop()
+    task = asyncio.ensure_future(result)
+    loop = asyncio.get_running_loop()
 
     def give_up(future: Future[Any]) -> None:
         if future.cancelled():

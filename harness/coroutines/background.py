@@ -133,7 +133,8 @@ def _prune(items: list[Any], keep: Callable[[Any], bool]) -> None:
 def watching() -> Iterator[None]:
     """Intercept new tasks, timers and threads, and the exceptions that Python would only print."""
     global _current
-    loop, gathered = asyncio.BaseEventLoop, vars(asyncio.tasks)["_GatheringFuture"]
+    loop = asyncio.BaseEventLoop
+    gathered = vars(asyncio.tasks)["_GatheringFuture"]
     hooks: list[tuple[Any, str, Callable[..., Any]]] = [
         (loop, "create_task", _on_future),
         (loop, "create_future", _on_promise),

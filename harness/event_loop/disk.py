@@ -79,7 +79,8 @@ class Write(Change):
 
     def builds_on(self, lost: Write, size: int) -> bool:
         """True unless it overwrites, within a file of that size, other bytes than a lost write."""
-        end, lost_end = self.offset + len(self.data), lost.offset + len(lost.data)
+        end = self.offset + len(self.data)
+        lost_end = lost.offset + len(lost.data)
         overlaps = self.offset < lost_end and lost.offset < end
         return overlaps or end > size or not (self.data and lost.data)
 
@@ -174,7 +175,8 @@ class Disk:
 
     def sync_write(self, write: Write) -> None:
         """Make the latest write last. The file's others follow only if it builds on one of them."""
-        others, data = [one for one in self.unsynced if one is not write], write.inode.data
+        others = [one for one in self.unsynced if one is not write]
+        data = write.inode.data
         if any(_builds_on(write, one, len(data)) for one in others):
             self.sync(write.inode)
         else:
@@ -183,7 +185,10 @@ class Disk:
 
     def settle(self, lasts: Callable[[Change], bool]) -> None:
         """Make some changes last, and the earlier ones that they build on."""
-        left, writes, touched, files = [], [], set[Hashable](), set[Inode]()
+        left = []
+        writes = []
+        touched = set[Hashable]()
+        files = set[Inode]()
         for one in reversed(self.unsynced):
             if isinstance(one, Naming) and (lasts(one) or touched & one.touched):
                 touched |= one.touched
@@ -208,7 +213,8 @@ class Disk:
                     self.unfollowed[str(self.load(os.path.join(path, name), inode))] = None
         elif (real := _read(path, inode)) != self.content(inode):
             self.sync(inode)
-            inode.data[:], self.unfollowed[str(inode)] = real, None
+            inode.data[:] = real
+            self.unfollowed[str(inode)] = None
 
     def verify_all(self) -> None:
         """Compare all files and folders with the real ones."""
@@ -253,7 +259,8 @@ class Disk:
         return {first.key: _told(chain, kept[first.key]) for first, chain in chains.items()}
 
     def _undo(self, change: Naming) -> None:
-        source, target = self._path(change.source), self._path(change.target)
+        source = self._path(change.source)
+        target = self._path(change.target)
         if source and target:
             os.rename(target, source)
         elif target:

@@ -28,7 +28,9 @@ class FaultTargets:
     """
 
     def __init__(self, network: SimulatedNetwork, loop: Any) -> None:
-        self._network, self.loop, self._scheduler = network, loop, network.scheduler
+        self._network = network
+        self.loop = loop
+        self._scheduler = network.scheduler
         self._asked = [one.partition("=")[::2] for one in self._scheduler.chooser.schedule.faults]
         self._hosts: dict[str, tuple[TaskGroup, asyncio.Future[None]]] = {}  # those that are up
         self._up: dict[str, tuple[TaskGroup, asyncio.Future[None]]] = {}  # the last life of each
@@ -64,11 +66,13 @@ class FaultTargets:
         return self._supervise(call, name, life)
 
     def _live(self, call: Call, name: str, loop: Any) -> Any:
-        group, context = TaskGroup(name), copy_context()
+        group = TaskGroup(name)
+        context = copy_context()
         context.run(TASK_GROUP.set, group)
         self._starting = True
         life = loop.create_task(call(), context=context)
-        self._starting, life.label = False, name
+        self._starting = False
+        life.label = name
         self.enter(group, loop)
         return life
 
@@ -108,7 +112,8 @@ class FaultTargets:
     def started(self, task: Any, context: Context | None) -> None:
         """Note the group of a new task."""
         task.group = TASK_GROUP.get() if context is None else context.get(TASK_GROUP)
-        life, self._first_life = self._first_life, None
+        life = self._first_life
+        self._first_life = None
         if life is not None:  # its supervisor may be cancelled before it begins
             task.add_done_callback(lambda _: life.cancel())
 
@@ -138,7 +143,8 @@ class FaultTargets:
 
     def strike(self, decision: ScheduleDecision) -> None:
         """Inject a fault, if its target is there."""
-        name, scheduler = decision.target, self._scheduler
+        name = decision.target
+        scheduler = self._scheduler
         if (target := self.targets(decision.kind).get(name)) is None:
             return
         if decision.kind == CANCEL:

@@ -51,7 +51,9 @@ class FileWatcher:
     name = FILES
 
     def __init__(self, loop: Any) -> None:
-        self.disk, self._loop, self._scheduler = Disk(), loop, loop.scheduler
+        self.disk = Disk()
+        self._loop = loop
+        self._scheduler = loop.scheduler
         self.is_on = bool(mortal_functions(self._scheduler.chooser.schedule.faults))
         self.host: Callable[[], TaskGroup | None] = lambda: loop.hosts.owner(FILES)
         self.outside: dict[str, None] = {}
@@ -111,7 +113,8 @@ class FileWatcher:
 
     def _record(self, change: Change) -> None:
         if (host := self.host()) is not None:
-            change.host, change.key = host, self._scheduler.numbered(f"{host.name} change ")
+            change.host = host
+            change.key = self._scheduler.numbered(f"{host.name} change ")
             self.changed.add(change.inode)
         self.disk.record(change)
 
@@ -141,7 +144,8 @@ class FileWatcher:
             return None
         if not entry[0].path:
             self.disk.verify(entry[0], path)
-        found, path = entry[0].entries.get(entry[1]), os.path.join(path, entry[1])
+        found = entry[0].entries.get(entry[1])
+        path = os.path.join(path, entry[1])
         if found is not None and os.path.lexists(path):
             self.disk.verify(found, path)
         return found
@@ -153,7 +157,8 @@ class FileWatcher:
         if (host := self.host()) is not None and host.dead:
             raise HostDied
         folder = options.get("dir_fd")
-        inode, text = self._inode(path, folder), ""
+        inode = self._inode(path, folder)
+        text = ""
         entry = self._entry(path, folder) if flags & _WRITING and inode is None else None
         is_new = flags & os.O_CREAT and not os.access(path, os.F_OK, dir_fd=folder)
         if entry is not None and is_new:
@@ -181,7 +186,8 @@ class FileWatcher:
         """`open`, with Python's own buffers on top of a `_FollowedFile`."""
         names = "buffering", "encoding", "errors", "newline", "closefd", "opener"
         given = dict(zip(names, args, strict=False)) | options
-        closefd, opener = given.pop("closefd", True), given.pop("opener", None)
+        closefd = given.pop("closefd", True)
+        opener = given.pop("opener", None)
         opener = partial(self._opened_by, opener)
         if not isinstance(mode, str) or set(mode).isdisjoint("wax+"):
             return real(file, mode, closefd=closefd, opener=opener, **given)
@@ -238,7 +244,8 @@ class FileWatcher:
         """Any other way to write to the descriptor among the arguments, such as `os.sendfile`."""
         if (inode := self._inode(args[at]) if args[at:] else None) is None:
             return real(*args, **options)
-        text, old = self._before(f"the write to {inode}"), self.disk.content(inode)
+        text = self._before(f"the write to {inode}")
+        old = self.disk.content(inode)
         result = real(*args, **options)
         if (path := self.disk.paths().get(inode)) is not None:
             with open(path, "rb") as file:
@@ -315,7 +322,8 @@ class FileWatcher:
         """`os.rename` and `os.replace`. One across the border of the run's folders lasts."""
         source = self._entry(src, options.get("src_dir_fd"))
         target = self._entry(dst, options.get("dst_dir_fd"))
-        inode, replaced = self._named(source), self._named(target)
+        inode = self._named(source)
+        replaced = self._named(target)
         names = (_shown(x) if x else os.fsdecode(y) for x, y in ((source, src), (target, dst)))
         text = self._before(f"the rename of {' to '.join(names)}") if source or target else ""
         real(src, dst, **options)

@@ -78,7 +78,8 @@ class Hosts:
 
     def leave(self, *, has_failed: bool) -> None:
         """Return to the host that has called `enter`."""
-        actor, inner = running_actor(), threads.current_group()
+        actor = running_actor()
+        inner = threads.current_group()
         if actor not in self._callers:
             return
         outer = self._callers[actor].pop()

@@ -43,10 +43,16 @@ from .sqlite_commits import sqlite_methods
 from .sqlite_locks import reporting_commits, sleeping_virtually
 
 __tracebackhide__ = True  # for pytest
-_MISSING, _HEAP_TYPE = object(), 1 << 9
-_gmtime, _localtime, _gettime = time.gmtime, time.localtime, time.clock_gettime
-_getaddrinfo, _seed, _as_completed = socket.getaddrinfo, random.Random.seed, asyncio.as_completed
-_lock, _LOCKS = threading.Lock, (_thread.LockType, _thread.RLock)
+_MISSING = object()
+_HEAP_TYPE = 1 << 9
+_gmtime = time.gmtime
+_localtime = time.localtime
+_gettime = time.clock_gettime
+_getaddrinfo = socket.getaddrinfo
+_seed = random.Random.seed
+_as_completed = asyncio.as_completed
+_lock = threading.Lock
+_LOCKS = (_thread.LockType, _thread.RLock)
 _TAKING = "acquire", "release", "_acquire_restore"
 _FEW = 256  # objects that `gc.get_referrers` looks for faster than a loop in Python
 _all_tasks = asyncio.all_tasks
@@ -106,7 +112,8 @@ def _install() -> None:
         gc.unfreeze()
         _undo.callback(gc.freeze)
     _undo.callback(random.setstate, random.getstate())  # each run seeds it
-    program, real_socket = _escapes("it starts a subprocess"), _escapes("it uses a real socket")
+    program = _escapes("it starts a subprocess")
+    real_socket = _escapes("it uses a real socket")
     methods: list[tuple[Any, str, Callable[..., Any]]] = [
         (threading.Thread, "start", threads.start),
         (threading.Thread, "join", threads.join),
@@ -177,7 +184,9 @@ class _InterceptedBuiltin:
     """A routed built-in function. Like that, it does not become a method in a class."""
 
     def __init__(self, real: Any, virtual: Callable[..., Any]) -> None:
-        self._real, self._virtual, self.__name__ = real, virtual, real.__name__
+        self._real = real
+        self._virtual = virtual
+        self.__name__ = real.__name__
 
     def __call__(self, *args: Any, **options: Any) -> Any:
         if (scheduler := here.scheduler) is None:
@@ -319,7 +328,9 @@ def wrap_all_locks() -> None:
 
     The process must be `intercepting`.
     """
-    wrappers, locks, methods = list[Any](), list[Any](), list[Any]()
+    wrappers = list[Any]()
+    locks = list[Any]()
+    methods = list[Any]()
     kinds = dict.fromkeys(map(id, _LOCKS), locks)
     kinds |= {id(threads.SimulatedLock): wrappers, id(BuiltinFunctionType): methods}
     for one in gc.get_objects():
@@ -465,7 +476,8 @@ def _number(fd: Any) -> int:
 
 
 def _select(scheduler: Scheduler, read: Any, write: Any, _: Any, timeout: Any = None) -> Any:
-    poll, lists = _SimulatedPoll(scheduler), ((read, select.POLLIN), (write, select.POLLOUT))
+    poll = _SimulatedPoll(scheduler)
+    lists = ((read, select.POLLIN), (write, select.POLLOUT))
     for files, flag in lists:
         for one in files:
             poll.register(one, poll.wanted.get(_number(one), 0) | flag)

@@ -94,7 +94,8 @@ class SimulatedSelector(selectors.SelectSelector):
 
     def __init__(self, loop: SimulatedLoop) -> None:
         super().__init__()
-        self._loop, self._network = loop, loop.network
+        self._loop = loop
+        self._network = loop.network
         self._keys: dict[int, selectors.SelectorKey] = vars(self)["_fd_to_key"]
 
     def register(self, fileobj: Any, events: int, data: Any = None) -> selectors.SelectorKey:
@@ -120,8 +121,10 @@ class SimulatedSelector(selectors.SelectSelector):
         """The sockets that are ready. The others are removed."""
         found = []
         for fd, one in tuple(sockets.items()):
-            key, flags = self._keys.get(fd), one.readiness()
-            read, write = flags & POLLIN and selectors.EVENT_READ, flags & POLLOUT
+            key = self._keys.get(fd)
+            flags = one.readiness()
+            read = flags & POLLIN and selectors.EVENT_READ
+            write = flags & POLLOUT
             if key and (events := key.events & (read | (write and selectors.EVENT_WRITE))):
                 found.append((key, events))
             else:
@@ -180,7 +183,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
     @contextmanager
     def entered(self) -> Iterator[None]:
         """Route this thread's calls of the standard library to this run."""
-        here.scheduler, threads.local.threads = self.scheduler, self.threads
+        here.scheduler = self.scheduler
+        threads.local.threads = self.threads
         try:
             yield
         finally:
@@ -281,13 +285,15 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
 
     def release(self, group: TaskGroup, most: int) -> None:
         """Let some of the callbacks that a held group has missed run in the next turn."""
-        released, group.parked = group.parked[:most], group.parked[most:]
+        released = group.parked[:most]
+        group.parked = group.parked[most:]
         group.passes += len(released)
         self._ready.extend(released)
 
     def deadlines(self, group: TaskGroup | None = None) -> list[float]:
         """The times at which timers fire: all, or those that a group has set."""
-        last, timers = self.scheduler.now + NEVER, list[Any](self._scheduled)
+        last = self.scheduler.now + NEVER
+        timers = list[Any](self._scheduled)
         for other in self.loops or ():
             timers += other._scheduled if other is not self and other.is_running() else ()
         timers = [one for one in timers if group is None or one._context.get(TASK_GROUP) is group]
@@ -330,7 +336,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         """Start a task. It is known by its name, or by its function and a number."""
         if not asyncio.iscoroutine(coro) or self._closed:
             return super().create_task(coro, **options)
-        function, factory = function_name(getattr(coro, "__qualname__", "task")), self._task_factory
+        function = function_name(getattr(coro, "__qualname__", "task"))
+        factory = self._task_factory
         number = self._made = self._made + 1
         label, parent = self.scheduler.numbered(f"{function}#"), asyncio.current_task(self)
         is_main = number == 1 or not self.is_running()
@@ -364,7 +371,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
 
     def default_exception_handler(self, context: dict[str, Any]) -> None:
         """End the run for an exception that asyncio would log."""
-        error, task = context.get("exception"), context.get("future") or context.get("task")
+        error = context.get("exception")
+        task = context.get("future") or context.get("task")
         if error is None or isinstance(error, asyncio.CancelledError):
             return
         failed = (one for one in (*self._failed, *self.tasks) if _has_raised(one))
@@ -421,7 +429,9 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         for task in list[Any]((*(self._failed or ()), *filter(_has_raised, self.tasks))):
             if task.group is not None and task.group.held:  # its parent has had no chance to ask
                 continue
-            unread, task._log_traceback, error = task._log_traceback, False, task._exception
+            unread = task._log_traceback
+            task._log_traceback = False
+            error = task._exception
             is_only_logged = task in self._logged and not (
                 getattr(task, "readers", set()) - self._logged[task]
                 or _was_raised_again(task, error)
@@ -521,7 +531,8 @@ def _was_raised_again(task: Any, error: BaseException) -> bool:
 
 
 def _described(who: str, error: BaseException, *, handled: bool) -> AbortReason:
-    lines, kind = list(traceback.walk_tb(error.__traceback__)), type(error).__name__
+    lines = list(traceback.walk_tb(error.__traceback__))
+    kind = type(error).__name__
     while lines and lines[-1][0].f_globals.get("__name__") in _FORWARDING:
         lines.pop()
     causes: list[BaseException] = [error]
@@ -530,7 +541,8 @@ def _described(who: str, error: BaseException, *, handled: bool) -> AbortReason:
     try:
         first, *more = str(error).strip().splitlines() or [""]
     except Exception:  # noqa: BLE001 - it is the program's method
-        first, more = "", []
+        first = ""
+        more = []
     last = lines[-1] if lines else None
     inner = last and not is_own(last[0].f_code.co_filename) and program_lines(lines)
     library = [f"raised in {place(last[0].f_code.co_filename, last[1])}"] if last and inner else []

@@ -26,7 +26,9 @@ class StepMoments:
     """
 
     def __init__(self, loop: SimulatedLoop, tell: Callable[[int], None]) -> None:
-        self._loop, self._tell, self._outer = loop, tell, loop.before_turn
+        self._loop = loop
+        self._tell = tell
+        self._outer = loop.before_turn
         self._service = loop.threads.service
         self._around = loop.threads.around
         self._callbacks: list[asyncio.TimerHandle] = []
@@ -36,7 +38,8 @@ class StepMoments:
         self._sockets = {*loop.network.open}
         self._woken: dict[Any, None] = {}
         self._held: dict[Any, None] = {}
-        self._count, self.is_within_turn = 0, False
+        self._count = 0
+        self.is_within_turn = False
         self.has_run = False
         """True if a task has run since the last moment."""
         self.others: set[object] = {asyncio.current_task()}
@@ -47,7 +50,8 @@ class StepMoments:
 
     def begin(self) -> None:
         """Start counting. The step's first task calls it."""
-        self.has_run, self._loop.before_turn = True, self._before_turn
+        self.has_run = True
+        self._loop.before_turn = self._before_turn
         if self._service is not None:
             self._service.at_moment = self._stop
         else:
@@ -91,7 +95,9 @@ class StepMoments:
 
     def _stop(self, thread: ScheduledThread) -> None:
         """Stop a thread until the next turn, unless the loop's thread needs it to go on."""
-        loop, stopped, self.has_run = self._loop, self._stopped, True
+        loop = self._loop
+        stopped = self._stopped
+        self.has_run = True
         stopped.add(thread)
         self._woken[thread] = None
         loop.call_soon(int)
@@ -99,7 +105,8 @@ class StepMoments:
 
     def preempt(self) -> None:
         """Keep the threads that have stopped at this moment there, until nothing else can run."""
-        stopped, self._stopped = self._stopped, set()
+        stopped = self._stopped
+        self._stopped = set()
         if stopped:
             self._loop.idle().add_done_callback(lambda _: stopped.clear())
 
@@ -131,7 +138,8 @@ class StepMoments:
             self._reach(is_within_turn=True)
 
     def _reach(self, *, is_within_turn: bool) -> None:
-        self._count, self.is_within_turn = self._count + 1, is_within_turn
+        self._count = self._count + 1
+        self.is_within_turn = is_within_turn
         self._tell(self._count)
 
     def _due(self) -> Iterator[Any]:
@@ -140,7 +148,8 @@ class StepMoments:
 
     def working(self) -> list[Any]:
         """The tasks and threads that the step has started or woken, and that are not yet done."""
-        due, idle = set(self._due()), self._idle
+        due = set(self._due())
+        idle = self._idle
         alive = (one for one in self._loop.tasks if not one.done() and one not in self.others)
         woken = (one for one in alive if one not in idle or one in self._woken)
         threads = self._threads()
@@ -158,7 +167,8 @@ class StepMoments:
 
     def hold(self) -> None:
         """Let the working tasks wait for ever, with their locks. Their timers do not fire."""
-        loop, working = self._loop, self.working()
+        loop = self._loop
+        working = self.working()
         tasks = [one for one in working if isinstance(one, asyncio.Task)]
         for thread in {*working} - {*tasks}:
             thread.is_held = True

@@ -93,7 +93,8 @@ def _has_no_threads(group: TaskGroup) -> bool:
 
 @contextmanager
 def _within(group: TaskGroup) -> Iterator[None]:
-    thread, token = threads.local.thread, TASK_GROUP.set(group)
+    thread = threads.local.thread
+    token = TASK_GROUP.set(group)
     if thread is not None:
         thread.group = group
     try:

@@ -12,7 +12,8 @@ from .loop import SimulatedLoop, SimulatedSelector
 from .scheduler import Deadlocked, HostDied, RunAborted, Scheduler, here
 
 __tracebackhide__ = True  # for pytest
-_TURNS, _SECONDS = 100, 0.001
+_TURNS = 100
+_SECONDS = 0.001
 """A thread whose loop does not rest gives way after that many turns, which take that long."""
 _init = asyncio.SelectorEventLoop.__init__
 
@@ -38,7 +39,8 @@ class ProgramLoop(SimulatedLoop):
         if threads.local.thread is not None:
             super().run_forever()
             return
-        outer, self.faults.loop = self.faults.loop, self
+        outer = self.faults.loop
+        self.faults.loop = self
         self.network.stirred |= self._selector.sockets()  # another loop has passed them over
         try:
             super().run_forever()

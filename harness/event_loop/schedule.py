@@ -8,7 +8,9 @@ from collections.abc import Iterable
 from dataclasses import asdict, dataclass, field
 from typing import Any, Self
 
-LATE, STALL, SWITCH = "late", "stall", "switch"
+LATE = "late"
+STALL = "stall"
+SWITCH = "switch"
 FAULTS = "cancel", "reset", "partition", "crash", "kill", "loss"
 CANCEL, RESET, PARTITION, CRASH, KILL, LOSS = FAULTS
 DEATHS = CRASH, KILL

@@ -157,7 +157,8 @@ here = _CurrentScheduler()
 @contextmanager
 def unscheduled() -> Iterator[None]:
     """Let the intercepted calls of this thread be real."""
-    scheduler, here.scheduler = here.scheduler, None
+    scheduler = here.scheduler
+    here.scheduler = None
     try:
         yield
     finally:
@@ -196,7 +197,8 @@ class Scheduler:
         self.pending: list[PendingEvent] = []
         self.events = self.digest = 0
         """The number of events, and a hash of their order and turns."""
-        self.last, self.since = "start", 0
+        self.last = "start"
+        self.since = 0
         """The key of the last event or timer, and the turns since."""
         self.cuts: dict[str, float] = {}
         """The hosts that are cut off, and until when."""
@@ -246,7 +248,8 @@ class Scheduler:
     def happened(self, key: str) -> None:
         """Record that an event has completed, or a timer fires."""
         self.digest = hash((self.digest, key, self.since))
-        self.last, self.since = key, 0
+        self.last = key
+        self.since = 0
 
     def complete(self) -> None:
         """Make one pass: complete the events that are due. Raises RunAborted."""
@@ -264,9 +267,12 @@ class Scheduler:
 
     def _due(self) -> list[PendingEvent]:
         wake_at = min([watch() for watch in tuple(self.watches)]) if self.watches else math.inf
-        fresh, self._fresh, now = self._fresh, [], self.now
+        fresh = self._fresh
+        self._fresh = []
+        now = self.now
         self.pending += filter(self._decide, fresh)
-        due, left = list[PendingEvent](), list[PendingEvent]()
+        due = list[PendingEvent]()
+        left = list[PendingEvent]()
         ahead: dict[Hashable, float] = {}  # by lane, when the last event completed
         for event in self.pending:
             if self.cuts:
@@ -283,7 +289,8 @@ class Scheduler:
             else:
                 ahead[lane] = event.due = max(event.due, before)
                 due.append(event)
-        self.pending, self.wake_at = left, wake_at
+        self.pending = left
+        self.wake_at = wake_at
         return due
 
     def _decide(self, event: PendingEvent) -> bool:

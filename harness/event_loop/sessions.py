@@ -116,7 +116,8 @@ class SessionDriver:
         return await self._until_quiet()
 
     async def _until_quiet(self) -> bool:
-        limit, waited = self.loop.time() + PATIENCE, False
+        limit = self.loop.time() + PATIENCE
+        waited = False
         while self.has("quiet") and not await self.call("quiet"):
             if not await self.next_timer(limit):
                 raise NondeterministicStep(f"the session does not become quiet{self.pending()}")

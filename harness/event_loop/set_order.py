@@ -17,7 +17,8 @@ from typing import Any
 from ..user_errors import is_own
 from .scheduler import here
 
-_HEAP_TYPE, _IMMUTABLE = 1 << 9, 1 << 8
+_HEAP_TYPE = 1 << 9
+_IMMUTABLE = 1 << 8
 _FUTURES = "concurrent.futures._base"  # `wait` and `as_completed` go through sets of them
 _FEW = 32
 _left_alone: dict[int, weakref.ref[Any]] = {}  # classes, so that no fork looks at them again
@@ -89,7 +90,8 @@ def _hash_of(cls: Any, classes: set[type]) -> Any:
         if type(self) not in classes:
             return int(super(cls, self).__hash__())
         if id(self) not in _hashes:
-            scheduler, series = here.scheduler, "  " if cls.__module__ == _FUTURES else " "
+            scheduler = here.scheduler
+            series = "  " if cls.__module__ == _FUTURES else " "
             _keep(self, int(scheduler.numbered(series)) if scheduler else object.__hash__(self))
         return _hashes[id(self)]
 

@@ -72,7 +72,8 @@ class SimulatedNetwork:
         self.replies = 0
         """The number of sends by the accepting end of a connection."""
         self.files: list[str] = []
-        self.fds, self.ports = FIRST_FD, 40_000
+        self.fds = FIRST_FD
+        self.ports = 40_000
 
     def at(self, kind: int, address: Any) -> SocketEndpoint | None:
         """The socket that gets what is sent to an address."""
@@ -108,8 +109,12 @@ class SimulatedNetwork:
 
     def pair(self, family: int = socket.AF_UNIX, kind: int = socket.SOCK_STREAM) -> tuple[Any, Any]:
         """`socket.socketpair`."""
-        one, other = SocketEndpoint(self, family, kind), SocketEndpoint(self, family, kind)
-        one.peer, other.peer, one.remote, other.remote = other, one, "", ""
+        one = SocketEndpoint(self, family, kind)
+        other = SocketEndpoint(self, family, kind)
+        one.peer = other
+        other.peer = one
+        one.remote = ""
+        other.remote = ""
         one.is_pair = other.is_pair = True
         return one.socket(), other.socket()
 
@@ -132,7 +137,8 @@ class SimulatedSocket(socket.socket):
             self._end.close()
 
     def __del__(self) -> None:
-        scheduler, is_open = self._end.network.scheduler, self._end.fileno() >= 0
+        scheduler = self._end.network.scheduler
+        is_open = self._end.fileno() >= 0
         self._real_close()
         if is_open and here.scheduler is scheduler and scheduler.loop.unread is not None:
             warnings.warn(f"unclosed {self!r}", ResourceWarning, stacklevel=2)  # for a test
@@ -154,7 +160,9 @@ class SocketEndpoint:
         scheduler = network.scheduler
         if family not in (*_ANY, socket.AF_UNIX) or kind > socket.SOCK_DGRAM:
             scheduler.escape("it opens a socket that is neither TCP, UDP nor a Unix socket")
-        self.network, self.family, self.kind = network, family, kind
+        self.network = network
+        self.family = family
+        self.kind = kind
         self.name = name or scheduler.numbered(f"{actor()} socket ")
         self.group: TaskGroup | None = current_group()
         self.home = self.group.name if self.group else ""
@@ -176,7 +184,9 @@ class SocketEndpoint:
     def socket(self) -> Any:
         """The handle. It has those methods of this class that a real socket has."""
         made: Any = SimulatedSocket()
-        made._end, made._io_refs, made._closed = self, 0, False
+        made._end = self
+        made._io_refs = 0
+        made._closed = False
         return made
 
     def _lacks(self, what: str) -> NoReturn:
@@ -203,7 +213,8 @@ class SocketEndpoint:
         sender = self.name.removesuffix(" peer")
         event = PendingEvent(key, sender, f"{text} from {self.name} arrives", action)
         lossy = not stream and LOSS in self.network.scheduler.chooser.schedule.faults
-        event.lane, event.is_datagram = None if lossy else self, not stream
+        event.lane = None if lossy else self
+        event.is_datagram = not stream
         event.group = current_group()
         event.ends = (self.home, to.home) if to is not None and to.home != self.home else ()
         self.network.scheduler.issue(event)
@@ -223,7 +234,8 @@ class SocketEndpoint:
     def reset(self) -> None:
         """Break the connection at this end."""
         if not (self._broken or (self._shut and self._finished)):
-            self._broken, self._error = True, errno.EPIPE if self._finished else errno.ECONNRESET
+            self._broken = True
+            self._error = errno.EPIPE if self._finished else errno.ECONNRESET
             self._stir()
 
     def _wait(self, flag: int, flags: int = 0) -> None:
@@ -238,7 +250,8 @@ class SocketEndpoint:
                 raise TimeoutError("timed out")
 
     def _raise_pending(self) -> None:
-        number, self._error = self._error, 0
+        number = self._error
+        self._error = 0
         if number:
             raise _error(number)
 
@@ -259,7 +272,8 @@ class SocketEndpoint:
 
     def bind(self, address: Any) -> None:
         """Take an address."""
-        network, address = self.network, self._address(address, binding=True)
+        network = self.network
+        address = self._address(address, binding=True)
         if isinstance(address, tuple) and not address[1]:
             network.ports += 1
             address = address[0], network.ports
@@ -273,7 +287,8 @@ class SocketEndpoint:
             with suppress(FileExistsError, PermissionError):  # programs look at the file
                 os.mknod(address, stat.S_IFSOCK | 0o755)
                 network.files.append(os.path.abspath(address))
-        self.local, self.home = address, self.home or shown(address)
+        self.local = address
+        self.home = self.home or shown(address)
         network.bound[self.kind, address] = self
         network.refused[address[1] if isinstance(address, tuple) else address] = ""
 
@@ -314,7 +329,8 @@ class SocketEndpoint:
 
     def connect(self, address: Any) -> None:
         """Begin a connection, and wait for it unless the socket does not block."""
-        network, target = self.network, self._address(address)
+        network = self.network
+        target = self._address(address)
         self._source()
         if (listener := network.at(self.kind, target)) is None:
             network.refuse(self.family, self.kind, target)
@@ -340,15 +356,20 @@ class SocketEndpoint:
         return 0
 
     def _dialled(self, target: Any) -> None:
-        listener, self._connecting = self.network.at(self.kind, target), False
+        listener = self.network.at(self.kind, target)
+        self._connecting = False
         if listener is None or not listener._listens:
             self._error = errno.ECONNREFUSED
         elif self._fd >= 0:
             other = SocketEndpoint(self.network, self.family, self.kind, f"{self.name} peer")
-            other.local, other.remote, other.peer = target, self._source(), self
-            other.group, other.home = listener.group, listener.home
+            other.local = target
+            other.remote = self._source()
+            other.peer = self
+            other.group = listener.group
+            other.home = listener.home
             other._is_accepted = True
-            self.remote, self.peer = target, other
+            self.remote = target
+            self.peer = other
             listener._queue.append(other)
             listener._stir()
         self._stir()
@@ -372,7 +393,8 @@ class SocketEndpoint:
 
     def close(self) -> None:
         """Close it. Unread data makes that a reset."""
-        network, peer = self.network, self.peer
+        network = self.network
+        peer = self.peer
         if network.open.pop(self._fd, None) is None:
             return
         if network.bound.get((self.kind, self.local)) is self:
@@ -387,7 +409,8 @@ class SocketEndpoint:
                 self._transfer("a reset", peer, peer.reset)
             elif not self._shut:
                 self.shutdown(socket.SHUT_WR)
-        self._fd, self._broken = -1, self._broken or peer is None
+        self._fd = -1
+        self._broken = self._broken or peer is None
 
     # -- data --------------------------------------------------------------------------------------
 
@@ -425,7 +448,8 @@ class SocketEndpoint:
             raise _error(errno.EMSGSIZE)
         self._wait(POLLOUT)
         self._raise_pending()
-        network, source = self.network, self._source()
+        network = self.network
+        source = self._source()
         target = more[-1] and self._address(more[-1])
 
         def arrive() -> None:
@@ -503,7 +527,8 @@ class SocketEndpoint:
     def getsockopt(self, level: int, option: int, *length: int) -> Any:
         """An option, the type, or the pending error."""
         if (level, option) == (socket.SOL_SOCKET, socket.SO_ERROR):
-            number, self._error = self._error, 0
+            number = self._error
+            self._error = 0
             return number
         if length:
             self._lacks("an option of the system")

@@ -84,7 +84,8 @@ class CommitWatcher:
 
         A connection whose transaction ends is forgotten, since a reference would keep it open.
         """
-        before, rows = self._open(connection) or (_BEGIN,), connection.total_changes
+        before = self._open(connection) or (_BEGIN,)
+        rows = connection.total_changes
         try:
             yield
         except sqlite_module().Error:
@@ -107,7 +108,8 @@ class CommitWatcher:
         is_ignored = _autocommit(connection) is True
         has_ended = bool(failure)  # `__exit__` rolls back if it cannot commit
         try:
-            result, has_ended = real(connection, *failure), True
+            result = real(connection, *failure)
+            has_ended = True
         finally:
             if has_ended and not is_ignored:
                 self._transactions.pop(connection, None)
@@ -150,7 +152,9 @@ class CommitWatcher:
 
     def executescript(self, real: Any, cursor: Any, script: str) -> Any:
         """`executescript`, one transaction at a time."""
-        connection, statements, part = cursor.connection, [*_statements(script)], ""
+        connection = cursor.connection
+        statements = [*_statements(script)]
+        part = ""
         if _autocommit(connection) == _LEGACY:  # even an empty script commits what is open
             self.commit(lambda _: real(cursor, ""), connection)
         with self._following(connection):
@@ -179,7 +183,8 @@ def _after(transaction: _Transaction, sql: str) -> _Transaction:
     if not (found := _CONTROL.match(sql)):
         is_change = transaction[-1:] not in ((), (_CHANGE,)) and _ANY_WRITE.match(sql)
         return (*transaction, _CHANGE) if is_change else transaction
-    verb, name = found[1].upper(), found[2].lower().lstrip("\"'`[ ")
+    verb = found[1].upper()
+    name = found[2].lower().lstrip("\"'`[ ")
     at = max((at for at, one in enumerate(transaction) if one == name), default=0)
     if verb in ("BEGIN", "SAVEPOINT"):
         return *transaction, _BEGIN if verb == "BEGIN" else name
@@ -201,7 +206,8 @@ def sqlite_methods() -> Iterator[tuple[type, str, object]]:
     """The methods and attributes to replace, each with its class and its name."""
     if (sqlite := sqlite_module()) is None:
         return
-    connection, cursor = sqlite.Connection, sqlite.Cursor
+    connection = sqlite.Connection
+    cursor = sqlite.Cursor
     for name in ("commit", "__exit__"):
         yield connection, name, _routed(vars(connection)[name], CommitWatcher.commit)
     yield connection, "rollback", _routed(vars(connection)["rollback"], CommitWatcher.end)

@@ -82,7 +82,8 @@ def sleeping_virtually() -> Iterator[None]:
         yield
         return
     system, sleep = found
-    real, system.sleep = system.sleep, ctypes.cast(sleep, ctypes.c_void_p).value
+    real = system.sleep
+    system.sleep = ctypes.cast(sleep, ctypes.c_void_p).value
     try:
         yield
     finally:

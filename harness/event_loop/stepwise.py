@@ -32,7 +32,9 @@ class StepwiseOrder:
     """Decides which thread runs. `main` is the loop's, which resumes the `others`."""
 
     def __init__(self, scheduler: Scheduler, others: Iterable[Contender]) -> None:
-        self._scheduler, self._others, self.main = scheduler, others, Contender()
+        self._scheduler = scheduler
+        self._others = others
+        self.main = Contender()
         self._chosen: Contender | None = None
         self._choices = 0
 
@@ -45,12 +47,15 @@ class StepwiseOrder:
 
     def run_others(self, until: Callable[[], object] | None, deadline: float = math.inf) -> None:
         """Return when it is the main thread's turn. Raises Deadlocked, RunAborted."""
-        scheduler, current = self._scheduler, self.main
-        current.until, current.deadline = until, deadline
+        scheduler = self._scheduler
+        current = self.main
+        current.until = until
+        current.deadline = deadline
         while scheduler.ending is None:
             if scheduler.is_busy:
                 self.give_up()
-            current, self._chosen = self._chosen or self._choose(current, self._awaited()), None
+            current = self._chosen or self._choose(current, self._awaited())
+            self._chosen = None
             if current is self.main:
                 return
             current.resume()
@@ -62,7 +67,8 @@ class StepwiseOrder:
         raise RunAborted
 
     def _ready(self) -> list[Contender]:
-        now, every = self._scheduler.now, (self.main, *self._others)
+        now = self._scheduler.now
+        every = (self.main, *self._others)
         return [one for one in every if one.until is None or one.deadline <= now or one.until()]
 
     def _awaited(self) -> list[Contender]:
@@ -75,11 +81,13 @@ class StepwiseOrder:
         return ready
 
     def _choose(self, current: Contender, ready: list[Contender]) -> Contender:
-        scheduler, goes_on = self._scheduler, current in ready
+        scheduler = self._scheduler
+        goes_on = current in ready
         self._choices += 1
         if self._choices > _MOST_CHOICES:
             self.give_up()
-        key, usual = scheduler.numbered(f"{current.label} point "), current if goes_on else ready[0]
+        key = scheduler.numbered(f"{current.label} point ")
+        usual = current if goes_on else ready[0]
         others = {one.label: one for one in ready if one is not usual}
         decision = scheduler.chooser.switch(key, tuple(others), goes_on) if others else None
         if decision is None or decision.target not in others:

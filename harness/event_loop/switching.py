@@ -92,7 +92,8 @@ def _with_points(real: Any, *, of_pool: bool) -> Any:
     def operation(*args: Any, **options: Any) -> Any:
         if here.scheduler is None:
             return real(*args, **options)
-        threads, file = local.threads, sys._getframe(1).f_code.co_filename
+        threads = local.threads
+        file = sys._getframe(1).f_code.co_filename
         if is_heeding:
             threads.unheeded.pop(args[0], None)
         # Within Python's library, an operation is a part of another. Jobs have events instead.
@@ -118,10 +119,12 @@ def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], A
         return _lines(code, code.co_filename, every=every or service is not None)
 
     def entered(frame: FrameType, event: str, arg: Any) -> Any:
-        inner, code = outer and outer(frame, event, arg), frame.f_code
+        inner = outer and outer(frame, event, arg)
+        code = frame.f_code
         if not (is_own(code.co_filename) or id(code) in _REWRITING):
             return inner
-        lines, back = points(code), frame.f_back
+        lines = points(code)
+        back = frame.f_back
         is_within = (
             back and is_own(back.f_code.co_filename) and back.f_lineno in points(back.f_code)
         )

@@ -48,8 +48,10 @@ from .stepwise import Contender, StepwiseOrder
 
 T = TypeVar("T")
 
-_start, _join = threading.Thread.start, threading.Thread.join
-_submit, _clock = ThreadPoolExecutor.submit, time.monotonic
+_start = threading.Thread.start
+_join = threading.Thread.join
+_submit = ThreadPoolExecutor.submit
+_clock = time.monotonic
 _BLOCKED = 0.9  # seconds
 _UNWINDING = 1.0  # seconds for each thread to end, once one has blocked
 _SLICE = 10_000  # points after which a thread gives way by itself, since it may spin for another
@@ -88,7 +90,8 @@ class ThreadScheduler:
     """The threads of a run. `started` has the lines at which the program began its own."""
 
     def __init__(self, scheduler: Scheduler, raised: Callable[[str, BaseException], None]) -> None:
-        self.scheduler, self.raised = scheduler, raised
+        self.scheduler = scheduler
+        self.raised = raised
         self.alive: dict[threading.Thread, ScheduledThread] = {}
         self.jobs: list[Future[Any]] = []
         self.unheeded: dict[Future[Any], tuple[str, TaskGroup | None]] = {}
@@ -124,14 +127,17 @@ class ThreadScheduler:
         """The lines of all threads when that function was found to wait for ever."""
         self.service: ThreadedService | None = None
         self.is_main_waiting = False
-        self._imports, self._is_main_traced = len(_IMPORTS), False
+        self._imports = len(_IMPORTS)
+        self._is_main_traced = False
 
     def point(self, *, is_moment: bool = True) -> None:
         """Let others run first, if the schedule says so. No import is ever interrupted.
 
         A point that `is_moment` is also one at which a service's step can be overtaken or struck.
         """
-        scheduler, thread, service = self.scheduler, local.thread, self.service
+        scheduler = self.scheduler
+        thread = local.thread
+        service = self.service
         if service is not None and service.is_peeking:
             return
         self.streak += 1
@@ -153,7 +159,8 @@ class ThreadScheduler:
                 self.preempted -= 1
 
     def _give_way(self, thread: ScheduledThread | None) -> None:
-        scheduler, stepwise = self.scheduler, self.stepwise
+        scheduler = self.scheduler
+        stepwise = self.stepwise
         if stepwise is not None:
             if stepwise.is_preempted(thread or stepwise.main):
                 stepwise.run_others(None) if thread is None else thread.stop()
@@ -167,13 +174,15 @@ class ThreadScheduler:
             decision = ScheduleDecision(key, LATE, max(late, 0.001))
         else:
             return
-        due, self.streak = scheduler.now + decision.seconds, 0
+        due = scheduler.now + decision.seconds
+        self.streak = 0
         event = PendingEvent(key, actor(), "", lambda: None, due=due, turns=decision.turns)
         scheduler.pending.append(event)
         if thread is None:
             wait(scheduler, lambda: event not in scheduler.pending, None)
         else:
-            event.action, event.group = thread.resume, thread.group
+            event.action = thread.resume
+            event.group = thread.group
             thread.stop()
 
     def trace_lines(self) -> None:
@@ -184,7 +193,8 @@ class ThreadScheduler:
     def trace_main(self) -> None:
         """Lay points at the lines of the loop's thread, also in the functions that it is in."""
         if self.tracer is not None and not self._is_main_traced:
-            self._is_main_traced, entered = True, self.tracer()
+            self._is_main_traced = True
+            entered = self.tracer()
             for frame, _ in thread_stack(sys._getframe()):
                 frame.f_trace = entered(frame, "call", None)
             sys.settrace(entered)
@@ -207,7 +217,8 @@ class ThreadScheduler:
 
         One that does not yield comes last, since it may wait for a lock that another one holds.
         """
-        self.ended, log = True, logging.getLogger("concurrent.futures")
+        self.ended = True
+        log = logging.getLogger("concurrent.futures")
         disabled, log.disabled = log.disabled, True  # a pool would report its unwound threads
         while (thread := self._next_to_unwind()) is not None:
             thread.resume()
@@ -227,10 +238,15 @@ class ScheduledThread(Contender):
     """A scheduled thread. A thread of a pool has a `name` only while it has a job."""
 
     def __init__(self, threads: ThreadScheduler, real: threading.Thread, name: str) -> None:
-        self.threads, self.real, self.name, self.actor = threads, real, name, name
+        self.threads = threads
+        self.real = real
+        self.name = name
+        self.actor = name
         self.label = name or threads.scheduler.numbered("pool thread#")
         self.group: TaskGroup | None = current_group() if name else None
-        self._go, self._back, self._done = _thread.allocate_lock(), _thread.allocate_lock(), False
+        self._go = _thread.allocate_lock()
+        self._back = _thread.allocate_lock()
+        self._done = False
         self._go.acquire()
         self._back.acquire()
         self.is_held = False
@@ -244,7 +260,9 @@ class ScheduledThread(Contender):
     def run(self, body: Callable[[], None]) -> None:
         """The life of the thread."""
         self._go.acquire()
-        here.scheduler, local.threads, local.thread = self.threads.scheduler, self.threads, self
+        here.scheduler = self.threads.scheduler
+        local.threads = self.threads
+        local.thread = self
         try:
             if not self.threads.ended:
                 self.threads.trace_lines()
@@ -263,7 +281,8 @@ class ScheduledThread(Contender):
             if is_handled or self.threads.scheduler.ending is None:  # pytest has a hook
                 hook(threading.ExceptHookArgs((type(error), error, error.__traceback__, self.real)))
         finally:
-            here.scheduler, self._done = None, True
+            here.scheduler = None
+            self._done = True
             self._back.release()
 
     def resume(self) -> None:
@@ -272,7 +291,8 @@ class ScheduledThread(Contender):
             return
         if self.threads.running is not None:  # the time limit has left that one running
             raise RunAborted
-        self.threads.running, self.threads.streak = self, 0
+        self.threads.running = self
+        self.threads.streak = 0
         self.threads.around(self, self._switch)
         if self._is_away:
             return
@@ -280,10 +300,13 @@ class ScheduledThread(Contender):
             with unscheduled():
                 _join(self.real)
             del self.threads.alive[self.real]
-        self.threads.running, self.threads.streak = None, 0
+        self.threads.running = None
+        self.threads.streak = 0
 
     def _switch(self) -> None:
-        name, began, used = self.name, _clock(), time.process_time()
+        name = self.name
+        began = _clock()
+        used = time.process_time()
         self._is_away = True
         self._go.release()
         patience = _UNWINDING if self.threads.left_behind else -1
@@ -315,7 +338,8 @@ class ScheduledThread(Contender):
         return thread_stack(sys._current_frames().get(self.real.ident or 0))
 
     def _profile(self) -> None:
-        service, of_all = self.threads.service, threading.getprofile()
+        service = self.threads.service
+        of_all = threading.getprofile()
         if service is not None:
             sys.setprofile(service.profile or of_all)
         elif of_all is not None:
@@ -333,7 +357,8 @@ class ScheduledThread(Contender):
         """
         scheduler = self.threads.scheduler
         if self.name:
-            key, text = scheduler.numbered(f"{self.name} step "), f"{self.name} {doing}"
+            key = scheduler.numbered(f"{self.name} step ")
+            text = f"{self.name} {doing}"
             group = self.group if acts else None
             scheduler.issue(PendingEvent(key, self.actor, text, self.resume, group=group))
         else:
@@ -349,8 +374,11 @@ class ScheduledThread(Contender):
 
     def watch(self, until: Callable[[], object], deadline: float) -> None:
         """Have it resumed once a condition holds, or at a deadline."""
-        threads, scheduler, timer = self.threads, self.threads.scheduler, None
-        self.until, self.deadline = until, deadline
+        threads = self.threads
+        scheduler = self.threads.scheduler
+        timer = None
+        self.until = until
+        self.deadline = deadline
         if threads.stepwise is not None:
             return
         if threads.service is not None and deadline < math.inf:
@@ -381,7 +409,9 @@ def standing_line(real: threading.Thread) -> str:
 def wait(scheduler: Scheduler, until: Callable[[], object], timeout: float | None) -> bool:
     """Block this thread, while all else goes on but the loop if it is this thread's."""
     deadline = math.inf if timeout is None else scheduler.now + timeout
-    thread, threads, passed = local.thread, local.threads, False
+    thread = local.thread
+    threads = local.threads
+    passed = False
     if (host := _mortal_host()) is not None and host.before_wait is not None and not until():
         host.before_wait(f"as it waits ({caller()})")
         until = partial(_has_come_or_died, until, host)
@@ -418,7 +448,8 @@ def wait(scheduler: Scheduler, until: Callable[[], object], timeout: float | Non
 
 def _mortal_host() -> TaskGroup | None:
     """The plain host that runs, unless a condition is taking back a lock that it must hold."""
-    group, thread = current_group(), local.thread
+    group = current_group()
+    thread = local.thread
     if group is None or group.before_wait is None or (thread is not None and not thread.name):
         return None
     callers = {frame.f_code.co_name for frame, _ in thread_stack(sys._getframe())[-8:]}
@@ -439,8 +470,10 @@ def _wait_for(scheduler: Scheduler, until: Callable[[], object], timeout: float 
 
 def call_plain(function: Callable[[], T]) -> T:
     """Call a plain function from a coroutine of a run, as if there were no loop."""
-    threads, loop = local.threads, asyncio.get_running_loop()
-    before, threads.is_plain = threads.is_plain, True
+    threads = local.threads
+    loop = asyncio.get_running_loop()
+    before = threads.is_plain
+    threads.is_plain = True
     task: Any = asyncio.current_task()
     asyncio.tasks._leave_task(loop, task)  # from Python 3.14, a thread has one for all its loops
     asyncio._set_running_loop(None)
@@ -496,7 +529,8 @@ def current_group() -> TaskGroup | None:
 
 async def in_thread(function: Callable[[], T]) -> T:
     """Call a function in a thread of the running task. If that is cancelled, it is unwound."""
-    threads, future = local.threads, asyncio.get_running_loop().create_future()
+    threads = local.threads
+    future = asyncio.get_running_loop().create_future()
 
     def work() -> None:
         try:
@@ -517,7 +551,8 @@ async def in_thread(function: Callable[[], T]) -> T:
 
 def start(scheduler: Scheduler, real: threading.Thread) -> None:
     """`Thread.start`."""
-    threads, name = local.threads, ""
+    threads = local.threads
+    name = ""
     if not threads.pooling:
         target = getattr(real, "_target", None) or type(real)
         name = function_name(getattr(target, "__qualname__", "thread"))
@@ -533,7 +568,8 @@ def start(scheduler: Scheduler, real: threading.Thread) -> None:
 
 
 def _begin(thread: ScheduledThread) -> None:
-    real, body = thread.real, thread.real.run
+    real = thread.real
+    body = thread.real.run
     real.run = lambda: thread.run(body)  # type: ignore[method-assign]
     with unscheduled():
         _start(real)
@@ -557,13 +593,19 @@ def submit(
     scheduler: Scheduler, pool: Any, function: Callable[..., Any], /, *args: Any, **options: Any
 ) -> Future[Any]:
     """`ThreadPoolExecutor.submit`. The pool's own code keeps its order and its size."""
-    threads, owner, side = local.threads, actor(), current_group()
-    name, function = scheduler.numbered(f"{owner} job "), scheduler.faults.hosted_call(function)
+    threads = local.threads
+    owner = actor()
+    side = current_group()
+    name = scheduler.numbered(f"{owner} job ")
+    function = scheduler.faults.hosted_call(function)
 
     def job() -> Any:
         thread = local.thread
         assert thread is not None
-        thread.name, thread.label, thread.actor, thread.group = name, name, owner, side
+        thread.name = name
+        thread.label = name
+        thread.actor = owner
+        thread.group = side
         try:
             if threads.stepwise is None:  # else the operations on its future are points
                 thread.pause("runs")
@@ -574,7 +616,8 @@ def submit(
             thread.name = ""
 
     if not any(one in threads.alive for one in pool._threads):  # it may be older than the run
-        pool._threads, pool._idle_semaphore = set(), threading.Semaphore(0)
+        pool._threads = set()
+        pool._idle_semaphore = threading.Semaphore(0)
         pool._work_queue = sys.modules["queue"].SimpleQueue()
     threads.pooling = True
     try:
@@ -604,7 +647,8 @@ class SimulatedLock:
 
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
         """Take the lock."""
-        real, scheduler = self._real, here.scheduler
+        real = self._real
+        scheduler = here.scheduler
         if scheduler is None or (timeout != -1 and (timeout < 0 or not blocking)):  # it raises
             return bool(real.acquire(blocking, timeout))
         deadline = math.inf if timeout < 0 else scheduler.now + timeout

@@ -54,7 +54,8 @@ class ComparedVariableCounts:
         if new := shown.keys() - self.stepped:
             self.stepped.update(name for name in new if shows_anything(shown[name]))
         if not self.moved and before != after:
-            self.changed, self.moved = True, bool(state_differences(before, shown))
+            self.changed = True
+            self.moved = bool(state_differences(before, shown))
 
     def note_effects(self, looked_at: Mapping[str, bool]) -> None:
         """Take note of the effects of a session."""
@@ -69,7 +70,8 @@ class ComparedVariableCounts:
             if theirs is IGNORE:
                 continue
             if is_same(value, theirs):
-                self.times[name], self.hidden[name] = self.times.get(name, 0) + 1, _NOTHING
+                self.times[name] = self.times.get(name, 0) + 1
+                self.hidden[name] = _NOTHING
                 continue
             found += differences(value, theirs, name)
             if shows_anything(theirs):

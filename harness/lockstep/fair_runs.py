@@ -38,7 +38,8 @@ class LassoExitTester:
 
     def require_fair(self) -> None:
         """Raise ReplayStopped if the code would leave the loop, or if that cannot be tested."""
-        trace, first = self.loop.trace, self.loop.places.start
+        trace = self.loop.trace
+        first = self.loop.places.start
         owed: dict[Fairness, dict[FairnessObligation, str]] = {}
         timers: list[str] = []
         for at in self.loop.places:
@@ -89,7 +90,8 @@ class LassoExitTester:
 
     def _candidates(self, fairness: Fairness, at: int) -> Iterator[Label]:
         """The steps of a fairness that the code decides on, enabled in the spec or not."""
-        state, left_out = self.loop.trace.states[at], {*BY_ENVIRONMENT, *self.trusted}
+        state = self.loop.trace.states[at]
+        left_out = {*BY_ENVIRONMENT, *self.trusted}
         for action in self.loop.ir.actions:
             if action.name not in fairness.actions or {action.name, action.kind} & left_out:
                 continue
@@ -102,7 +104,8 @@ class LassoExitTester:
     def _moves(self, label: Label, at: int) -> bool:
         """True if the code acts on a step that changes nothing in the spec."""
         run = self.run.fork() if self.run.forks else self.run
-        text, moves = step_text(label), False
+        text = step_text(label)
+        moves = False
         try:
             here = self.loop.trace.named(at)
             same = run.attempt(label, here, lambda shown: self._is_other(label.kind, at, shown))
@@ -112,7 +115,8 @@ class LassoExitTester:
             if stopped.outcome is not Outcome.UNEXPECTED_EFFECT:
                 reason = f"{text} cannot be tried in state {at}: {stopped.reason}"
                 raise ReplayStopped(Outcome.INCONCLUSIVE, reason) from None
-            same, moves = False, True
+            same = False
+            moves = True
         finally:
             if run is not self.run:
                 run.close()

@@ -122,7 +122,9 @@ def trace_code_lines(
 
     In the steps that are watched, the lines come with their changes.
     """
-    tracer, found, outer = LineTracer(adapter, is_wanted), LineTrace(), threading.gettrace()
+    tracer = LineTracer(adapter, is_wanted)
+    found = LineTrace()
+    outer = threading.gettrace()
     threading.settrace(tracer.entered)  # the session runs in a thread that starts below
     run = threaded_run(tracer, trace, ir, _STEP_LIMIT)
     with strict_awaiting(adapter):
@@ -159,7 +161,10 @@ def _follow(
     for label, before, after in _steps(trace):
         if not found.agrees:
             return
-        found.label, found.before, found.expected, found.shown = label, before, after, {}
+        found.label = label
+        found.before = before
+        found.expected = after
+        found.shown = {}
         found.visits.append([])
         tracer.record(found.visits[-1], after if is_watched(label) else None)
         run.take(label, before, after)
@@ -185,7 +190,9 @@ class LineTracer:
     """An adapter that stands for another, to know its session. `entered` is for `sys.settrace`."""
 
     def __init__(self, adapter: AnyAdapter, is_wanted: Callable[[CodeType], bool]) -> None:
-        self.control, self._adapter, self._is_wanted = adapter.control, adapter, is_wanted
+        self.control = adapter.control
+        self._adapter = adapter
+        self._is_wanted = is_wanted
         self.is_reading = False
         self._step: list[ExecutedLine] | None = None
         self._session: Any = None
@@ -212,7 +219,9 @@ class LineTracer:
 
     def record(self, step: list[ExecutedLine] | None, expected: Named | None = None) -> None:
         """Add the coming lines to a list, or to none. With a state, watch what they change."""
-        self._step, self._expected, self._mismatches = step, expected, None
+        self._step = step
+        self._expected = expected
+        self._mismatches = None
 
     def entered(self, frame: FrameType, _event: str, _value: Any) -> Any:
         """Begin to follow a call. A comprehension or a lambda is part of the line around it."""

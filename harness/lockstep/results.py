@@ -28,7 +28,8 @@ class SpecResults:
     """
 
     def __init__(self, machine: SpecMachine, returning: frozenset[str]) -> None:
-        self._machine, self._returning = machine, returning
+        self._machine = machine
+        self._returning = returning
         self._steps = lru_cache(_KEPT)(machine.with_results)
         with machine.entered():
             self._starts = machine.initial_states()

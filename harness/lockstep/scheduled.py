@@ -70,12 +70,15 @@ class _ReplayAttempt:
 
     def __post_init__(self) -> None:
         """Give the session a state of `random` that is the same in every run."""
-        self.driver, self.loop.scheduler.fault_free = SessionDriver(self.loop), True
+        self.driver = SessionDriver(self.loop)
+        self.loop.scheduler.fault_free = True
         random.seed(0)
 
     def run(self, work: Callable[[], Awaitable[T]]) -> T:
         """Run the loop until some work is done."""
-        loop, self.is_resting, self.driver.seen = self.loop, False, None
+        loop = self.loop
+        self.is_resting = False
+        self.driver.seen = None
 
         async def working() -> T:
             try:
@@ -99,7 +102,8 @@ class _ReplayAttempt:
                 loop.find_unretrieved()
         except Deadlocked:
             raise NondeterministicStep(f"it waits for ever{self.driver.pending()}") from None
-        ending, loop.scheduler.ending = loop.scheduler.ending, None
+        ending = loop.scheduler.ending
+        loop.scheduler.ending = None
         if ending is None:
             return task.result()  # type: ignore[no-any-return]
         failure = UnhandledTaskError if ending.kind is AbortKind.RAISED else NondeterministicStep
@@ -125,12 +129,15 @@ class _ReplayAttempt:
     async def steer(self, step: _ReplayedSpecStep, extra: int) -> bool:
         """Take a step of a process, and then `extra` moves; False if the states do not agree."""
         assert step.move is not None
-        key, driver = (step.move.process.name, step.move.arguments), self.driver
+        key = (step.move.process.name, step.move.arguments)
+        driver = self.driver
         if key not in self.processes:
-            group, self.loop.parks = TaskGroup(process_name(step.move), held=True), True
+            group = TaskGroup(process_name(step.move), held=True)
+            self.loop.parks = True
             self.processes[key] = group, driver.spawn(driver.process(*key), group.name, group)
             await self.loop.idle()
-        (group, task), limit = self.processes[key], self.loop.time() + PATIENCE
+        group, task = self.processes[key]
+        limit = self.loop.time() + PATIENCE
         for _ in range(_MOVES):
             agrees = not state_differences(step.after, await driver.shown())
             if agrees and (task.done() or not step.move.ends):
@@ -306,7 +313,8 @@ class ScheduledSession:
 
     def linger(self) -> None:
         """Let pending work run on after the last step."""
-        now, self._now.driver.seen = self._now, None
+        now = self._now
+        self._now.driver.seen = None
         if now.is_resting:
             now.loop.scheduler.now += LATE
         else:
@@ -366,7 +374,10 @@ class ScheduledSession:
         """Try all other choices, those with few and late changes first."""
         deadline = time.process_time() + _SEARCH
         queue: list[tuple[int, int, int, tuple[int, ...]]] = []
-        changes, changed, choices, is_cut = 0, -1, first, False
+        changes = 0
+        changed = -1
+        choices = first
+        is_cut = False
         while True:
             # Each combination comes once: only steps after the last changed one are changed.
             for at in range(max(changed, 0), failed + 1):
@@ -388,11 +399,13 @@ class ScheduledSession:
                 steps = zip(self._steps, choices, first, strict=True)
                 self._learnt |= {s.label.action: n for s, n, old in steps if s.label and n != old}
                 return True
-            changed, failed = -back, found
+            changed = -back
+            failed = found
 
     def _is_open(self, at: int) -> bool:
         """True for a step that may end at several awaits: the next one is another's."""
-        move, following = self._steps[at].move, [one.move for one in self._steps[at + 1 : at + 2]]
+        move = self._steps[at].move
+        following = [one.move for one in self._steps[at + 1 : at + 2]]
         return move is not None and not any(one and one[:2] == move[:2] for one in following)
 
     def _again(self, choices: tuple[int, ...], *, refusing: bool = False) -> int | None:

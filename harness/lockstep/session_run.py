@@ -70,7 +70,8 @@ BY_ENVIRONMENT = Kind.CRASH, Kind.RESTART, Kind.DROP, Kind.DUPLICATE, Kind.PARTI
 """Kinds of step that an implementation cannot refuse."""
 ALL_EFFECTS = "all (the session has no method `effects`)"
 
-SHORT_WAIT, LONG_WAIT = 0.1, 2.0
+SHORT_WAIT = 0.1
+LONG_WAIT = 2.0
 """Seconds to wait for pending work; the longer time is for timers, after the last step."""
 
 _GRACE = 0.5
@@ -261,7 +262,8 @@ class SessionRun:
     ) -> None:
         self._results = results
         self._snapshots: list[Any] = []
-        self._texts, self._processes = texts, processes
+        self._texts = texts
+        self._processes = processes
         self._scheduled: ScheduledSession | None = None
         # `AsyncCaller` awaits coroutines, so asynchronous sessions need no special handling.
         self._adapter = cast(Adapter, adapter)
@@ -299,7 +301,8 @@ class SessionRun:
         self.background.keep()
         needed = ("project",) if self._scheduled and self._processes else _METHODS
         if self._scheduled is not None:
-            self._session, own = made, self._scheduled.session
+            self._session = made
+            own = self._scheduled.session
         if missing := [one for one in needed if not callable(getattr(own, one, None))]:
             reason = f"start returned {own!r}, which has no {', '.join(missing)}"
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
@@ -396,7 +399,8 @@ class SessionRun:
         may end between two of them, where the spec has no state; `ComparedVariableCounts.halfway`
         counts those.
         """
-        text, partly = step_text(label), False
+        text = step_text(label)
+        partly = False
         try:
             self.take(label, before, before)
         except ReplayStopped as stopped:
@@ -407,7 +411,8 @@ class SessionRun:
             if stopped.outcome is not Outcome.STEP_REFUSED:
                 raise
             partly = stopped.partly
-            told, anyway = f"it refuses {text}, and changes", " all the same"
+            told = f"it refuses {text}, and changes"
+            anyway = " all the same"
             try:
                 shown = self._shown_after(text)
             except ReplayStopped:
@@ -416,7 +421,8 @@ class SessionRun:
                 self.compared.halfway[label.action] += 1
                 return False
         else:
-            told, anyway = f"the spec does not allow {text} here; it changes", ""
+            told = f"the spec does not allow {text} here; it changes"
+            anyway = ""
             shown = self.project()
         found = state_differences(before, shown)
         if found and not is_allowed(shown):
@@ -516,7 +522,8 @@ class SessionRun:
         """Close the session. Return an error message, or "" on success."""
         if self.calls.stuck:
             return "the session did not answer and was left behind, not closed"
-        session, self._session = self._session, None
+        session = self._session
+        self._session = None
         self.background.enter()
         known = self.has_raised
         try:
@@ -573,7 +580,8 @@ class SessionRun:
 
     def _wait(self, seconds: float, until: Callable[[], object]) -> bool:
         """Run pending work until a condition holds, or nothing more can happen within the time."""
-        background, began = self.background, time.monotonic()
+        background = self.background
+        began = time.monotonic()
         if background.is_empty or self.calls.stuck:
             return False
         pause, longest = _PAUSES

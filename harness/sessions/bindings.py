@@ -27,4 +27,5 @@ class OpaqueValueBindings:
             raise StepRefused(f"{self.value[meaning]} stands for that, not {value}")
         if self.of.get(value, meaning) != meaning:
             raise StepRefused(f"{value} stands for something else")
-        self.of[value], self.value[meaning] = meaning, value
+        self.of[value] = meaning
+        self.value[meaning] = value

@@ -42,7 +42,8 @@ class CounterHistory(ClientHistory):
     def __init__(self) -> None:
         super().__init__()
         self._machines: dict[str, tuple[object, int]] = {}
-        self._positions, self._snapshots = [0], [0]
+        self._positions = [0]
+        self._snapshots = [0]
 
     def count(self, site: NodeUnderTest) -> int:
         """The state of a site's machine. It is lost with the core, as in a crash or with a disk."""

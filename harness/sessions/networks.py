@@ -127,7 +127,8 @@ class UnorderedNetwork:
 
     def translate(self, image: Callable[[str, str, Any], Value]) -> None:
         """Give each message in flight a new image, made of sender, receiver and message."""
-        flying, self._flying = self._flying, {}
+        flying = self._flying
+        self._flying = {}
         for one in flying.values():
             self.send(replace(one, image=image(one.sender, one.to, one.message)))
 
@@ -254,7 +255,8 @@ class FifoNetwork:
         return tuple(envelope.image for envelope in self._channels.get((sender, to), ()))
 
     def _channel(self, given: StepArguments) -> list[Envelope]:
-        sender, to = given["sender"].name, given["to"].name
+        sender = given["sender"].name
+        to = given["to"].name
         channel = self._channels.get((sender, to))
         if not channel:
             raise StepRefused(f"nothing is on its way from {sender} to {to}")

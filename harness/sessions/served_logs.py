@@ -68,7 +68,8 @@ class ServedLogMap:
             self.unmodelled = "a drift below an eighth of the lease"
         if line.get("lag", 0) > tick // 2:
             self.unmodelled = "a process stalled within a step"
-        before, self._ticks = self._ticks, line["time"] // tick
+        before = self._ticks
+        self._ticks = line["time"] // tick
         # Nothing changes once all leases have run out.
         count = 0 if before is None else min(self._ticks - before, self.longest_wait())
         return [self.step("tick", parameters={"slow": []})] * count

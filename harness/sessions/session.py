@@ -84,7 +84,8 @@ class CoreSession(Generic[N]):
         self._outputs = StepWritesAndSends()
         self._effect_usage = UsedEffectClasses(read={*words.answers, *words.demands.values()})
         self._partial_refusal = PartlyRefusedStep()
-        every, read = (*words.others, *self.names), self._effect_usage.read
+        every = (*words.others, *self.names)
+        read = self._effect_usage.read
         self.sites = {name: NodeUnderTest(name, self.create(name), read=read) for name in every}
         if words.begin is not None:
             for name in self.names:
@@ -300,7 +301,8 @@ class CoreSession(Generic[N]):
 
     def run_out(self, name: str, key: Hashable = None) -> None:
         """A timer of a site ends. Without `key`, its only one. Refused if none is running."""
-        site, timers = self.sites[name], self.vocabulary.timers
+        site = self.sites[name]
+        timers = self.vocabulary.timers
         if timers is None:
             raise LookupError(f"the adapter has no action {self.label.action!r}, and no timers")
         key = site.end_timer(key)
@@ -426,7 +428,8 @@ class CoreSession(Generic[N]):
 
     def in_flight(self, *variables: str) -> dict[str, frozenset[Value]]:
         """Split the messages in flight among these set variables, by record type."""
-        network, kinds = cast(UnorderedNetwork, self.network), self.translation.records_in
+        network = cast(UnorderedNetwork, self.network)
+        kinds = self.translation.records_in
         return {name: network.contents(*kinds(name)) for name in variables}
 
     def imagine(self, name: str, events: Iterable[Any]) -> Any:
@@ -454,7 +457,8 @@ class CoreSession(Generic[N]):
 
         def field_of(name: str) -> dict[Node, Any]:
             names = self.translation.names_in(name) or self.names
-            sites, nodes = [self.sites[one] for one in names], self.translation.nodes
+            sites = [self.sites[one] for one in names]
+            nodes = self.translation.nodes
             return {nodes[s.name]: getattr(value(s), name, defaults[name]) for s in sites}
 
         return {name: field_of(name) for name in defaults}

@@ -66,7 +66,9 @@ class MappedSequence:
         self, items: TrackedSequence, write: Callable[[Iterable[Any]], tuple[Value, ...]]
     ) -> None:
         """The sequence as it is now."""
-        self.items, self.write, self.revision = items, write, items.revision
+        self.items = items
+        self.write = write
+        self.revision = items.revision
 
     def image(self, start: int = 0) -> tuple[Value, ...]:
         """The sequence as the spec writes it, but for its first items."""
@@ -199,7 +201,8 @@ class ValueTranslator:
         """The conversion to a type. It runs after every step, so the type is inspected once."""
         if known := self._converters.get(id(kind)):
             return known[1]
-        plain, own = self._plain_converter(kind), _ATOMS.get(type(kind))
+        plain = self._plain_converter(kind)
+        own = _ATOMS.get(type(kind))
 
         def convert(value: Any) -> Value:
             if type(value) is own or value is IGNORE:
@@ -232,7 +235,8 @@ class ValueTranslator:
                 some = self._converter(inner)
                 return lambda one: None if one is None or self._nobody(inner, one) else some(one)
             case types.DictType():
-                left, right = self._converter(kind.key), self._converter(kind.value)
+                left = self._converter(kind.key)
+                right = self._converter(kind.value)
                 make = CLASSES[kind.name].of
                 return lambda pairs: make({left(k): right(v) for k, v in dict(pairs).items()})
             case types.RecordType(name):
@@ -270,7 +274,8 @@ class ValueTranslator:
                 absent = dict.fromkeys(self.shape.universe.nodes[sort.name])
             case types.IntType(low, high), types.OptionType():
                 absent = dict.fromkeys(range(low, high + 1))
-        left, right = self._converter(key), self._converter(inner)
+        left = self._converter(key)
+        right = self._converter(inner)
         return lambda pairs: FrozenMap(absent | {left(k): right(v) for k, v in dict(pairs).items()})
 
     def _nobody(self, kind: types.Type, value: Any) -> bool:

@@ -44,7 +44,8 @@ class Faults:
     def __post_init__(self) -> None:
         """Raise ValueError for a probability or rate that is out of range."""
         for one in fields(self):
-            value, most = getattr(self, one.name), 1000 if one.name in self.RATES else 1
+            value = getattr(self, one.name)
+            most = 1000 if one.name in self.RATES else 1
             if not 0 <= value <= most:
                 raise ValueError(f"{one.name}={value}: allowed is 0 to {most}")
 

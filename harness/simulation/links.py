@@ -10,7 +10,10 @@ from ..sessions import NetworkGuarantee
 from .faults import Faults
 from .session import SentMessage, SimulatedSessionMixin
 
-FASTEST, USUAL, LATEST, STALEST = 1, 10, 500, 4000
+FASTEST = 1
+USUAL = 10
+LATEST = 500
+STALEST = 4000
 """The time that a message takes: at least; at most; at most if it is slow; and if it is stale."""
 
 
@@ -30,7 +33,10 @@ class SimulatedLinks:
     ) -> None:
         self.faults = faults
         self.severed: set[tuple[str, str]] = set()
-        self._session, self._random, self._plan, self._count = session, random, plan, count
+        self._session = session
+        self._random = random
+        self._plan = plan
+        self._count = count
         self._ordered = NetworkGuarantee.ORDER in session.vocabulary.needs
         self._last: dict[tuple[str, str], int] = {}
         """The latest arrival that is planned on each link."""

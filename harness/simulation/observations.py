@@ -20,7 +20,8 @@ from .steps import ClockStep, CrashStep, DeliveryStep, RequestStep, RestartStep,
 def observe(failure: FailingSchedule, adapter: Adapter) -> tuple[Named, list[ObservedEvent]]:
     """The cluster's initial state, and an observation for each step."""
     replay = ScheduleReplay(failure.instance, adapter)
-    session, start = replay.session, _shown(replay.session)
+    session = replay.session
+    start = _shown(replay.session)
     seen = []
     for step in failure.steps:
         replay.take(step)

@@ -30,13 +30,15 @@ class _ClusterIdentities:
 
     def new_node(self, name: str, mark: str) -> NodeIdentity:
         """A node with an empty folder."""
-        folder, is_founder = f"{mark} {name}", name in self.founders
+        folder = f"{mark} {name}"
+        is_founder = name in self.founders
         cluster = ClusterIdentity(self.founders, {name: folder})
         return NodeIdentity(name, folder, cluster if is_founder else ClusterIdentity())
 
     def follow(self, steps: Sequence[tuple[int, Step]]) -> list[DeliveryStep]:
         """Greet for each new delivery between two sites of the cluster, and return those."""
-        new, self._read = steps[self._read :], len(steps)
+        new = steps[self._read :]
+        self._read = len(steps)
         own = [one for _, one in new if type(one) is DeliveryStep and not one.foreign]
         own = [one for one in own if one.sender != one.to and one.sender in self.nodes]
         for sender, to, *_ in own:
@@ -61,7 +63,10 @@ class SimulatedOperator:
         count: Callable[[str], None],
     ) -> None:
         """`other` runs the other cluster up to a number of events, and returns all its steps."""
-        self._sites, self._other, self._random, self._count = session.sites, other, random, count
+        self._sites = session.sites
+        self._other = other
+        self._random = random
+        self._count = count
         self._ours, self._theirs = (_ClusterIdentities(session, one) for one in ("own", "other"))
         self._crossed = set[tuple[str, str]]()
         """The links of the other cluster that end in this one."""
@@ -70,7 +75,8 @@ class SimulatedOperator:
         self, steps: Sequence[tuple[int, Step]], down: Sequence[str]
     ) -> Iterator[DeliveryStep | RestartStep]:
         """The steps that mistakes cause after these. The sites `down` are about to restart."""
-        chance, names = self._random.random, list(self._sites)
+        chance = self._random.random
+        names = list(self._sites)
         self._ours.follow(steps)
         if chance() < _MENDED:
             self._crossed.clear()

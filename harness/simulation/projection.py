@@ -115,7 +115,8 @@ class ProjectedState:
                 if name in self._shares:
                     self._refresh_site(name, changes)
         if self._common:
-            common, commons = self._session.common, self._commons
+            common = self._session.common
+            commons = self._commons
             for variable in self._common:
                 if common[variable] != commons[variable]:
                     commons[variable] = deepcopy(common[variable])
@@ -130,14 +131,17 @@ class ProjectedState:
 
     def _refresh_site(self, name: str, changes: list[Change]) -> None:
         """Compare a site's share with its previous one."""
-        known, share = self._shares[name], self._session.share(self._session.sites[name])
+        known = self._shares[name]
+        share = self._session.share(self._session.sites[name])
         node = self._session.translation.nodes[name].index
         for variable, read in self._own:
-            new, old = share[variable], known[variable]
+            new = share[variable]
+            old = known[variable]
             if type(new) is MappedSequence:
                 if new.items is not old.items or new.revision != old.revision:
                     image = self.now[variable][node]
-                    length, kept = len(image), _rewrite(image, new, old)
+                    length = len(image)
+                    kept = _rewrite(image, new, old)
                     if not length == kept == len(image):
                         changes.append((variable, node, kept))
                 continue
@@ -155,7 +159,8 @@ class ProjectedState:
 
     def _compare(self, variable: str, value: Any, changes: list[Change]) -> None:
         """Compare a variable, key by key where it is a map."""
-        new, old = with_placeholders(value), self.now[variable]
+        new = with_placeholders(value)
+        old = self.now[variable]
         if isinstance(new, list) and isinstance(old, list):
             for node, one in enumerate(new):
                 if _differ(one, old[node]):

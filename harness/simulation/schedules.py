@@ -178,7 +178,8 @@ class ScheduleShrinker:
         except ValueError:
             return None
         hosted = runs(session_of(self.adapter).vocabulary, sort)
-        before, after = failure.instance.universe, instance.universe
+        before = failure.instance.universe
+        after = instance.universe
         renaming = _NodeRenaming(before, after, sort, index, hosted)
         steps = tuple(one for step in failure.steps if (one := renaming.step(step)) is not None)
         return self.tried(FailingSchedule(instance, steps, failure.violated))
@@ -213,7 +214,8 @@ class _NodeRenaming:
                     return None
                 return step._replace(label=replace(label, parameters=tuple(values)), answer=None)
             case DeliveryStep(sender, to):
-                one, other = self._name(sender), self._name(to)
+                one = self._name(sender)
+                other = self._name(to)
                 if one is None or other is None:
                     return None
                 return step._replace(sender=one, to=other)

@@ -74,7 +74,8 @@ class SimulatedSessionMixin(CoreSession[Any]):
         self._done = 0
         self.records: set[type] = set()
         """The classes of effects that were written to a log so far."""
-        words, timers = self.vocabulary, self.vocabulary.timers
+        words = self.vocabulary
+        timers = self.vocabulary.timers
         self._no_records = {words.send, *((timers.start, timers.stop) if timers else ())}
         kind = type(self)
         self.by_shares = kind.state is CoreSession.state and kind.share is not CoreSession.share
@@ -97,7 +98,8 @@ class SimulatedSessionMixin(CoreSession[Any]):
         if isinstance(step, CrashStep):
             self.fail(step.site, step.kept)
             return
-        self.cut, self._done = step.cut, 0
+        self.cut = step.cut
+        self._done = 0
         self.answers = (step.answer,) if step.answer else answers
         try:  # noqa: SIM105 - `suppress` is slower, and this runs for every event
             self._take(step)
@@ -158,7 +160,9 @@ class SimulatedSessionMixin(CoreSession[Any]):
 
     def feed(self, name: str, event: Any) -> None:
         """Pass an event to a core; keep no history if the adapter uses `share`."""
-        site, self.fed, self._event = self.sites[name], name, event
+        site = self.sites[name]
+        self.fed = name
+        self._event = event
         if not (self.by_shares and site.up):
             super().feed(name, event)
             return
@@ -169,7 +173,8 @@ class SimulatedSessionMixin(CoreSession[Any]):
     def carry_out(self, site: NodeUnderTest, effects: tuple[Any, ...]) -> None:
         """Each effect completely before the next, unless the site crashes between two."""
         self.touched[site.name] = None
-        cut, no_records = self._cut_among(site.name, effects), self._no_records
+        cut = self._cut_among(site.name, effects)
+        no_records = self._no_records
         if cut is not None:
             effects = effects[: cut.effects]
         if self.client_history is not None:
@@ -214,7 +219,8 @@ class SimulatedSessionMixin(CoreSession[Any]):
                 continue
             self.answers = tuple(self.answers)  # drawn only now that they are needed
             for label in self.answers:
-                self.label, event = label, None
+                self.label = label
+                event = None
                 with suppress(LookupError):  # the step lacks a parameter that the answer needs
                     event = answer(self, self.given)
                 if event is not None:

@@ -45,7 +45,8 @@ PIECE = 1000
 """The number of events between checks of the time limit."""
 QUIET = 5000
 """A run ends after this much time without activity."""
-FAULT_FREE, FAULT_FREE_EVENTS = 100_000, 100_000
+FAULT_FREE = 100_000
+FAULT_FREE_EVENTS = 100_000
 """The time and the events that a cluster has to settle in, once faults have stopped."""
 LULL = 2000
 """The time without faults after which clients first rest, and the length of that rest."""
@@ -108,7 +109,8 @@ class ClusterSimulator:
         self.run = SimulationResult(seed)
         self._random = Random(seed)
         self._session = session = host(adapter, instance)
-        self.run.clients, words = session.client_history, session.vocabulary
+        self.run.clients = session.client_history
+        words = session.vocabulary
         faults = faults.keeping(words.needs)
         self._links = SimulatedLinks(session, faults, self._random, self._plan_at, self._count)
         universe = session.translation.shape.universe
@@ -142,7 +144,8 @@ class ClusterSimulator:
 
         It ends earlier where nothing happens any more for a long time.
         """
-        run, agenda = self.run, self._agenda
+        run = self.run
+        agenda = self._agenda
         with without_collector():  # A run creates no cycles, and scans get slower as it grows.
             # The agenda is never empty: requests and faults reschedule themselves.
             while len(run.steps) < events and run.violated is None and agenda[0][0] < self._until:
@@ -152,8 +155,10 @@ class ClusterSimulator:
     def settle(self) -> None:
         """Stop all faults, and go on until no work is open. Sites that are down restart."""
         run = self.run
-        run.fault_free_from, until = len(run.steps), self._now + FAULT_FREE
-        self._links.faults, self._session.strikes = NO_FAULTS, None
+        run.fault_free_from = len(run.steps)
+        until = self._now + FAULT_FREE
+        self._links.faults = NO_FAULTS
+        self._session.strikes = None
         self._links.severed.clear()
         self._fault_free_since = self._now
         while run.violated is None and (work := self._open_work()):
@@ -165,7 +170,8 @@ class ClusterSimulator:
             if stuck or before[0] - run.fault_free_from >= FAULT_FREE_EVENTS:
                 if down := [name for name, site in self._session.sites.items() if not site.up]:
                     work += f" (down for good: {', '.join(down)})"
-                run.violated, run.unsettled = run.violated or SETTLES, work
+                run.violated = run.violated or SETTLES
+                run.unsettled = work
 
     def close(self) -> None:
         """Close the session. A failure raises UsageError, unless that would hide a violation."""
@@ -249,7 +255,9 @@ class ClusterSimulator:
     def _disturb(self) -> None:
         """Maybe a site crashes; maybe some links are severed, in both directions or in one."""
         self._plan(DISTURBED_EVERY, self._disturb)
-        chance, faults, names = self._random.random, self._links.faults, list(self._session.sites)
+        chance = self._random.random
+        faults = self._links.faults
+        names = list(self._session.sites)
         mortal = [name for name in names if name in self._crashing]
         if chance() < faults.crash * DISTURBED_EVERY / 1000 and mortal:
             site = self._random.choice(mortal)
@@ -322,7 +330,8 @@ class ClusterSimulator:
         except (Exception, SystemExit) as error:  # noqa: BLE001 - the user's code raises anything
             if not session.is_refusal(step, error):
                 self._record(step)
-                self.run.violated, self.run.raised = RAISES, error_line(error)
+                self.run.violated = RAISES
+                self.run.raised = error_line(error)
                 return True
             # A core that changes its state and then refuses has taken a step.
             if not session.touched and not (changes := self._despite_refusal(step)):
@@ -350,7 +359,8 @@ class ClusterSimulator:
 
     def _record(self, step: Step) -> None:
         """Keep a step as it can be taken again."""
-        session, run = self._session, self.run
+        session = self._session
+        run = self.run
         run.happened[WORDS[type(step)]] += 1
         if not isinstance(step, CrashStep):
             if session.cut is not None:
@@ -374,7 +384,8 @@ class ClusterSimulator:
 
     def _follow(self) -> None:
         """Schedule the messages and timers of the last step."""
-        session, chance = self._session, self._random.random
+        session = self._session
+        chance = self._random.random
         for letter in session.sent:
             self._links.send(letter, self._now)
         session.sent.clear()
@@ -414,7 +425,8 @@ def simulate(
     other = ClusterSimulator(instance, adapter, ~seed << 32, chosen, None) if operator else None
     if other is not None:
         world.add_operator(other)
-    deadline, length = Deadline(time_limit), 0
+    deadline = Deadline(time_limit)
+    length = 0
     while length < events and length <= len(world.run.steps) and not deadline.is_over:
         length = min(length + PIECE, events)
         world.go_on(length)

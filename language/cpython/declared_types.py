@@ -338,7 +338,8 @@ class DeclaredCollection(DeclaredType):
     @cached_property
     def count(self) -> float:  # type: ignore[override]
         """The number of subsets or sequences."""
-        size, most = self.element.count, self.most
+        size = self.element.count
+        most = self.most
         if size > 1000 or self.cls is Bag or (most is None and self.cls not in _SETS):
             return math.inf
         lengths = range(int(size if most is None else most) + 1)
@@ -346,7 +347,8 @@ class DeclaredCollection(DeclaredType):
 
     def values(self) -> Iterator[Any]:
         """All subsets or sequences."""
-        items, is_set = list(self.element.values()), self.cls in _SETS
+        items = list(self.element.values())
+        is_set = self.cls in _SETS
         for length in range((len(items) if self.most is None else self.most) + 1):
             rows = combinations(items, length) if is_set else product(items, repeat=length)
             yield from map(self.cls, rows)
@@ -516,7 +518,8 @@ class DeclaredMap(DeclaredType):
 
 def holds_library(whole: DeclaredType) -> bool:
     """True if one of Python's own collections or objects has a place for one of the library's."""
-    todo, seen = [(whole, False)], set()
+    todo = [(whole, False)]
+    seen = set()
     while todo:
         one, inside = todo.pop()
         if one.is_library and inside:

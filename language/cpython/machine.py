@@ -91,7 +91,8 @@ class SpecMachine(PropertyEvaluator):
         except Trapped as trapped:
             return [trapped.trap]
         for rule in self.rules.starts.values():
-            before, found = found, []
+            before = found
+            found = []
             for one in before:
                 steps = [] if isinstance(one, Trap) else self.steps(one, [rule], cuts)
                 found += [one] if isinstance(one, Trap) else [step.target for step in steps]
@@ -112,7 +113,8 @@ class SpecMachine(PropertyEvaluator):
     ) -> list[MachineStep]:
         """The enabled steps out of a state. In the `lifted` actions, `within` does nothing."""
         found: list[MachineStep] = []
-        runs, cuts = self._runs, [] if cuts is None else cuts
+        runs = self._runs
+        cuts = [] if cuts is None else cuts
         rules = self.rules.actions.values() if rules is None else rules
         if lifted or not self._remembers(state):
             for rule in rules:
@@ -139,7 +141,8 @@ class SpecMachine(PropertyEvaluator):
         self, rules: Iterable[ActionRule], state: Snapshot, cuts: list[PrunedStep]
     ) -> list[MachineStep]:
         """The steps of some actions. They run only where they read values that are new to them."""
-        found, recall = [], self._memo.get
+        found = []
+        recall = self._memo.get
         for rule in rules:
             calls = self._always.get(rule) or recall(rule, state)
             for call in self._calls_of(rule, state) if calls is None else calls:
@@ -168,7 +171,8 @@ class SpecMachine(PropertyEvaluator):
 
     def _learned(self, call: _Call, state: Snapshot) -> _Recorded:
         """Run an action with some arguments, and remember what it does."""
-        read, cuts = self.objects.read, list[PrunedStep]()
+        read = self.objects.read
+        cuts = list[PrunedStep]()
         read.clear(fine=True)
         steps = self.taken(call.rule, state, call.binding, cuts)
         effects = [self._effect(state, one) for one in steps]
@@ -179,12 +183,15 @@ class SpecMachine(PropertyEvaluator):
     def _effect(self, state: Snapshot, step: MachineStep) -> _Effect:
         if isinstance(step.target, Trap):
             return step.label, step.target, [], []
-        changes, edits, whole = _Changes(), _Edits(), self.objects.read.whole
+        changes = _Changes()
+        edits = _Edits()
+        whole = self.objects.read.whole
         for at, (old, new) in enumerate(zip(state, step.target, strict=True)):
             if new is old:
                 continue
             if at not in whole and is_set_of_values(old):
-                before, after = frozenset(old.parts), frozenset(new.parts)
+                before = frozenset(old.parts)
+                after = frozenset(new.parts)
                 edits.append((at, partial(self._edited, before - after, after - before)))
             elif at not in whole and (kept := kept_in(old, new)):
                 edits.append((at, partial(grafted, self.objects.store, new, kept)))
@@ -203,7 +210,8 @@ class SpecMachine(PropertyEvaluator):
         rule = self.rules.actions.get(label.action)
         if rule is None:
             return []
-        every, wanted = self.arguments(rule).bindings(state), label.parameters
+        every = self.arguments(rule).bindings(state)
+        wanted = label.parameters
         found = [one for one in every if self._label(rule, state, one).parameters == wanted]
         if not found and self.arguments(rule).vary:
             found = self.arguments(rule).binding_of([value for _, value in label.parameters])
@@ -265,7 +273,10 @@ class SpecMachine(PropertyEvaluator):
         sets: Mapping[type, type] | None = None,
     ) -> tuple[list[MachineStep], bool]:
         """The steps, and True if the order of a set may have played a part."""
-        run, objects, found, unordered = self._run, self.objects, [], False
+        run = self._run
+        objects = self.objects
+        found = []
+        unordered = False
         while True:
             live, thawing = objects.live(state, sets)
             arguments = [
@@ -284,7 +295,8 @@ class SpecMachine(PropertyEvaluator):
                     rule.function, live, arguments, is_trial=sets is objects.trials.sets
                 )
             if objects.store.holds_library and not traced:
-                run.sizes, run.chosen = [], []
+                run.sizes = []
+                run.chosen = []
                 continue
             if target is not None:
                 self._require_no_change(rule)
@@ -362,13 +374,15 @@ class SpecMachine(PropertyEvaluator):
     ) -> ArgProbeOutcome:
         """Run an action on probes, with all its choices. Raises what they raise."""
         run = self._run
-        probing.either, probing.raised = run.choose, None
+        probing.either = run.choose
+        probing.raised = None
         self._runs += 1
         try:
             with self.objects.trials.trying():
                 while True:
                     live, thawing = self.objects.live(state)
-                    run.stopped, found = None, ArgProbeOutcome.OPEN
+                    run.stopped = None
+                    found = ArgProbeOutcome.OPEN
                     try:
                         rule.function(live, *made(thawing))
                     except ActionDisabled as guard:

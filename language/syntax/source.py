@@ -32,7 +32,8 @@ class WrapperError(SourceError):
 
     def __init__(self, message: str, advice: str, span: SourceSpan) -> None:
         super().__init__(message)
-        self.advice, self.span = advice, span
+        self.advice = advice
+        self.span = span
 
 
 @dataclass
@@ -56,7 +57,8 @@ class SourceFile:
         return found
 
     def _span(self, node: ast.AST) -> SourceSpan:
-        line, end_line = getattr(node, "lineno", 1), getattr(node, "end_lineno", 1) or 1
+        line = getattr(node, "lineno", 1)
+        end_line = getattr(node, "end_lineno", 1) or 1
         start = self._characters(line, getattr(node, "col_offset", 0))
         end = self._characters(end_line, getattr(node, "end_col_offset", 0) or 0)
         return original_span(SourceSpan(self.path, line, start + 1, end_line, end + 1))

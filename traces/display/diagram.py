@@ -93,16 +93,19 @@ class SequenceDiagram:
     _head: str = field(init=False)
 
     def __post_init__(self) -> None:
-        trace, last = self.trace, failure(self.trace)
+        trace = self.trace
+        last = failure(self.trace)
         self._events = events_of(trace, self.participants, forbidden=True)
         self._labels = [*trace.labels, *(last[:1] if last else ())]
-        self._centres, self._head = {}, ""
+        self._centres = {}
+        self._head = ""
         for name in lanes(self._events):
             size = max(8, cell_len(name) + 2)
             self._centres[name] = cell_len(self._head) + (size - 1) // 2
             self._head += name.center(size - cell_len(name) + len(name))
         if cell_len(self._head) > self.width // 2:
-            self._centres, self._head = {}, ""
+            self._centres = {}
+            self._head = ""
 
     def lines(
         self,
@@ -111,7 +114,8 @@ class SequenceDiagram:
         form: DetailLevel = DetailLevel.FULL,
     ) -> Iterator[Text]:
         """The lifelines' names, and the steps outside the gaps."""
-        trace, down = self.trace, set[str]()
+        trace = self.trace
+        down = set[str]()
         if self._head:
             yield Text(f"     {self._head.rstrip()}", style="bold")
         skipped = {step for gap in gaps.values() for step in gap}
@@ -135,7 +139,8 @@ class SequenceDiagram:
                 first, *rest = _cell(text, notes(number), column, space)
                 if rest and form is DetailLevel.CLIPPED:
                     whole = Text("  ").join([text, Text("; ").join(notes(number))])
-                    first, rest = clipped(whole.split("\n")[0], space), []
+                    first = clipped(whole.split("\n")[0], space)
+                    rest = []
                 lifelines = row, style.replace(STEP, "")
                 yield Text.assemble((f"{number:>3}  ", FAINT), lifelines, first)
                 yield from (Text(f"     {self._lifelines(down)}") + one for one in rest)
@@ -148,8 +153,10 @@ class SequenceDiagram:
 
     def _text(self, number: int, space: int) -> str:
         """A step's text. If room is short, it does not repeat what the arrow shows."""
-        event, label = self._events[number - 1], self._labels[number - 1]
-        message, alone = message_of(label), len(label.parameters) == 1 and not label.choices
+        event = self._events[number - 1]
+        label = self._labels[number - 1]
+        message = message_of(label)
+        alone = len(label.parameters) == 1 and not label.choices
         if cell_len(event.text) <= space or not (self._head and alone and event.source and message):
             return event.text
         told = message_text(label, event)
@@ -168,7 +175,8 @@ class SequenceDiagram:
         if event is not None and event.source is None:
             cells[self._centres[event.target]] = _MARKS.get(event.kind, "●")
         elif event is not None and event.source is not None:
-            source, target = self._centres[event.source], self._centres[event.target]
+            source = self._centres[event.source]
+            target = self._centres[event.target]
             for column in range(min(source, target) + 1, max(source, target)):
                 cells[column] = "─"
             if event.kind is Kind.DROP:
@@ -223,7 +231,8 @@ def sketch(
     If `why` has been `said`, it only marks and orders the changes.
     """
     diagram = SequenceDiagram(trace, window.width, fails=fails)
-    ended, last = failure(trace), len(trace.labels)
+    ended = failure(trace)
+    last = len(trace.labels)
     carried = _carried(trace)
 
     def notes(form: DetailLevel, number: int) -> list[Text]:

@@ -106,15 +106,18 @@ def _keys(found: Json, where: str, label: Callable[[Json, str], Label]) -> Keyed
 
 def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> StepOverlap:
     item = object_at(found, where)
-    start, lanes = item.get("start"), item.get("lanes")
+    start = item.get("start")
+    lanes = item.get("lanes")
     if not is_index(start):
         raise fail(f"{where}, start", "the index of a state", start)
     if not (lanes and type(lanes) is list and all(one and type(one) is list for one in lanes)):
         raise fail(f"{where}, lanes", "lists of steps", lanes)
     steps = tuple(tuple(label(one, f"{where}, lanes") for one in lane) for lane in lanes)
     schedule = object_at(item.get("schedule"), f"{where}, schedule")
-    moment, fault = item.get("moment", 0), item.get("fault", "")
-    then, messages = item.get("then", []), item.get("messages", [])
+    moment = item.get("moment", 0)
+    fault = item.get("fault", "")
+    then = item.get("then", [])
+    messages = item.get("messages", [])
     if not is_index(moment):
         raise fail(f"{where}, moment", "a number from 0", moment)
     if fault not in ("", "crash", "cancel"):
@@ -157,7 +160,8 @@ def _trap(item: Mapping[str, Json], where: str) -> Trap:
     line = item.get("line")
     if line is not None and not is_index(line):
         raise fail(f"{where}, line", "a line number or null", line)
-    subject, message = text_at(item, "subject", where), text_at(item, "message", where)
+    subject = text_at(item, "subject", where)
+    message = text_at(item, "message", where)
     return Trap(TrapKind(kind), subject, message, line)
 
 

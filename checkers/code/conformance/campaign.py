@@ -187,7 +187,8 @@ class _Campaign:
 
     def may_be_disturbed(self, found: CampaignResult) -> bool:
         """True if a failure may stem from sessions in several workers that share a file."""
-        result, options = found.conformance, self.options
+        result = found.conformance
+        options = self.options
         if options.workers == 1 or self.adapter.control is not Control.SCHEDULED:
             return False
         if self.deadline.is_over or str(INTERRUPTION) in result.reasons:
@@ -242,7 +243,8 @@ class _Campaign:
 
     def _later_parts(self) -> Iterator[_Part]:
         """The work that applies, in order. That in the small instances has shorter findings."""
-        options, counts = self.options, self.counts
+        options = self.options
+        counts = self.counts
         chosen = {one for one in options.stages if not counts.skips(one)}
         has_larger = CampaignStage.LARGER in chosen and self.family is not None
         schedules = options.schedules or counts.schedules
@@ -305,7 +307,8 @@ class _Campaign:
     def _drive(self, deadline: Deadline) -> None:
         """Drive the transitions. Keep the instances that were begun, and that can start."""
         self.ran += {CampaignStage.TRANSITIONS}.intersection(self.options.stages)
-        begun, unstarted = list[TransitionTester](), list[TransitionTester]()
+        begun = list[TransitionTester]()
+        unstarted = list[TransitionTester]()
         for at, tester in enumerate(self.testers):
             with strict_awaiting(self.adapter):
                 tester.drive(Deadline(deadline.remaining / (len(self.testers) - at)))
@@ -315,13 +318,15 @@ class _Campaign:
                 break
         self.testers = begun or unstarted[:1]
         for tester in unstarted if begun else ():
-            name, why = tester.explored.name, tester.done.failures[0].reason
+            name = tester.explored.name
+            why = tester.done.failures[0].reason
             self.omissions.append(OmissionKind.UNSTARTED_INSTANCE.of(name, why))
 
     def _run_larger(self, deadline: Deadline) -> None:
         from .larger import run_larger
 
-        options, family = self.options, self.family
+        options = self.options
+        family = self.family
         assert family is not None
         search = partial(
             run_larger,
@@ -426,7 +431,8 @@ class _Campaign:
         self, what: str, deadline: Deadline, parts: int
     ) -> tuple[Deadline, dict[str, Any]]:
         """Give a search on the scheduled loop its part of the time, and its options."""
-        options, seconds = self.options, deadline.remaining / parts
+        options = self.options
+        seconds = deadline.remaining / parts
         if seconds == math.inf:
             seconds = 1e9 if options.schedules else SECONDS
         options.progress(f"testing {what}")
@@ -503,9 +509,7 @@ class _Campaign:
             result = replace(result, reasons=("the selected stages have nothing to try",))
         if (found := self.finding) is None:
             return CampaignResult(result, main.explored, main.instance)
-        divergences, groups = (
-            (found.group.first, *result.divergences),
-            (found.group, *result.groups),
-        )
+        divergences = (found.group.first, *result.divergences)
+        groups = (found.group, *result.groups)
         result = replace(result, divergences=divergences, groups=groups, failed_stage=found.stage)
         return CampaignResult(result, found.about, found.instance)

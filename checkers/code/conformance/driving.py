@@ -166,12 +166,14 @@ class CodeWalkDriver:
 
     def _worth(self, walk: PlannedWalk) -> bool:
         """Return True if the walk covers something new before its first failing move."""
-        failing, covered = self.done.failing, self.done.covered
+        failing = self.done.failing
+        covered = self.done.covered
         good = list(takewhile(lambda move: not failing[move], walk.moves))
         return not all(covered[move] for move in good) or any(t <= len(good) for t in walk.tries)
 
     def _drive(self, walk: PlannedWalk) -> None:
-        moves, done = self.spec.moves, self.done
+        moves = self.spec.moves
+        done = self.done
         self._under_way = walk, 0, None
         try:
             run = self._started(walk.start)
@@ -180,13 +182,15 @@ class CodeWalkDriver:
             done.failing[moves.first[walk.start] : moves.first[walk.start + 1]] = True
             return
         before = self.spec.at(walk.start)
-        reached, forks = 0, run.forks
+        reached = 0
+        forks = run.forks
         if forks:
             self._try_others(walk, 0, run)
         for taken, move in enumerate(walk.moves):
             if self.given_up or done.failing[move]:
                 break
-            self._under_way, self._run = (walk, taken, None), run
+            self._under_way = (walk, taken, None)
+            self._run = run
             after = self.spec.at(moves.target.item(move))
             done.steps += 1
             try:
@@ -198,7 +202,8 @@ class CodeWalkDriver:
                 done.failures.append(WalkFailure.of(walk, taken, stopped))
                 break
             done.covered[move] = True
-            before, reached = after, taken + 1
+            before = after
+            reached = taken + 1
             if forks:
                 self._try_others(walk, reached, run)
         else:
@@ -210,8 +215,10 @@ class CodeWalkDriver:
 
     def _finish(self, run: SessionRun, walk: PlannedWalk, last: Named) -> None:
         """Let pending work run on after a walk. A failure counts as one of its last move."""
-        began, taken = time.monotonic(), max(0, len(walk.moves) - 1)
-        self._under_way, self._run = (walk, taken, None), run
+        began = time.monotonic()
+        taken = max(0, len(walk.moves) - 1)
+        self._under_way = (walk, taken, None)
+        self._run = run
         try:
             run.finish(last, self.spare if walk.waits else 0, passive=self._passive)
         except ReplayStopped as stopped:
@@ -231,7 +238,8 @@ class CodeWalkDriver:
 
         A task or thread that raises meanwhile counts against the last step.
         """
-        known, problem = run.has_raised, run.close()
+        known = run.has_raised
+        problem = run.close()
         if run.has_raised and not known:
             walk, taken, beyond = self._under_way
             failure = WalkFailure(walk, taken, Outcome.RAISED, problem, beyond=beyond, late=True)
@@ -243,7 +251,9 @@ class CodeWalkDriver:
 
     def _started(self, position: int) -> SessionRun:
         """Start a new session. Copying one would hide state that sessions share by mistake."""
-        spec, compared, processes = self.spec, self.done.compared, self._processes
+        spec = self.spec
+        compared = self.done.compared
+        processes = self._processes
         about = compared, spec.texts, processes, self._results
         self._run = run = SessionRun(self.adapter, spec.names, self.calls, self.patience, *about)
         try:
@@ -262,7 +272,8 @@ class CodeWalkDriver:
         self.done.tried.add(state)
         for number in self._forbidden(walk, state):
             self.done.attempts += 1
-            self._under_way, trial = (walk, taken, number), None
+            self._under_way = (walk, taken, number)
+            trial = None
             try:
                 self._run = trial = self._started(walk.start) if run is None else run.fork()
                 if run is None:
@@ -287,7 +298,8 @@ class CodeWalkDriver:
         """Take the first moves of a walk in a new session. They have agreed once before."""
         before = self.spec.at(walk.start)
         for move in walk.moves[:taken]:
-            label, after = self.spec.label(move), self.spec.at(self.spec.moves.target[move])
+            label = self.spec.label(move)
+            after = self.spec.at(self.spec.moves.target[move])
             self.done.steps += 1
             try:
                 run.step(label, before, after)
@@ -298,7 +310,8 @@ class CodeWalkDriver:
 
     def _attempt(self, run: SessionRun, number: int, state: int) -> bool:
         """Try a forbidden step; True if nothing changed. Raises ReplayStopped if it is taken."""
-        label, before = self.spec.others[number], self.spec.state(state)
+        label = self.spec.others[number]
+        before = self.spec.state(state)
         is_ignored = run.attempt(label, before, lambda shown: self._is_allowed(state, label, shown))
         self.done.refused[label.action] += is_ignored
         return is_ignored

@@ -78,7 +78,8 @@ def explore(
     instance: Instance, max_states: int | None, time_limit: float | None
 ) -> ExploredInstance:
     """Explore an instance as far as the limits allow. Half of the time is left for the code."""
-    deadline, explored = Deadline(), graph_of if instance.compiled else python_graph
+    deadline = Deadline()
+    explored = graph_of if instance.compiled else python_graph
     graph = explored(instance, max_states=max_states, time_limit=time_limit and time_limit / 2)
     return ExploredInstance(graph, deadline.elapsed)
 
@@ -95,13 +96,16 @@ class TransitionTester:
 
     def __post_init__(self) -> None:
         """Nothing is driven yet."""
-        self.graph, self.instance = self.explored.graph, self.explored.graph.instance
-        self.deadline, self.seconds = NO_DEADLINE, 0.0
+        self.graph = self.explored.graph
+        self.instance = self.explored.graph.instance
+        self.deadline = NO_DEADLINE
+        self.seconds = 0.0
         self._is_wanted = CampaignStage.TRANSITIONS in self.options.stages
         covering = pairs if self.options.cover is CoverageGoal.PATHS else edge_coverage
         self.moves = moves = covering(self.graph)
         trusted = self.adapter.trusted if isinstance(self.adapter, TrustingAdapter) else ()
-        beyond, larger = self.options.beyond, self.explored.roomy or self.options.larger
+        beyond = self.options.beyond
+        larger = self.explored.roomy or self.options.larger
         self.spec = SpecGraph(self.graph, moves, beyond=beyond, trusted=trusted, larger=larger)
         self.done = replace(WalkResults.empty(moves.number), compared=self.compared)
         self.parameters = stored(self.graph.instance.parameters)
@@ -120,7 +124,8 @@ class TransitionTester:
     @property
     def fits(self) -> bool:
         """True if, at the rate so far, the time limit would do for this instance alone."""
-        (covered, wanted), limit = self._progress(), self.options.time_limit or math.inf
+        covered, wanted = self._progress()
+        limit = self.options.time_limit or math.inf
         return self.seconds * wanted < covered * (limit - self.explored.seconds)
 
     # -- driving -----------------------------------------------------------------------------------
@@ -131,7 +136,8 @@ class TransitionTester:
         It goes on where an earlier call has stopped. If the stage is not selected, sessions only
         start.
         """
-        self.deadline, self.ended = Deadline(deadline.remaining), StopReason.DONE
+        self.deadline = Deadline(deadline.remaining)
+        self.ended = StopReason.DONE
         stuck = 0
         starts = self.moves.initial
         # The plan may skip an initial state that has no successor or is one of several.
@@ -171,7 +177,8 @@ class TransitionTester:
 
     def _wanted(self, possible: Mask) -> Mask:
         """The moves that are still to be driven, of those that are possible."""
-        covered, failing = self.done.covered, self.done.failing
+        covered = self.done.covered
+        failing = self.done.failing
         if self.options.cover is not CoverageGoal.ACTIONS:
             return possible & ~covered
         settled = np.isin(self.graph.action, self.graph.action[covered | failing])
@@ -220,7 +227,8 @@ class TransitionTester:
         Earlier results are taken into account. If `done` is given, it replaces them and there is no
         deadline.
         """
-        deadline, patience = self.deadline if done is None else NO_DEADLINE, self.options.step_limit
+        deadline = self.deadline if done is None else NO_DEADLINE
+        patience = self.options.step_limit
         done = done or WalkResults(self.done.covered.copy(), self.done.failing.copy())
         about = self.spec, self.adapter, self.parameters, self.options.flaws
         drive = CodeWalkDriver(*about, patience, done, spare=LONG_WAIT)
@@ -252,7 +260,8 @@ class TransitionTester:
 
     def result(self) -> Conformance:
         """Summarise coverage and failures."""
-        graph, done = self.graph, self.done
+        graph = self.graph
+        done = self.done
         driven = np.zeros(graph.edges, bool)
         driven[self.moves.edge[done.covered]] = True
         ir = graph.instance.ir
@@ -301,7 +310,8 @@ class TransitionTester:
 
     def _progress(self) -> tuple[int, int]:
         """The number of edges, actions or pairs that are covered, and of those that are wanted."""
-        covered, action = self.done.covered, self.graph.action
+        covered = self.done.covered
+        action = self.graph.action
         if not self._is_wanted:
             return 0, 0
         if self.options.cover is CoverageGoal.ACTIONS:
@@ -343,7 +353,8 @@ class TransitionTester:
 
 def _not_of_code(instance: Instance) -> frozenset[str]:
     """The variables that no adapter has to show: those of processes, and plain bounds."""
-    ir, found = instance.ir, set[str]()
+    ir = instance.ir
+    found = set[str]()
     if instance.compiled and instance.spec is not None:
         written = state_written(one for action in ir.actions for one in action.body)
         constant = [one.name for one in ir.variables if one.name not in written]

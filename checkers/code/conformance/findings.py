@@ -41,7 +41,8 @@ class DivergenceCollector:
 
     def divergence(self, failure: WalkFailure) -> Divergence:
         """Describe a failure by the state in which it occurred."""
-        spec, walk = self.spec, failure.walk
+        spec = self.spec
+        walk = failure.walk
         label = None if failure.move is None else spec.label(failure.move)
         return Divergence(
             spec.graph.state(spec.state_after(walk.start, walk.moves, failure.taken)),
@@ -104,7 +105,8 @@ class DivergenceCollector:
 
     def _lighter(self, failure: WalkFailure, key: _DivergenceKey) -> WalkFailure:
         """Delete steps for as long as the failure remains."""
-        start, found = failure.walk.start, failure
+        start = failure.walk.start
+        found = failure
         label = self.spec.label
         last = () if failure.move is None else (label(failure.move),)
 
@@ -122,7 +124,9 @@ class DivergenceCollector:
 
     def _trace(self, failure: WalkFailure) -> Trace:
         """The run to a failure, with the step that fails if it is one of the spec."""
-        spec, instance, walk = self.spec, self.spec.graph.instance, failure.walk
+        spec = self.spec
+        instance = self.spec.graph.instance
+        walk = failure.walk
         taken = failure.taken + (failure.move is not None)
         states = [spec.state_after(walk.start, walk.moves, after) for after in range(taken + 1)]
         meta = TraceMeta(

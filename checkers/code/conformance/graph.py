@@ -91,7 +91,8 @@ class SpecGraph:
 
     def _keeps(self, state: int, after: State, own: Semantics) -> bool:
         """False if a step breaks an invariant or a step property of this instance."""
-        before, holds = self.graph.state(state), own.holds
+        before = self.graph.state(state)
+        holds = own.holds
         for one in self.graph.instance.ir.properties:
             with suppress(Trapped, LookupError):  # it has no value beyond the bounds
                 if one.kind is PropertyKind.STEP and not holds(one.name, before, after):
@@ -120,7 +121,8 @@ class SpecGraph:
 
     def moves_of(self, start: int, labels: Iterable[Label]) -> tuple[int, ...]:
         """The moves with these labels, one after another, without those that are not possible."""
-        position, found = start, []
+        position = start
+        found = []
         for label in labels:
             there = range(int(self.moves.first[position]), int(self.moves.first[position + 1]))
             move = next((one for one in there if self.label(one) == label), None)

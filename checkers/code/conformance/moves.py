@@ -49,7 +49,8 @@ class CoverageGraph:
 
 def edge_coverage(graph: StateGraph) -> CoverageGraph:
     """Positions are states, moves are edges."""
-    states, edges = np.arange(graph.states), np.arange(graph.edges)
+    states = np.arange(graph.states)
+    edges = np.arange(graph.edges)
     return CoverageGraph(graph.first, graph.target, states, edges, graph.initial)
 
 

@@ -72,7 +72,8 @@ def plan_walks(tree: ShortestPathTree, wanted: Mask) -> Iterator[list[int]]:
     The tree must reach all wanted moves from the initial positions. Runs are generated lazily,
     since a time limit may stop the caller early.
     """
-    moves, times = tree.moves, wanted.astype(np.int64)
+    moves = tree.moves
+    times = wanted.astype(np.int64)
     lacking = _lacking(moves, times)
     for level in tree.levels[:0:-1]:
         short = level[lacking[level] > 0]
@@ -91,7 +92,8 @@ def _parts(tree: ShortestPathTree, run: list[int]) -> Iterator[list[int]]:
     Short runs can be distributed and lose less when a session fails. A part is longer than the path
     to it, so most steps are new.
     """
-    start, path = 0, list[int]()
+    start = 0
+    path = list[int]()
     while start < len(run):
         end = start + max(_LONG, 2 * len(path))
         yield path + run[start:end]
@@ -147,7 +149,8 @@ class _CoveringWalkBuilder:
 
     def _more(self, position: int) -> bool:
         """Advance to the next unused move out of a position; return False if there is none."""
-        move, end = self._next[position], self._end[position]
+        move = self._next[position]
+        end = self._end[position]
         while move < end and not self._left[move]:
             move += 1
         self._next[position] = move

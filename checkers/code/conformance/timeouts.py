@@ -56,7 +56,8 @@ def run_with_timeouts(
     A drive that is given up has `call_limit` seconds to finish its call. A call that hardly uses
     the processor has only `idle_limit`.
     """
-    calls, future = drive.calls, Future[None]()
+    calls = drive.calls
+    future = Future[None]()
     # A daemon: a call that never returns must not keep the process from ending.
     thread = threading.Thread(target=_done, args=(lambda: drive(walks), calls, future), daemon=True)
     ended = StopReason.DONE
@@ -70,13 +71,15 @@ def run_with_timeouts(
                     return ended
                 tell(drive.done.steps)
             except KeyboardInterrupt:
-                ended, drive.given_up = StopReason.INTERRUPTED, True
+                ended = StopReason.INTERRUPTED
+                drive.given_up = True
             if timer.is_over():
                 drive.given_up = True
                 leave_behind(thread)
                 return ended if ended is StopReason.INTERRUPTED else StopReason.STUCK
             if ended is StopReason.DONE and deadline.is_over:
-                ended, drive.given_up = StopReason.LATE, True
+                ended = StopReason.LATE
+                drive.given_up = True
 
 
 class _CallTimer:

@@ -25,7 +25,8 @@ def total(parts: Sequence[Conformance]) -> Conformance:
     found: dict[str, Any] = _sums(parts, _ADDED)
     found |= {name: sum((getattr(one, name) for one in parts), ()) for name in _JOINED}
     actions: dict[str, tuple[int, int]] = {}
-    refused, excused = Counter[str](), Counter[str]()
+    refused = Counter[str]()
+    excused = Counter[str]()
     for one in parts:
         for name, (driven, there) in one.actions.items():
             before = actions.get(name, (0, 0))

@@ -35,7 +35,8 @@ def together(
 
     `tick` is called regularly with the sum of their progress.
     """
-    stopped, progress = multiprocessing.RawValue("b", 0), multiprocessing.RawArray("q", workers)
+    stopped = multiprocessing.RawValue("b", 0)
+    progress = multiprocessing.RawArray("q", workers)
 
     def stop() -> None:
         stopped.value = 1

@@ -31,7 +31,8 @@ _BRIEFLY = 0.5  # seconds of standstill that show that a call waits
 _NOTICEABLY = 0.9  # and after which it may end in a time-out
 _IDLE = 0.02  # share of the processor that a call which waits may use
 _RING, _HOUR = 0.05, 3600.0  # seconds
-_UNCHANGED, _CHANGING = 1.0, 10.0
+_UNCHANGED = 1.0
+_CHANGING = 10.0
 """The processor seconds after which code spins for ever, by what its variables do meanwhile."""
 
 
@@ -71,7 +72,9 @@ class Alarm:
         table: TimelineRecorder | None,
         blocking: float = BLOCKING,
     ) -> None:
-        self._loop, self._spin, self._table = loop, spin, table
+        self._loop = loop
+        self._spin = spin
+        self._table = table
         self._end = real_time() + seconds
         self._blocking = blocking
         self._standstill = _Standstill()
@@ -112,7 +115,10 @@ class Alarm:
         # Frames are known by their `id`, since a reference would keep their objects alive.
         places = [((id(one), one.f_code), line) for one, line in stack]
         if (progress := (loop.turns, len(loop.scheduler.taken))) != self._progress:
-            self._progress, self._places, self._since, self._rings = progress, places, used, 0
+            self._progress = progress
+            self._places = places
+            self._since = used
+            self._rings = 0
             self._values = None
         self._rings += 1
         pairs = zip(self._places, places, strict=False)
@@ -138,7 +144,8 @@ class Alarm:
 
     def _heed_waiting(self, line: str, seconds: float) -> None:
         """End the run if a call has waited for too long."""
-        scheduler, threads = self._loop.scheduler, self._loop.threads
+        scheduler = self._loop.scheduler
+        threads = self._loop.threads
         if seconds >= _NOTICEABLY and (threads.running or threads.preempted):
             self.waited_at = line
         if seconds < _BRIEFLY:
@@ -162,12 +169,14 @@ class Alarm:
         variables = [value for frame in frames[-2:] for value in frame.f_locals.values()]
         values = [one for one in variables if type(one) in (int, float)]
         if values != self._values:
-            self._values, self._changed = values, used
+            self._values = values
+            self._changed = used
         if self.hurried is not None:
             return used - self.hurried > _UNCHANGED / 2
         if used - self._changed > _UNCHANGED or used - self._since > self._spin + _CHANGING:
             self._loop.scheduler.now += _HOUR  # it may wait for the clock, or for a thread's sleep
-            self.hurried, self._table.open = used, False
+            self.hurried = used
+            self._table.open = False
         return False
 
     def _end_spinning(self, stack: list[Line]) -> None:
@@ -176,7 +185,8 @@ class Alarm:
         self._progress = None
         if (thread := self._loop.threads.running) is None:
             raise RunAborted
-        ident, stop = ctypes.c_ulong(thread.real.ident or 0), ctypes.py_object(RunAborted)
+        ident = ctypes.c_ulong(thread.real.ident or 0)
+        stop = ctypes.py_object(RunAborted)
         ctypes.pythonapi.PyThreadState_SetAsyncExc(ident, stop)
 
     def _end_late(self, stack: list[Line]) -> None:

@@ -21,7 +21,8 @@ from .enumeration import ThreadCoverage
 from .running import ScheduledRun
 from .timeline import table_lines
 
-FORMAT, VERSION = "quorate-schedule", 1
+FORMAT = "quorate-schedule"
+VERSION = 1
 _FAILING = OmissionKind.UNREPEATED_FAILURE, OmissionKind.UNSTARTED_TASK
 _HINDERING = (
     *_FAILING,
@@ -66,7 +67,8 @@ class SavedSchedule:
             raise ValueError(f'it has no "format": "{FORMAT}"')
         if found.get("version") != VERSION:
             raise ValueError(f"its version is {found.get('version')!r}; known is {VERSION}")
-        patience, seed = found.get("patience"), found.get("hash_seed")
+        patience = found.get("patience")
+        seed = found.get("hash_seed")
         if type(patience) is not int or patience < 1 or type(seed) is not str:
             raise ValueError("`patience` must be a number of turns, and `hash_seed` a string")
         if type(usual := found.get("usual", [])) is not list:
@@ -208,7 +210,8 @@ class Interleaving:
 
     def document(self) -> dict[str, Any]:
         """The JSON object."""
-        failure, ending = self.failure, self.ending
+        failure = self.failure
+        ending = self.ending
         return {
             "verdict": self.verdict.value,
             "reason": self.reason,

@@ -33,7 +33,8 @@ Program = Callable[[], Awaitable[Any]]
 _PASS = 16
 """The turns of the loop that a pass through the threads of a plain function counts as."""
 _NO_RUN = BaselineRunSize(0, 0, 0, ())
-_HOUR, _LAST_TURNS = 3600.0, 100_000
+_HOUR = 3600.0
+_LAST_TURNS = 100_000
 """The virtual seconds and the turns that a run still gets before it counts as endless."""
 
 
@@ -75,7 +76,8 @@ class ScheduledRun:
     def course(self) -> tuple[object, ...]:
         """All that a repetition must share."""
         lines = [(one.who, one.file, one.line) for one in self.rows]
-        signature, size = self.ending and self.ending.signature, (self.digest, self.shape.points)
+        signature = self.ending and self.ending.signature
+        size = (self.digest, self.shape.points)
         return signature, signature == SPINS or size, self.shape.turns, lines
 
 
@@ -86,12 +88,15 @@ class _HangDetector:
     """
 
     def __init__(self, loop: SimulatedLoop, turns: float, table: TimelineRecorder | None) -> None:
-        self._loop, self._turns, self._table = loop, turns, table
+        self._loop = loop
+        self._turns = turns
+        self._table = table
         self._last_delay = self._taken = self._left = 0
         self.stride = 0.0
 
     def __call__(self) -> None:
-        loop, scheduler = self._loop, self._loop.scheduler
+        loop = self._loop
+        scheduler = self._loop.scheduler
         scheduler.now += self.stride
         if loop.turns % 256:
             return
@@ -103,18 +108,21 @@ class _HangDetector:
         elif self._taken < len(scheduler.taken) or any(
             one.due > scheduler.now for one in scheduler.pending
         ):
-            self._last_delay, self._taken = loop.turns, len(scheduler.taken)
+            self._last_delay = loop.turns
+            self._taken = len(scheduler.taken)
         elif loop.turns - self._last_delay > self._turns:
             loop.find_unretrieved()  # the likelier cause
             if self._table is None or scheduler.ending is not None:
                 self._end()
                 return
-            self._table.open, self._left = False, loop.turns + _LAST_TURNS
+            self._table.open = False
+            self._left = loop.turns + _LAST_TURNS
             far = max(loop.deadlines(), default=0) - scheduler.now
             self.stride = max(_HOUR, 2 * far) / _LAST_TURNS
 
     def _end(self) -> None:
-        loop, scheduler = self._loop, self._loop.scheduler
+        loop = self._loop
+        scheduler = self._loop.scheduler
         time = duration(scheduler.now - scheduler.began)
         text = f"it has not ended after {time} of virtual time and {loop.turns:,} turns"
         scheduler.end(AbortReason(AbortKind.ENDLESS, text, "endless", tuple(loop.waiting())))
@@ -137,16 +145,19 @@ def run(
     `patience` is in turns, `limit` in real seconds, `spin` and `blocking` as for `Alarm`, and
     `usual` as in `SimulatedLoop`.
     """
-    began, used = time.perf_counter(), time.process_time()
+    began = time.perf_counter()
+    used = time.process_time()
     loop = SimulatedLoop(chooser)
-    scheduler, table = loop.scheduler, TimelineRecorder(loop) if traced else None
+    scheduler = loop.scheduler
+    table = TimelineRecorder(loop) if traced else None
     waiting = loop.before_turn = _HangDetector(loop, patience, table)
     alarm = Alarm(loop, limit, spin, table, blocking)
     if isinstance(chooser, RandomDelayChooser):
         chooser.loop = loop
     loop.usual = usual
     random.seed(chooser.schedule.seed)
-    is_cut_short, chance = False, chooser.schedule.stepwise and random.getstate()
+    is_cut_short = False
+    chance = chooser.schedule.stepwise and random.getstate()
     with ending_within(limit + OVERTIME), ExitStack() as contexts, suppress(RunAborted):
         contexts.callback(asyncio.set_event_loop, None)
         asyncio.set_event_loop(loop)
@@ -160,7 +171,8 @@ def run(
             is_cut_short = _to_the_end(loop, program)
         except Deadlocked:
             loop.stuck()
-    durations, points = tuple(_durations(loop))[:64], loop.threads.points
+    durations = tuple(_durations(loop))[:64]
+    points = loop.threads.points
     shape = BaselineRunSize(scheduler.events, loop.timers, loop.turns, durations, points)
     is_random = chance and ("entropy" in vars(scheduler) or random.getstate() != chance)
     is_hurried = bool(waiting.stride or alarm.hurried)
@@ -193,7 +205,9 @@ def run(
 @contextmanager
 def _preempting(loop: SimulatedLoop) -> Iterator[None]:
     """Let threads change at lines, and watch a plain function for a hang."""
-    threads, schedule, outer = loop.threads, loop.scheduler.chooser.schedule, sys.gettrace()
+    threads = loop.threads
+    schedule = loop.scheduler.chooser.schedule
+    outer = sys.gettrace()
     detect_hang = loop.before_turn
 
     def count_pass() -> None:

@@ -50,7 +50,8 @@ from .strategies import strategy
 
 T = TypeVar("T")
 
-TIME_LIMIT, MAX_DELAY = 10.0, 120.0
+TIME_LIMIT = 10.0
+MAX_DELAY = 120.0
 SEEDS = 1 << 32
 """The seeds of runs that each seed of a search has."""
 _PATIENT = 1.0
@@ -184,10 +185,12 @@ class _ScheduleSearch:
     """True if each run needs a new process."""
 
     def __post_init__(self) -> None:
-        self.limit, self.tally = min(self.time_limit, 120), _ScheduleBatchResult()
+        self.limit = min(self.time_limit, 120)
+        self.tally = _ScheduleBatchResult()
         self.deadline = Deadline(self.time_limit)
         self.first = ScheduledRun(self.plain)
-        self.spin, self.shrinking = math.inf, max(TIME_LIMIT, self.time_limit)
+        self.spin = math.inf
+        self.shrinking = max(TIME_LIMIT, self.time_limit)
         self.is_alone = outside.current_record() is None
         """False within a campaign, which reports by itself where the code has reached outside."""
         self.usual: set[str] | None = None
@@ -196,7 +199,8 @@ class _ScheduleSearch:
     def allow(self, share: float | None) -> None:
         """Limit the search, and the shrinking, to a share of a budget."""
         if share is not None:
-            self.deadline, self.shrinking = Deadline(share), share
+            self.deadline = Deadline(share)
+            self.shrinking = share
 
     # -- runs --------------------------------------------------------------------------------------
 
@@ -305,7 +309,8 @@ class _ScheduleSearch:
             tally.omissions[OmissionKind.CANCELLED_RUNS.of(text)] += 1
 
     def _batch(self, numbers: range) -> _ScheduleBatchResult:
-        tally, budget = _ScheduleBatchResult(), self.max_delay or MAX_DELAY
+        tally = _ScheduleBatchResult()
+        budget = self.max_delay or MAX_DELAY
         for number in numbers:
             schedule = replace(self.plain, seed=self.plain.seed + number)
             found = self._run(strategy(schedule, self.first.shape, budget))
@@ -353,14 +358,16 @@ class _ScheduleSearch:
         self.limit = max(min(self.time_limit / 2, 10), 2, 50 * first.seconds)
         if self.most > 1 and not self.deadline.is_over:
             self._try_reuse()
-        start, failed = 1, self._enumerated()
+        start = 1
+        failed = self._enumerated()
         while (failed := failed or self._next_failure(start)) is not None:
             if self._fresh(self.plain).ending is not None:
                 text = "a run changes something outside its process, such as a file, so the next"
                 return self._ended(obstacle=_escaped(f"{text} one fails: {_text(failed)}"))
             if (confirmed := self._confirmed(self._smallest(failed))) is not None:
                 return self._ended(confirmed)
-            start, failed = failed.schedule.seed - self.plain.seed + 1, None
+            start = failed.schedule.seed - self.plain.seed + 1
+            failed = None
             self.tally.coverage = None
         return self._ended()
 
@@ -391,7 +398,8 @@ class _ScheduleSearch:
 
             return self._apart(work, self.limit) if self.isolated else work()
 
-        tally, bound = _ScheduleBatchResult(), self.preemptions
+        tally = _ScheduleBatchResult()
+        bound = self.preemptions
         orders = ThreadEnumeration(self.plain, PREEMPTIONS if bound is None else bound)
 
         def runs() -> Iterator[ScheduledRun]:
@@ -417,7 +425,8 @@ class _ScheduleSearch:
             return self._ended(obstacle=ending)
         if first.refused:
             return self._ended(obstacle=_needs_socket(first.refused[0], ending.text))
-        self.isolated, self.workers = True, 1
+        self.isolated = True
+        self.workers = 1
         if (confirmed := self._confirmed(first)) is not None:
             return self._ended(confirmed)
         self.tally.omissions.clear()
@@ -461,7 +470,8 @@ class _ScheduleSearch:
 
     def _smallest(self, failed: ScheduledRun) -> ScheduledRun:
         """Shrink a failure. The result is the same on any machine, unless a note says otherwise."""
-        best, deadline = failed, Deadline(self.shrinking)
+        best = failed
+        deadline = Deadline(self.shrinking)
         work = partial(self._shrunk, failed, lambda: not deadline.is_over)
         with suppress(ProcessDied, LimitReached):
             best = work() if self.isolated else self._apart(work, deadline.remaining + self.limit)
@@ -475,7 +485,8 @@ class _ScheduleSearch:
 
     def _smaller(self, best: ScheduledRun, deadline: Deadline) -> ScheduledRun:
         """Try the next seeds: a like failure may need fewer decisions."""
-        runs, first = count(), best.schedule.seed + 1
+        runs = count()
+        first = best.schedule.seed + 1
 
         def may_run() -> bool:
             return next(runs) < _MOST_RUNS and not deadline.is_over
@@ -516,12 +527,15 @@ class _ScheduleSearch:
         if (self.isolated and self.workers == 1) or self.deadline.is_over:
             text = "failed in a way that did not repeat"
             self.tally.omissions[OmissionKind.UNREPEATED_FAILURE.of(text, _text(failed))] += 1
-        self.workers, self.isolated = 1 if self.isolated else self.workers, True
+        self.workers = 1 if self.isolated else self.workers
+        self.isolated = True
         return None
 
     def repeated(self, saved: SavedSchedule) -> Interleaving:
         """Run a saved schedule, once with the program's output."""
-        self.patience, self.spin, self.usual = saved.patience, _SPIN, set(saved.usual)
+        self.patience = saved.patience
+        self.spin = _SPIN
+        self.usual = set(saved.usual)
         once = self._fresh(saved.schedule, traced=True, loud=True)
         if once.ending is not None and once.ending.kind not in _FAILURES:
             return Interleaving(obstacle=once.ending)
@@ -543,7 +557,8 @@ class _ScheduleSearch:
     def _ended(
         self, failure: ScheduledRun | None = None, obstacle: AbortReason | None = None
     ) -> Interleaving:
-        tally, kinds = self.tally, [one.partition("=")[0] for one in self.plain.faults]
+        tally = self.tally
+        kinds = [one.partition("=")[0] for one in self.plain.faults]
         faults = {kind: tally.faults[kind] for kind in kinds}
         omissions = [one for one, runs in tally.omissions.items() if not runs][:_EXAMPLES]
         if failure is None and obstacle is None:
@@ -572,7 +587,8 @@ class _ScheduleSearch:
 
     def _unreached(self) -> Iterator[Omission]:
         """The bound on preemptions, if it was asked for and not reached."""
-        covered, bound = self.tally.coverage, self.preemptions
+        covered = self.tally.coverage
+        bound = self.preemptions
         if bound is not None and not (
             covered and (covered.is_exhausted or covered.preemptions >= bound)
         ):

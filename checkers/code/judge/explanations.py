@@ -206,7 +206,8 @@ class OrderSearch:
 
     def _of_interrupted_restart(self, before: Explanation, call: CallSpan) -> Explanation:
         """Only what neither the restart nor its crash changes is known. The next one follows."""
-        spec, path = self._spec, self._history.path
+        spec = self._spec
+        path = self._history.path
         changed = {
             name
             for end in spec.ends(before.state, [call.label])

@@ -135,7 +135,9 @@ class RunDrawer:
 
     def __init__(self, stepper: Stepper, length: int, deadline: Deadline = NO_DEADLINE) -> None:
         self.failing: SpecRun | None = None
-        self._stepper, self._length, self._deadline = stepper, length, deadline
+        self._stepper = stepper
+        self._length = length
+        self._deadline = deadline
         self._effects: dict[Hashable, int] = {}
         self._numbers: dict[tuple[int, int], int] = {}
         self._kinds: list[_KindCoverage] = []
@@ -152,7 +154,8 @@ class RunDrawer:
         try:
             starts = self._stepper.starts()
         except SpecFailed:
-            self.failing, starts = SpecRun(()), ()
+            self.failing = SpecRun(())
+            starts = ()
         walks: list[_Walk] = []
         for plan in plans if starts else ():
             if self._work >= self._most_work:
@@ -227,7 +230,8 @@ class RunDrawer:
         number = self._numbers.setdefault((effect, branches), len(self._numbers))
         if number == len(self._kinds):
             self._kinds.append(_KindCoverage())
-        kind, history = self._kinds[number], walk.steps[-1].history if walk.steps else 0
+        kind = self._kinds[number]
+        history = walk.steps[-1].history if walk.steps else 0
         first = 1 << (effect * self._levels)
         history |= (history << 1 | first) & ((first << self._levels) - first)  # its next bit
         walk.steps.append(_Step(move, after, number, history, effect))

@@ -129,9 +129,12 @@ class _RunDriver:
     def __init__(
         self, code: CodeUnderTest, instance: Instance, parameters: Parameters, done: RunCounts
     ) -> None:
-        self.calls, self.done, self.given_up = InlineExecutor(), done, False
+        self.calls = InlineExecutor()
+        self.done = done
+        self.given_up = False
         self.failure: RunFailure | None = None
-        self._code, self._parameters = code, parameters
+        self._code = code
+        self._parameters = parameters
         self._names = tuple(one.name for one in instance.ir.variables)
         self._evaluator = AutoCapacityEvaluator(instance, instance)
         self._actions = instance.ir.actions
@@ -142,11 +145,15 @@ class _RunDriver:
         self._new = partial(
             SessionRun, code.adapter, self._names, self.calls, code.patience, *about
         )
-        self._session, self._run, self._taken = self._new(), SpecRun(()), 0
+        self._session = self._new()
+        self._run = SpecRun(())
+        self._taken = 0
 
     def __call__(self, runs: Iterable[SpecRun]) -> None:
         for run in runs:
-            self._session, self._run, self._taken = self._new(), run, 0
+            self._session = self._new()
+            self._run = run
+            self._taken = 0
             try:
                 self._drive(self._session, run)
             except ReplayStopped as stopped:
@@ -164,7 +171,8 @@ class _RunDriver:
         for at, label in enumerate(run.labels):
             if self.given_up:
                 return
-            self._taken, after = at + 1, self._named(run.states[at + 1])
+            self._taken = at + 1
+            after = self._named(run.states[at + 1])
             self.done.steps += 1
             session.step(label, before, after)
             self.done.actions[label.action] += 1
@@ -203,7 +211,8 @@ class _RunDriver:
 
     def stuck(self) -> RunFailure:
         """The failure of a drive whose current call does not return."""
-        raised, seconds = self._session.background.raised(), counted(self._code.patience, "second")
+        raised = self._session.background.raised()
+        seconds = counted(self._code.patience, "second")
         reason = raised or f"{self.calls.doing} did not return within {seconds}"
         stopped = ReplayStopped(Outcome.RAISED if raised else Outcome.INCONCLUSIVE, reason)
         return self._failed(stopped)._replace(hangs=True)

@@ -27,7 +27,8 @@ def fixed_parameter(shrunk: FailureShrinker, plans: Sequence[RunPlan]) -> str | 
 
     The failure has been shrunk, so it needs each parameter that is still raised.
     """
-    raised, divergence = list(shrunk.size.raised), shrunk.failure.divergence
+    raised = list(shrunk.size.raised)
+    divergence = shrunk.failure.divergence
     if divergence.label is None or divergence.outcome is Outcome.ADAPTER_ERROR:
         return next(iter(raised), None)
     if shrunk.failure.hangs:
@@ -55,7 +56,8 @@ def rests_on_loss(shrunk: FailureShrinker, compared: ComparedVariableCounts) -> 
     It is not so if the adapter has shown each loss, from a set of messages: to the code, that is
     no more than a message that is very late.
     """
-    run, names = shrunk.failure.run, [one.name for one in shrunk.instance.ir.variables]
+    run = shrunk.failure.run
+    names = [one.name for one in shrunk.instance.ir.variables]
     for label, before, after in zip(run.labels, run.states, run.states[1:], strict=False):
         changed = (one for one in zip(names, before, after, strict=True) if one[1] != one[2])
         is_shown = (isinstance(old, frozenset) and n in compared.times for n, old, _ in changed)
@@ -72,14 +74,16 @@ class _Suspect:
     name: str
 
     def __post_init__(self) -> None:
-        sizes, size = self.shrunk.sizes, self.shrunk.size
+        sizes = self.shrunk.sizes
+        size = self.shrunk.size
         self._counts_nodes = self.name in sizes.node_sets
         lower = (size.with_value(self.name, one) for one in reversed(size.raised[self.name]))
         self._lower = next(filter(None, (sizes.instance(one.parameters) for one in lower)), None)
 
     def is_fixed(self, plans: Sequence[RunPlan]) -> bool:
         """True if the code is never told the value, and cannot know it or declines to exceed it."""
-        failure, lower = self.shrunk.failure, self._lower
+        failure = self.shrunk.failure
+        lower = self._lower
         is_given = failure.has_begin and any(map(self._has, parts_of(failure.run.states[0])))
         if self.name in self.shrunk.sizes.numbers:
             return not self._is_read()
@@ -111,7 +115,8 @@ class _Suspect:
 
     def _takes_other_step(self, lower: Instance) -> bool:
         """True if the code does what only the lower value allows, as it gives up at `max_tries`."""
-        shrunk, run = self.shrunk, self.shrunk.failure.run
+        shrunk = self.shrunk
+        run = self.shrunk.failure.run
         states = () if self._counts_nodes else followed(lower, run).states
         if len(states) != len(run.labels):
             return False
@@ -123,7 +128,8 @@ class _Suspect:
 
     def _is_read(self) -> bool:
         """True if the run ends otherwise when the parameter is no number."""
-        shrunk, failure = self.shrunk, self.shrunk.failure
+        shrunk = self.shrunk
+        failure = self.shrunk.failure
         parameters = {**shrunk.size.parameters, self.name: "unused"}
         found = shrunk.code.failure(shrunk.instance, parameters, [failure.run])
         if found is None or (found.key, found.run.labels) != (failure.key, failure.run.labels):
@@ -132,7 +138,8 @@ class _Suspect:
 
     def _is_exceeded(self, plans: Sequence[RunPlan], lower: Instance) -> bool:
         """True if the code gets past the lower value in some other run."""
-        shrunk, instance = self.shrunk, self.shrunk.instance
+        shrunk = self.shrunk
+        instance = self.shrunk.instance
         length = 2 * len(shrunk.failure.run.labels) + 10
         runs = with_capacity(
             instance, lambda: RunDrawer(InterpretedStepper(instance), length).runs(plans)

@@ -174,14 +174,17 @@ class _Search:
     key_plans: Sequence[RunPlan] = ()
 
     def __post_init__(self) -> None:
-        self._counts, self._driven = RunCounts(), list[Size]()
+        self._counts = RunCounts()
+        self._driven = list[Size]()
         self._omissions: list[Omission] = []
         self._keys = 0
         self._best: list[tuple[Size, _SizeResult]] = []
 
     def result(self, workers: int, tell: Callable[[int], None]) -> LargerRuns:
         """Search, and sum up."""
-        finding, is_complete, done = None, False, self._counts
+        finding = None
+        is_complete = False
+        done = self._counts
         try:
             finding = self._searched(workers, tell) or self._with_keys(tell)
             is_complete = True
@@ -213,7 +216,8 @@ class _Search:
         """The kept runs of sizes that the code is made for. Under CPython, copies have no steps."""
         ceilings = self.sizes.ceilings.items()
         for size, result in self._best:
-            instance, runs = self.sizes.fresh(size.parameters), result.best
+            instance = self.sizes.fresh(size.parameters)
+            runs = result.best
             if instance and all(int(size.parameters[name]) <= most for name, most in ceilings):
                 instance.take_capacities(result.capacities)
                 own = runs if instance.compiled else [followed(instance, one) for one in runs]
@@ -221,7 +225,8 @@ class _Search:
 
     def _searched(self, workers: int, tell: Callable[[int], None]) -> LargerFinding | None:
         """Take the sizes in order. After a limit of the code, the rest are chosen again."""
-        first, count = 0, len(self.sizes.chosen())
+        first = 0
+        count = len(self.sizes.chosen())
         while first < count:
             sizes = self.sizes.chosen()
             if not any(one.raised for one in sizes) and not self.sizes.ceilings:
@@ -276,7 +281,8 @@ class _Search:
         self, sizes: Sequence[Size], first: int, workers: int, tell: Callable[[int], None]
     ) -> Iterator[tuple[Size, _SizeResult]]:
         """Yield the results of the sizes from the `first` on, up to one that fails."""
-        workers, before = min(workers, len(sizes) - first), self._counts.steps
+        workers = min(workers, len(sizes) - first)
+        before = self._counts.steps
 
         def share(worker: int, tell: Callable[[int], None]) -> list[_SizeResult]:
             found: list[_SizeResult] = []
@@ -339,7 +345,8 @@ class _Search:
             runs, result.spec_failure = with_capacity(instance, drawn)
             result.failure = self.code.failure(instance, size.parameters, runs, result.counts, tell)
             if size.is_reused and size.raised and self.code.adapter.control is Control.SCHEDULED:
-                result.best, result.capacities = runs[: _KEPT // size.length], instance.capacities
+                result.best = runs[: _KEPT // size.length]
+                result.capacities = instance.capacities
         except (SpecErrors, CapacityLimitReached) as error:
             result.too_large = str(error).partition("\n")[0]
         except (LimitReached, KeyboardInterrupt) as error:
@@ -356,7 +363,8 @@ class _Search:
         if self.sizes.example.compiled and length * len(plans) >= _WORTH_COMPILING:
             with suppress(SpecErrors):  # This size may be too large to compile.
                 if instance.compiled:
-                    stepper, candidates = NativeStepper(instance, claims), _CANDIDATES
+                    stepper = NativeStepper(instance, claims)
+                    candidates = _CANDIDATES
             plans = plans if candidates > 1 else plans[::_INTERPRETED]
         if size.threshold:
             faults = [action.name for action in instance.ir.actions if action.kind in _FAULTS]
@@ -364,7 +372,8 @@ class _Search:
             best = piling.runs(plans, _CANDIDATES)[:_PILES]
             return list(_first_steps(best, _PILED)), piling.failing
         if length >= LONG:  # Few of these are worth the code's time, and they are hard to find.
-            plans, candidates = plans[::2], candidates * (2 if candidates > 1 else 1)
+            plans = plans[::2]
+            candidates = candidates * (2 if candidates > 1 else 1)
         drawer = RunDrawer(stepper, length, self.code.deadline)
         return drawer.runs(plans, candidates), drawer.failing
 
@@ -410,7 +419,9 @@ class _Search:
             self._omissions.append(OmissionKind.UNDECIDED_RUN.of(_options(size), reason))
             return None
         shrunk.shrink()
-        instance, size, failure = shrunk.instance, shrunk.size, shrunk.failure
+        instance = shrunk.instance
+        size = shrunk.size
+        failure = shrunk.failure
         if self.sizes.has_losses(size.parameters) and rests_on_loss(shrunk, self._counts.compared):
             self._omissions.append(OmissionKind.NO_LOSS.of(failure.divergence.reason))
             return None

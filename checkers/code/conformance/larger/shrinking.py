@@ -147,7 +147,8 @@ class FailureShrinker:
 
     def _smaller(self) -> bool:
         """Lower each parameter as far as the failure remains. Return True if one has changed."""
-        before, chance = self.size, random.Random(0)
+        before = self.size
+        chance = random.Random(0)
         for name, values in before.raised.items():
             labels = self.failure.run.labels
             ways = None, *[chance] * (_IMITATIONS if labels and self._has_budget else 0)
@@ -159,7 +160,8 @@ class FailureShrinker:
         self, size: Size, labels: Sequence[Label], chance: random.Random | None = None
     ) -> bool:
         """Return True, and keep the failure, if these steps fail in the same way in a size."""
-        instance, last = self.sizes.instance(size.parameters), self.failure
+        instance = self.sizes.instance(size.parameters)
+        last = self.failure
         if instance is None:
             return False
         steps = last.run._replace(labels=tuple(labels))
@@ -177,5 +179,6 @@ class FailureShrinker:
             self.budget = 0
         if found is None or found.key != last.key:
             return False
-        self.size, self.failure = size, found
+        self.size = size
+        self.failure = found
         return True

@@ -46,7 +46,8 @@ GROWTHS = (
 """Most mistakes show best in an instance that is only a little larger: its steps meet more often.
 The long ones reach numbers of two digits, and the sizes of batches.
 """
-_ALONE, _MOST_ALONE = Growth(0, 4, 80, numbers=8), 3
+_ALONE = Growth(0, 4, 80, numbers=8)
+_MOST_ALONE = 3
 """The first few numbers also grow alone: a pool lasts no longer if its portions grow too."""
 _TWO_DIGITS = Growth(0, 12, 200)
 """So do the first few declared sizes and counts, up to two digits, which together they cannot."""
@@ -97,7 +98,8 @@ class InstanceSizes:
         self._make = make
         self.threshold = threshold
         instances = [make(one) for one in small]
-        self.example, spec = instances[0], instances[0].spec
+        self.example = instances[0]
+        spec = instances[0].spec
         self._made: _Instances = {frozenset(stored(i.parameters).items()): i for i in instances}
         self._used: _Instances = {}
         self._valid: dict[frozenset[tuple[str, Setting]], bool] = {}

@@ -192,7 +192,8 @@ class NativeStepper:
 
     def effect(self, state: int, move: Move) -> tuple[Hashable, int]:
         """See `Stepper`."""
-        code, changed = self._code, state ^ move.target
+        code = self._code
+        changed = state ^ move.target
         return tuple([not changed & one for one in code.masks]), code.branches(move.target)
 
     def arrive(self, state: int, move: Move) -> int:

@@ -87,7 +87,8 @@ class CrashTester(CaseRunner):
         workers: int = 1,
     ) -> tuple[CrashCoverage, DivergenceGroup | None]:
         """Try about `most` faults of each kind, in a sample of the steps out of some states."""
-        states, steps = sampled(spec, seed), -(-most // 3)
+        states = sampled(spec, seed)
+        steps = -(-most // 3)
         sampler = OverlapSampler(states, seed, concurrent=self._concurrent)
         cases = [*sampler.crashes(steps - steps // 8), *sampler.crashes_in_overlaps(steps // 8 + 1)]
         if isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable:
@@ -371,7 +372,8 @@ def _unstruck(results: Results, runs: Runs, of_roles: Container[str]) -> Iterato
     for case, struck in results:
         if case.fault != CRASH or struck.probe is None:
             continue
-        action, crash = case.steps[0].action, case.then[0].action
+        action = case.steps[0].action
+        crash = case.then[0].action
         is_declared = struck.probe.inferred is None
         if crash not in striking and not case.is_of_restart:
             kind = OmissionKind.UNCRASHED_HOST if is_declared else OmissionKind.UNPLACED_CRASH

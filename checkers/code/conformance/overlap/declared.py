@@ -267,7 +267,8 @@ class HostProber:
             return
         if is_foreign(frame.f_code.co_filename):
             self._is_session = self._is_sessions(frame if event == "call" else frame.f_back)
-        running, host = running_actor(), current_group()
+        running = running_actor()
+        host = current_group()
         position = running, host, self._is_session
         if position != self._position:
             self._end_stretch()

@@ -90,7 +90,8 @@ class LaneRun:
 
     async def overlap(self) -> list[asyncio.Task[Any]]:
         """Run the lanes at the same time, have the history judged, and return their tasks."""
-        case, driver = self.case, self.driver
+        case = self.case
+        driver = self.driver
         starts: list[Callable[[], None]] = []
 
         def start_others(moment: int) -> None:
@@ -146,7 +147,8 @@ class LaneRun:
 
     async def _conclude(self, *, is_done: bool) -> None:
         """Observe the state, then look for late changes, then take the steps that follow."""
-        driver, case = self.driver, self.case
+        driver = self.driver
+        case = self.case
         judgement, shown = await self._observe()
         if not judgement:
             self._diverge(shown, ())
@@ -197,7 +199,8 @@ class LaneRun:
         return told
 
     def _diverge(self, shown: Named, then: Sequence[Label]) -> None:
-        case, loop = self.case, self.driver.loop
+        case = self.case
+        loop = self.driver.loop
         told = self._answers()
         if self._errors:
             label, _ = told[min(self._errors)]
@@ -257,7 +260,8 @@ class LaneRun:
         return tasks
 
     async def _watch(self, tasks: Sequence[asyncio.Task[Any]]) -> tuple[list[Named], ProcessesEnd]:
-        driver, loop = self.driver, self.driver.loop
+        driver = self.driver
+        loop = self.driver.loop
         seen = []
         await loop.idle()
         for rest in range(_RESTS + 1):

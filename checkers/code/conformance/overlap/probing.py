@@ -105,7 +105,8 @@ class StepProber:
                 self._moments[-1] = self._moments[-1]._replace(is_shown=is_shown)
 
     def _note_write(self, at: Moment) -> None:
-        loop, session = self.driver.loop, self.driver.session
+        loop = self.driver.loop
+        session = self.driver.session
         frames = [frame for frame, _ in loop.files.awaiting()] + _callers(sys._getframe())
         frames = [one for one in frames if is_foreign(one.f_code.co_filename)]
         self._frames += frames
@@ -304,7 +305,8 @@ async def is_gated(
 
 def _is_named(case: OverlapCase) -> bool:
     """True if the labels say that the step is one of the node that crashes."""
-    step, node = case.lanes[0][0], client(case.then[0])
+    step = case.lanes[0][0]
+    node = client(case.then[0])
     return node in (SYSTEM, client(step), *(show(value) for _, value in step.parameters))
 
 
@@ -332,7 +334,8 @@ class _CallWatcher:
     """A profile function. It notes the objects whose methods run, and what changes meanwhile."""
 
     def __init__(self, driver: SessionDriver) -> None:
-        self._driver, self._session = driver, driver.session
+        self._driver = driver
+        self._session = driver.session
         self.ran: dict[int, object] = {}
         self.called: set[int] = set()
         """The objects with coroutines that the session calls itself."""
@@ -376,7 +379,10 @@ class _CallWatcher:
 
     async def outside(self, mine: set[int]) -> tuple[frozenset[str], frozenset[str]]:
         """The variables that changed only before these objects were called, and only after."""
-        before, inside, after, has_entered = set[str](), set[str](), set[str](), False
+        before = set[str]()
+        inside = set[str]()
+        after = set[str]()
+        has_entered = False
         calls = [at for at, (one, _) in enumerate(self._stretches) if mine & {*(one.within or ())}]
         first_call = next(iter(calls), 0)
         for at, ((within, _), changed) in enumerate(self._stretches):
@@ -395,7 +401,8 @@ class _CallWatcher:
 
     async def recorded(self, mine: set[int]) -> frozenset[str]:
         """The variables that only the session changes, or a client: an object outside the node."""
-        theirs, others = set[str](), set[str]()
+        theirs = set[str]()
+        others = set[str]()
         for (within, is_session), changed in self._stretches:
             is_object = bool(within) and not isinstance(self.ran[(within or ())[0]], CodeType)
             is_client = is_object and mine.isdisjoint(within or ())
@@ -449,9 +456,11 @@ def _held_by(
 ) -> dict[int, tuple[int, object]]:
     """Some of the objects that a session refers to, each with its distance."""
     found: dict[int, tuple[int, object]] = {}
-    level, seen = [session], {id(session)}
+    level = [session]
+    seen = {id(session)}
     for depth in range(_DEPTH):
-        parts, level = gc.get_referents(*level), []
+        parts = gc.get_referents(*level)
+        level = []
         while parts:
             if id(one := parts.pop()) not in seen:
                 seen.add(id(one))

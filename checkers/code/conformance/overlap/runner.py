@@ -242,7 +242,8 @@ class CaseRunner(ABC):
     def _group(self, found: Interleaving) -> DivergenceGroup | None:
         if found.failure is None or found.ending is None or found.saved is None:
             return None
-        case, ending = self._case_of(found.failure.schedule), found.ending
+        case = self._case_of(found.failure.schedule)
+        ending = found.ending
         _raise_if_ours(ending)
         ending = replace(ending, text=self._worded(ending))
         nearest = ending.data or ClosestOrder((*case.steps, *case.then * bool(case.fault)))
@@ -285,7 +286,8 @@ class LoneStep:
     def __init__(
         self, driver: SessionDriver, step: OverlappingStep, tell: Callable[[int], None]
     ) -> None:
-        self._driver, self._step = driver, step
+        self._driver = driver
+        self._step = step
         self.moments = StepMoments(driver.loop, tell)
         self.is_answered = False
         self.task: asyncio.Task[Any] | None = None
@@ -305,7 +307,8 @@ class LoneStep:
 
     async def run(self) -> None:
         """Take the step, with the work that goes on after it has returned."""
-        driver, label = self._driver, self._step.label
+        driver = self._driver
+        label = self._step.label
         self.moments.others.add(asyncio.current_task())
         self.task = begun(driver, lane_name([(label,)], 0), self._apply)
         await driver.finished([self.task])

@@ -154,10 +154,12 @@ class OverlapTester(CaseRunner):
         A first round of probes shows which kinds of step never wait, and the second skips those.
         Probes judge nothing, so they get only half of the `seconds`, which begin after the pairing.
         """
-        atomic, meetings = set[int](), list[tuple[Hashable, OverlapCase]]()
+        atomic = set[int]()
+        meetings = list[tuple[Hashable, OverlapCase]]()
         pairs = sampler.pairs(atomic)
         pairs = chain(list(islice(pairs, 1)), pairs)  # The first one takes the time of all.
-        search.deadline, probing = Deadline(seconds), Deadline(seconds / 2)
+        search.deadline = Deadline(seconds)
+        probing = Deadline(seconds / 2)
         for number in (1 + most // 4, most // 2):
             search.pairs += (cases := list(islice(pairs, number)))
             found = self._all(search, self._meetings, cases, probing)
@@ -195,7 +197,8 @@ class OverlapTester(CaseRunner):
     def _with_delays(self, search: _OverlapSearch, most: int) -> Interleaving:
         """Run the cases under random delays. One that fails without overlap too is no race."""
         while self.cases:
-            runs, left = min(most, 200 * len(self.cases)), max(search.deadline.remaining, 1)
+            runs = min(most, 200 * len(self.cases))
+            left = max(search.deadline.remaining, 1)
             found = interleave(
                 self.overlap,
                 schedules=runs,
@@ -291,7 +294,8 @@ class OverlapTester(CaseRunner):
 
     def _awaits(self, run: SpecRun) -> list[frozenset[Hashable]]:
         """The awaits of each step of a run, up to the first step of a process."""
-        found, steered = list[frozenset[Hashable]](), steered_actions(self.instance)
+        found = list[frozenset[Hashable]]()
+        steered = steered_actions(self.instance)
 
         async def probe(driver: SessionDriver) -> None:
             for step in self._paths.steps(*run):
@@ -370,7 +374,8 @@ class OverlapTester(CaseRunner):
         # An adapter that shows a node as down, and refuses nothing, relies on the guard as well.
         if case.strict or case.is_shown:
             return self._with_sight(case)
-        restart, step = case.steps[0], case.steps[-1]
+        restart = case.steps[0]
+        step = case.steps[-1]
         return _Skipped(step, f"`{step.action}` before `{restart.action}`")
 
     def _with_sight(self, case: OverlapCase) -> OverlapCase:

@@ -49,7 +49,9 @@ class OverlapSampler:
     """Samples the cases in some states. A `concurrent` node takes several steps at once."""
 
     def __init__(self, states: SampledStates, seed: int, *, concurrent: bool = False) -> None:
-        self._states, self._chance, self._concurrent = states, Random(seed), concurrent
+        self._states = states
+        self._chance = Random(seed)
+        self._concurrent = concurrent
 
     def _some(self, items: Iterable[T], most: int = _WIDTH) -> list[T]:
         found = list(items)
@@ -108,7 +110,8 @@ class OverlapSampler:
     def _pairs(self) -> Iterator[tuple[int, _Choice]]:
         """Pairs with their rank: 0 if their order matters, 1 if they may share a node, else 2."""
         numbers: dict[Hashable, int] = {}
-        near, far = self._states.starts[:_WIDTH], self._states.starts[_WIDTH:]
+        near = self._states.starts[:_WIDTH]
+        far = self._states.starts[_WIDTH:]
         for state in (*near, *self._chance.sample(far, len(far))):
             for first in self._some(self._states.firsts(state)):
                 own = self._kind(state, first)
@@ -121,13 +124,15 @@ class OverlapSampler:
     ) -> Iterator[tuple[int, Hashable, tuple[Label, ...]]]:
         """The lanes that can begin within a step, each with its rank and its kind."""
         states = self._states
-        before, after = states.steps(state), states.steps(first.target)
+        before = states.steps(state)
+        after = states.steps(first.target)
         for key, second in self._some({**before, **after}.items()):
             if not self._can_meet(first, second, is_later=key in after):
                 continue
             if key == call_of(first.label) and key not in after and message_of(first.label):
                 continue  # its message arrives once
-            early, late = before.get(key), after.get(key)
+            early = before.get(key)
+            late = after.get(key)
             swapped = early and states.step(early.target, first.label)
             ends = [states.values(one.target) for one in (late, swapped) if one]
             commute = len(ends) == 2 and ends[0] == ends[1]
@@ -186,7 +191,8 @@ class OverlapSampler:
 
     def _longer(self, draws: int) -> Iterator[tuple[Hashable, _Choice]]:
         for _ in range(draws if self._states.starts else 0):
-            state, busy = self._chance.choice(self._states.starts), set[str]()
+            state = self._chance.choice(self._states.starts)
+            busy = set[str]()
             lanes = [self._lane(state, length, busy) for length in self._chance.choice(_SHAPES)]
             if all(lanes) and sum(map(len, lanes)) > 2:
                 actions = sorted(tuple(label.action for label in lane) for lane in lanes)
@@ -275,7 +281,8 @@ class OverlapSampler:
         steps = self._states.steps
         for crash in (one.label for one in steps(states[0], Kind.CRASH).values()):
             if down := self._after(states, crash):
-                before, after = steps(states[0], Kind.RESTART), steps(down[0], Kind.RESTART)
+                before = steps(states[0], Kind.RESTART)
+                after = steps(down[0], Kind.RESTART)
                 new = (one.label for key, one in after.items() if key not in before)
                 yield crash, *islice((one for one in new if self._after(down, one)), 1)
 

@@ -99,7 +99,8 @@ class GraphStates(SampledStates):
 
     def __init__(self, spec: SpecGraph, seed: int) -> None:
         super().__init__(spec.graph.instance)
-        self._spec, self._graph = spec, (graph := spec.graph)
+        self._spec = spec
+        self._graph = graph = spec.graph
         self._actions = [one.name for one in self.instance.ir.actions]
         self._moves = moves = edge_coverage(graph)
         steered = [at for at, name in enumerate(self._actions) if name in self._steered]
@@ -116,7 +117,8 @@ class GraphStates(SampledStates):
 
     def way(self, state: int) -> SpecRun:
         """The shortest run."""
-        moves, path = self._moves, self._tree.path(state)
+        moves = self._moves
+        path = self._tree.path(state)
         numbers = [*(int(moves.source[one]) for one in path), state]
         edges = zip(numbers, (int(moves.edge[one]) for one in path), strict=False)
         labels = tuple(self._spec.labels(at)[edge - self._graph.first[at]] for at, edge in edges)
@@ -131,7 +133,8 @@ class GraphStates(SampledStates):
     def free_runs(self) -> tuple[Sequence[int], Sequence[Label], bool]:
         """See `SampledStates`."""
         firsts: dict[object, Label] = {}
-        processes, graph = self.instance.processes, self._graph
+        processes = self.instance.processes
+        graph = self._graph
         for state in range(min(graph.expanded, 10 * _FAR) if processes else 0):
             for label in self._spec.labels(state):
                 if move := move_of(processes, label):

@@ -304,7 +304,8 @@ class FaultTrial(ABC):
 
     def _halves(self, shown: Named, wrong: Differences) -> str:
         """The words for a change of the step that the code has made, and for one that it lacks."""
-        own, recovery = self._step.changes - self.probe.caller.before, self.case.recovery
+        own = self._step.changes - self.probe.caller.before
+        recovery = self.case.recovery
         done, undone = (
             {name: x for end in self._ends(*way) for name, x in end.items() if name in own}
             for way in ((self._step.label, *recovery), recovery)
