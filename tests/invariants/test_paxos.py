@@ -16,7 +16,7 @@ from quorate.language.ir.nodes import PropertyKind
 from quorate.models.paxos.consensus import ProposedValue
 from quorate.models.paxos.spec import Accept, Accepted, Paxos, Prepare, Promise
 from quorate.models.paxos.voting import Acceptor, Ballot
-from quorate.tests.depth import sample
+from quorate.tests.depth import by_depth, sample
 
 
 class Renouncing(Paxos):
@@ -149,7 +149,7 @@ WRONG: list[tuple[type[Paxos], set[str]]] = [
 @pytest.mark.parametrize(("wrong", "broken"), WRONG)
 def test_a_wrong_paxos_breaks_the_property(wrong: type[Paxos], broken: set[str]) -> None:
     outside = registry.find("paxos").outside
-    parameters = {"acceptors": 3, "values": 2, "ballots": 1 if wrong is Wary else 2}
+    parameters = {"acceptors": 3, "values": 2, "ballots": by_depth(1, 2) if wrong is Wary else 2}
     instance = instantiate(wrong, parameters, properties=outside)
     for name in sample(sorted(broken), 2):
         result = explore(instance, properties=[name], symmetry=True, max_states=200_000, once=True)

@@ -23,7 +23,7 @@ def sources(draw: st.DrawFn) -> str:
 
 
 @given(sources())
-@settings(max_examples=by_depth(10, 40))
+@settings(max_examples=by_depth(10, 60))
 def test_cpython_and_ir_agree_on_generated_specs(source: str) -> None:
     instance = instance_of(source)
     assert verify(instance.ir) == []

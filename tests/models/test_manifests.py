@@ -47,8 +47,8 @@ def searched(model, parameters, flaws, only=None, max_states=None):
 
 
 COUNTED = [
-    *instances(PAXOS, smaller_than(by_depth(520, 1500))),
-    *instances([*COMMIT, "raft-core"], smaller_than(by_depth(600, 1500))),
+    *instances(PAXOS, smaller_than(by_depth(520, 5000))),
+    *instances([*COMMIT, "raft-core"], smaller_than(by_depth(600, 5000))),
     # With its options off, a layer has the figures of plain Raft.
     *(
         pytest.param(registry.find(name), registry.find("raft").instance("two-servers"), id=name)

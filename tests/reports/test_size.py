@@ -18,15 +18,13 @@ PER_MODEL = 70_000
 ATTACHMENT = 7_000_000
 """Bytes that still fit into a mail of 10 MB, a common limit, once they are encoded."""
 SMALL = "transaction-commit", "ring-leader-election"
-LARGER = "chang-roberts", "shared-counter"
-"""Not all models: to judge, review and measure those takes half an hour of processor time."""
 
 
 def test_the_page_is_small_enough_to_be_mailed(tmp_path: Path) -> None:
     every = manifests()
-    names, traces = by_depth((SMALL, 3), ((*SMALL, *LARGER), 5))
+    names, traces = by_depth((SMALL, 3), (every, 100))
     configuration = CiConfiguration((), trace_dir=str(tmp_path))
-    effort = by_depth(ReportLimits(500, trials=0), ReportLimits(5000, trials=2))
+    effort = by_depth(ReportLimits(500, trials=0), ReportLimits(trials=15))
     # A proof adds little to the page, and much to the time.
     chosen = [by_depth(replace(every[name], inductive=()), every[name]) for name in names]
     page = render(contents(*contents_of(chosen, configuration, effort=effort)))

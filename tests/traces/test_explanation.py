@@ -18,7 +18,7 @@ from quorate.traces.claims.properties import property_values
 from quorate.traces.formatting import step_text
 from quorate.traces.trace import Trace, TraceMeta
 
-WALKS, CHANGES = by_depth((4, 12), (20, 40))
+WALKS, CHANGES = by_depth((4, 12), (40, 40))
 
 
 @cache

@@ -40,7 +40,7 @@ from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_progress import Answer, Runs
 from quorate.traces.claims.lassos import judge_lasso
 
-SEEDS = by_depth([0, 2], range(24))
+SEEDS = by_depth([0, 2], range(40))
 LENGTH = 5
 
 

@@ -38,6 +38,7 @@ from quorate.language import (
 )
 from quorate.language.instance import Instance
 from quorate.language.values.labels import Trap
+from quorate.tests.depth import by_depth
 
 
 class Ballot(Spec):
@@ -82,10 +83,12 @@ def judged(voters: int, generated: int | None = None) -> dict[tuple[str, str], M
 
 
 def only_mutants_at(monkeypatch: pytest.MonkeyPatch, source: str) -> None:
+    """Let a shallow run judge only the mutants of one line."""
+
     def chosen(ir):
         return [one for one in mutations(ir) if place_of(one.span).source == source]
 
-    monkeypatch.setattr(judging, "mutations", chosen)
+    monkeypatch.setattr(judging, "mutations", by_depth(chosen, mutations))
 
 
 def test_each_mistake_is_noticed_by_the_one_who_looks() -> None:

@@ -9,7 +9,7 @@ from quorate.cli.explore_server.session import ExploreOptions, ExploreSession
 from quorate.language.declare.processes import variables_of
 from quorate.language.process.places import Places
 from quorate.tests.cli.specs import write
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import by_depth, when_deep
 
 HEAD = """\
 import asyncio, itertools
@@ -210,13 +210,13 @@ def test_no_bound_is_proposed_for_the_permits_of_a_semaphore(quorate):
     assert (ran.status, "permits" in ran.out) == (0, False), ran
 
 
-QUEUES = """\
+QUEUES = f"""\
 from collections import deque
 from quorate.language import *
 
 
 class Example(Spec):
-    nodes: Nodes = parameter(1)
+    nodes: Nodes = parameter({by_depth(1, 2)})
     inbox: dict[Node, deque[int]] = each(deque([1, 2]))
 
     @process

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from itertools import product
 from pathlib import Path
 from typing import Any
 
@@ -13,6 +14,7 @@ from quorate.cli.catalog.settings import resolve_settings, with_defaults
 from quorate.cli.running.saving import MOST_BYTES, file_name
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import MANIFEST, write
+from quorate.tests.depth import by_depth
 from quorate.traces import TraceError, itf
 
 FULL = pytest.mark.skipif(not Path("/dev/full").exists(), reason="this machine has no /dev/full")
@@ -108,14 +110,21 @@ def test_where_no_folder_was_named_it_is_a_warning(quorate: Quorate, lock: str) 
     assert list(Path().iterdir()) == []
 
 
+FORMATS = "json", "junit", "sarif", "markdown"
+UNWRITABLE = {
+    "/dev/full": "No space left on device",
+    "lock.py/out": "Not a directory",
+    "nowhere/out": "No such file or directory",
+    ".": "Is a directory",
+}
+EACH_ONCE = [*zip(FORMATS, UNWRITABLE, strict=True), ("json", ".")]
+
+
 @pytest.mark.parametrize(
     ("lost", "place", "why"),
     [
-        pytest.param("json", "/dev/full", "No space left on device", marks=FULL),
-        ("junit", "lock.py/out", "Not a directory"),
-        ("sarif", "nowhere/out", "No such file or directory"),
-        ("markdown", ".", "Is a directory"),
-        ("json", ".", "Is a directory"),
+        pytest.param(lost, place, UNWRITABLE[place], marks=FULL if place == "/dev/full" else ())
+        for lost, place in by_depth(EACH_ONCE, [*product(FORMATS, UNWRITABLE)])
     ],
 )
 def test_an_output_that_cannot_be_written_costs_no_other(

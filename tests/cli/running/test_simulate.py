@@ -9,7 +9,7 @@ import pytest
 
 from quorate.cli.running.seeds import SeedResult, SimulatedSystem
 from quorate.tests.cli.conftest import Quorate
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import by_depth, when_deep
 
 pytestmark = pytest.mark.usefixtures("shared_instances")
 
@@ -18,9 +18,10 @@ AGAINST = (*SIMULATE, "--against", "raft")
 
 
 def test_correct_code_is_inconclusive_with_any_number_of_workers(quorate: Quorate) -> None:
-    words = *AGAINST, "--max-depth", "20", "--seeds", 10, "--json", "-"
+    seeds = by_depth(10, 100)
+    words = *AGAINST, "--max-depth", "20", "--seeds", seeds, "--json", "-"
     ran = quorate(*words)
-    assert (ran.status, ran.json["verdict"], ran.json["events"]) == (3, "inconclusive", 200)
+    assert (ran.status, ran.json["verdict"], ran.json["events"]) == (3, "inconclusive", 20 * seeds)
     assert ran.json["properties"]["ElectionSafety"] == "inconclusive"
     assert any("electable" in note for note in ran.json["not_checked"])
     parallel = quorate(*words, "--workers", "2").json
@@ -53,7 +54,9 @@ def test_a_flaw_becomes_a_trace_of_the_spec_that_replays(
 
 def test_where_the_implementation_parts_from_the_spec_is_said(quorate: Quorate) -> None:
     Path("strange.py").write_text(STRANGE, encoding="utf-8")
-    ran = quorate(*SIMULATE, "--against", "strange.py:adapter", "--set", "servers=2")
+    ran = quorate(
+        *SIMULATE, "--against", "strange.py:adapter", "--set", f"servers={by_depth(2, 3)}"
+    )
     assert ran.status == 1
     assert "the implementation diverges from the spec" in ran.out
     assert "voted_for" in ran.out
@@ -155,7 +158,9 @@ def test_what_is_wrong_with_an_adapter_is_said(
 
 
 def test_what_is_asked_for_and_not_judged_does_not_hold(quorate: Quorate) -> None:
-    ran = quorate(*AGAINST, "--property", "electable", "--max-depth", "5", "--seeds", 2)
+    ran = quorate(
+        *AGAINST, "--property", "electable", "--max-depth", "5", "--seeds", by_depth(2, 100)
+    )
     assert (ran.status, "a simulation does not judge electable" in ran.out) == (3, True)
 
 
@@ -170,7 +175,7 @@ def test_what_an_implementation_prints_is_no_part_of_the_result(quorate: Quorate
 def test_messages_to_whoever_is_no_site_go_nowhere(quorate: Quorate) -> None:
     does = "self.send(site.name, 'a client', 'done')"
     Path("odd.py").write_text(ODD.format(method="observe(self, site)", does=does), encoding="utf-8")
-    words = "--against", "odd.py:adapter", "--max-depth", "20", "--seeds", 5
+    words = "--against", "odd.py:adapter", "--max-depth", "20", "--seeds", by_depth(5, 100)
     ran = quorate(*SIMULATE, *words, "--json", "-")
     assert ran.status == 3
     assert ran.json["coverage"]["messages to no site"] > 0

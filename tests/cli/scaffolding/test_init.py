@@ -19,7 +19,7 @@ from quorate.cli.scaffolding import project, requirement
 from quorate.support.installation import ROOT
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.specs import write
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import by_depth, when_deep
 
 __all__ = ["intercepted_once"]
 
@@ -34,8 +34,7 @@ def started(quorate, monkeypatch):
     assert ran.status == 0
     assert "  cd 'my first 1.0'\n" in ran.out
     monkeypatch.chdir("my first 1.0")
-    # The manual's examples run whole campaigns on this project.
-    monkeypatch.setenv("QUORATE_COUNTS", "states=1,runs=0,crashes=20,schedules=20")
+    monkeypatch.setenv("QUORATE_COUNTS", by_depth("states=1,runs=0,crashes=20,schedules=20", ","))
     return ran
 
 

@@ -6,6 +6,7 @@ import pytest
 
 from quorate.implementations.batch import processes
 from quorate.implementations.batch.jobs import JOBS, MapReduceJob
+from quorate.tests.depth import by_depth
 
 COMMAND = "wordcount in --output out --workers 1 --compare"
 
@@ -67,9 +68,10 @@ def test_a_frozen_worker_is_replaced(capsys):
 
 def test_a_job_that_always_raises_is_given_up(monkeypatch, capsys):
     monkeypatch.setitem(JOBS, "wordcount", MapReduceJob(abs, max))
-    monkeypatch.setattr(processes, "MAX_DEATHS", 3)
+    deaths = by_depth(3, processes.MAX_DEATHS)
+    monkeypatch.setattr(processes, "MAX_DEATHS", deaths)
     assert status() == 1
-    assert "3 workers died" in capsys.readouterr().err
+    assert f"{deaths} workers died" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(

@@ -21,6 +21,7 @@ from quorate.tests.implementations.conforming import (
         *when_deep(
             ("gfs-upkeep", "extension", 2173, 13467),
             ("gfs", "repair", 1108, 8791),
+            ("gfs", "skew", 7141, 124027),
         ),
     ],
 )
@@ -36,7 +37,6 @@ def test_random_walks_with_all_options():
 
 
 def test_random_walks_with_skewed_clocks():
-    """The graph has 124,027 edges, which take minutes."""
     check_walks(*pair("gfs", listed("gfs", "skew")), by_depth(1, 60), 60)
 
 

@@ -112,7 +112,7 @@ class Files(Deployment):
 
 @pytest.mark.parametrize("servers", [3, 5])
 def test_acknowledged_records_are_read_and_end_with_three_copies(servers):
-    seeds = by_depth(4, 50)
+    seeds = by_depth(4, 100)
     runs = [Files.run(seed, 4 + servers, FAULTS, upkeep=seed % 2 == 1) for seed in range(seeds)]
     assert {("a", 1), ("b", 1)} <= {one[:2] for run in runs for one in run.done}
     assert any(run.damaged and run.expected for run in runs)

@@ -210,6 +210,7 @@ WALKS = [
     *sample(FLAWED, 2),
     *when_deep(
         case("raft/three", MEDIUM, 6, 40),
+        case("raft-full/lease", f"{EVERYTHING} {LONG_LEASE}", 1, 30),
         case("raft-prevote/correct", PRE_VOTES, 2, 40),
         case("raft-reads/read-index", READS, 2, 40),
         case("raft-membership/single", CHANGES, 2, 40),

@@ -47,8 +47,8 @@ class ListsAlone(ChordSystem):
 
 
 def test_the_assumptions_must_count_answers_under_way():
-    """With the full assumptions, the property holds in this instance."""
-    instance = instantiate(
-        ListsAlone, registry.find("chord-system").instance("three-ids").parameters
-    )
-    assert explore(instance, properties=["one_live_successor"]).violations[0].kind == "always"
+    """With the full assumptions, the property holds on three ids."""
+    three_ids = registry.find("chord-system").instance("three-ids").parameters
+    for parameters in [three_ids, *when_deep({"ids": 5, "max_messages": 1})]:
+        instance = instantiate(ListsAlone, parameters)
+        assert explore(instance, properties=["one_live_successor"]).violations[0].kind == "always"

@@ -93,7 +93,7 @@ class Compacting(Ensemble):
 
 @pytest.mark.parametrize(("servers", "diff"), [(3, True), (3, False), (5, True)])
 def test_order_and_progress_with_snapshots(servers, diff):
-    seeds = by_depth(3, 25)
+    seeds = by_depth(3, 60)
     assert sum(Compacting.run(seed, servers, FAULTS, diff=diff).installed for seed in range(seeds))
 
 
@@ -101,7 +101,7 @@ def test_order_and_progress_with_snapshots(servers, diff):
     ("servers", "diff"), [(1, True), (2, True), (3, True), (3, False), (4, False), (5, True)]
 )
 def test_order_and_progress(servers, diff):
-    seeds = by_depth(4, 40)
+    seeds = by_depth(4, 100)
     runs = [Ensemble.run(seed, servers, FAULTS, diff=diff) for seed in range(seeds)]
     assert any(len({one.zxid.epoch for one in run.order.values()}) > 1 for run in runs)
 

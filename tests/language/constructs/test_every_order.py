@@ -64,7 +64,7 @@ KEEPS_THE_ORDER = 84
 """The one seed whose loop is refused: it appends to a variable in the order of a set."""
 
 
-@pytest.mark.parametrize("seed", sorted(set(range(by_depth(15, 120))) - {KEEPS_THE_ORDER}))
+@pytest.mark.parametrize("seed", sorted(set(range(by_depth(15, 200))) - {KEEPS_THE_ORDER}))
 def test_no_generated_loop_hides_an_order(seed: int) -> None:
     assert_as_every_order([order_body(random.Random(seed).randrange)], exact=False)
 

@@ -113,7 +113,7 @@ def test_print_computes_its_values(body: str) -> None:
 
 
 def test_a_nested_collection_keeps_its_class() -> None:
-    count = by_depth(20, 600)
+    count = by_depth(20, 1500)
     accepted = 0
     for seed in range(count):
         body = nesting_body(Random(seed).randrange)

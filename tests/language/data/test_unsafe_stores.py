@@ -269,7 +269,7 @@ def shares_in_python(text, n, m):
 
 def test_a_step_that_leaves_a_list_in_two_places_traps():
     trapped = clean = 0
-    for body in map(random_step, range(by_depth(40, 400))):
+    for body in map(random_step, range(by_depth(40, 1500))):
         with loaded(source(body, BEFORE)) as spec:
             try:
                 watched = instantiate(spec, {"nodes": 2}).watched().evaluator()

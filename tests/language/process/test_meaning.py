@@ -41,7 +41,7 @@ def test_a_flaw_takes_a_point_away():
     assert translated == real != both_graphs(instantiate(specs.Overriding))[0]
 
 
-@pytest.mark.parametrize("seed", range(by_depth(6, 60)))
+@pytest.mark.parametrize("seed", range(by_depth(6, 400)))
 def test_generated_processes_step_as_their_coroutines(seed, tmp_path):
     spec = loaded(generated_source(seed), tmp_path).Generated
     real, translated = both_graphs(under_cpython(spec, {}))

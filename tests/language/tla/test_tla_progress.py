@@ -130,7 +130,7 @@ def test_only_the_same_verdict_counts_as_agreement() -> None:
 
 
 @needs_tlc
-@pytest.mark.parametrize("seed", range(by_depth(1, 8)))
+@pytest.mark.parametrize("seed", range(by_depth(1, 24)))
 def test_tlc_judges_generated_claims_as_the_twin_does(seed: int) -> None:
     """For TLC an empty claim holds. Claims that hold share a run, since Java starts slowly."""
     instance = progress_instance(seed, claims=8)

@@ -130,7 +130,7 @@ def test_every_common_type_goes_there_and_back(server, nodes):
     assert post(nodes, [f"CREATE TABLE every ({columns})"])[0] == 200
     places = ", ".join(f"${at + 1}" for at in range(len(COLUMNS)))
 
-    @settings(max_examples=by_depth(12, 100), deadline=None)
+    @settings(max_examples=by_depth(12, 400), deadline=None)
     @given(st.tuples(*COLUMNS.values()))
     def check(row):
         insert = [f"INSERT INTO every VALUES ({places})", *row]

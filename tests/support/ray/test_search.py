@@ -70,13 +70,14 @@ def _compare(names, actors, killed):
 
 @pytest.mark.parametrize("actors", [1, *when_deep(2, 4)])
 def test_fast_instances(actors):
-    names = ["batch/chain", *when_deep(*fast_instances(actors % 4)[::5])]
-    _compare(names=names, actors=actors, killed=False)
+    names = fast_instances("batch/chain")
+    for start in range(0, len(names), 25):  # Each call has to end within `isolated.PATIENCE`.
+        _compare(names=names[start : start + 25], actors=actors, killed=False)
 
 
 def test_an_actor_is_killed_on_the_way():
     first = by_depth("two-phase-commit/rms-5-symmetric", "zab/two-servers")
-    _compare(names=[first, *when_deep(*fast_instances(3)[::12])], actors=2, killed=True)
+    _compare(names=fast_instances(first)[::10], actors=2, killed=True)
 
 
 @on_two_nodes

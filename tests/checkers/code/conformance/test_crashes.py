@@ -35,10 +35,10 @@ def tested(tmp_path_factory):
         def run(server, disk="SlowToWrite", *, tester=CrashTester, workers=1, **options):
             if disk == "threads":
                 adapter = threaded.Adapter(getattr(threaded, server))
-                most = by_depth(60, 100) if server == "SplitLock" else by_depth(9, 36)
+                most = by_depth(60, 200) if server == "SplitLock" else by_depth(9, 200)
             else:
                 adapter = adapters.Adapter(getattr(code, server), getattr(code, disk), **options)
-                most = by_depth(24, 200)
+                most = by_depth(24, 600)
             return tester(instance, adapter, ()).searched(graph, most, 600, seed=0, workers=workers)
 
         yield run

@@ -479,7 +479,7 @@ print(found.finding.group.first.outcome.value)
         ),
     ],
 )
-@pytest.mark.parametrize("seed", by_depth([0], range(2)))
+@pytest.mark.parametrize("seed", by_depth([0], range(5)))
 def test_a_mistake_of_a_service_is_found_and_no_file_is_left(project, mistake, seed, tmp_path):
     folder = planted(PROJECTS / project, mistake, tmp_path)
     script = SCRIPT.format(*SERVICES[project], by_depth(60, RUNS), seed)

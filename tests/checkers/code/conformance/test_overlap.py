@@ -18,7 +18,7 @@ from quorate.tests.depth import by_depth, when_deep
 __all__ = ["first_failure_is_enough", "intercepted_once", "own_imports", "quorate"]
 
 EARLIER_TRACES = Path(__file__).parent / "earlier_traces"
-RUNS = by_depth(40, 400)
+RUNS = by_depth(40, 2000)
 
 SEAT = """
 from quorate.language import Node, Nodes, Spec, invariant, request, require
@@ -586,7 +586,7 @@ def test_ci_and_the_report_show_a_race_with_the_line_of_the_code(conform, quorat
     assert (ran.status, "has a race: book(" in ran.out) == (1, True), ran.out
     (result,) = json.loads(Path("found.sarif").read_text())["runs"][0]["results"]
     assert "seats.py" in json.dumps(result["locations"])
-    ran = quorate("report", "--workers", 1, "--trials", 0)
+    ran = quorate("report", "--workers", 1, by_depth("--trials=0", "--trials=1"))
     assert ran.status < 2, ran.err
     page = Path("quorate-report.html").read_text()
     assert "has a race: book(" in page

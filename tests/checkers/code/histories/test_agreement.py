@@ -119,7 +119,7 @@ def test_all_small_histories(model, size):
 @pytest.mark.parametrize(("model", "operations"), MIXES)
 def test_generated_and_mutated_histories(model, operations):
     seen = Counter()
-    for events in cases(model, operations, by_depth(250, 1500), (2, 8)):
+    for events in cases(model, operations, by_depth(250, 5000), (2, 8)):
         right, found = has_order(events, model), verdicts(events, model)
         assert set(found.values()) == {right}, (events, found)
         seen[right] += 1
@@ -128,7 +128,7 @@ def test_generated_and_mutated_histories(model, operations):
 
 @pytest.mark.parametrize(("model", "operations"), MIXES)
 def test_histories_beyond_brute_force(model, operations):
-    for events in cases(model, operations, by_depth(25, 300), (10, 22)):
+    for events in cases(model, operations, by_depth(25, 600), (10, 22)):
         assert len(set(verdicts(events, model).values())) == 1, events
 
 
@@ -140,7 +140,7 @@ def test_the_prefix_is_the_longest_and_the_conflict_is_one(
     if long:  # Take the ways of long histories.
         monkeypatch.setattr(explaining, "_LONG", 0)
         monkeypatch.setattr(search, "_PATIENCE", -1000)
-    for events in cases(model, operations, by_depth(40, 200), (2, 8), keys=keys):
+    for events in cases(model, operations, by_depth(40, 1200), (2, 8), keys=keys):
         found = check_history(events, model)
         assert bool(found) == has_order(events, model), events
         if not found:
@@ -163,7 +163,7 @@ def test_the_prefix_is_the_longest_and_the_conflict_is_one(
 @pytest.mark.parametrize("model", OPERATIONS)
 def test_sequential_consistency(model):
     seen = Counter()
-    for events in cases(model, None, by_depth(120, 700), (2, 7), keys=2):
+    for events in cases(model, None, by_depth(120, 2500), (2, 7), keys=2):
         found = check_history(events, model, sequential=True)
         assert found.word != "not decided"
         assert bool(found) == has_order(events, model, sequential=True), events
@@ -180,7 +180,7 @@ def test_the_kernel_stays_within_its_arrays(monkeypatch):
     monkeypatch.setattr(search, "_PATIENCE", -1000)
     monkeypatch.setattr(search, "_address", lambda words: words)
     for model in OPERATIONS:
-        for events in cases(model, None, by_depth(15, 100), (1, 7)):
+        for events in cases(model, None, by_depth(15, 300), (1, 7)):
             for sequential in (False, True):
                 found = check_history(events, model, sequential=sequential)
                 assert bool(found) == has_order(events, model, sequential=sequential)

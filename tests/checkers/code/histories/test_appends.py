@@ -65,7 +65,7 @@ def transactions(chance, size, *, values, wrong, lost, texts=False, alone=False)
 @pytest.mark.parametrize("values", [None, 3])
 def test_the_verdict_and_the_prefix_are_those_of_brute_force(alone, texts, values):
     chance, seen = Random(0), Counter()
-    for _ in range(by_depth(50, 500)):
+    for _ in range(by_depth(50, 4000)):
         options = {"values": values, "texts": texts, "alone": alone}
         events = transactions(chance, chance.randint(2, 8), wrong=0.4, lost=0.1, **options)
         found = check_history(events, "key-value")

@@ -88,7 +88,7 @@ def test_the_conflict_has_no_order_and_each_sentence_is_true(model, with_past, m
     if with_past:
         monkeypatch.setattr(explaining, "_is_long", lambda core: len(core) > 1)
     chance, kinds, name = Random(model), Counter(), model.replace("txn", "key-value")
-    for _ in range(by_depth(60, 500)):
+    for _ in range(by_depth(60, 2500)):
         if model == "txn":
             events = transactions(chance, chance.randint(3, 7), values=2, wrong=0.3, lost=0.1)
         else:
@@ -122,7 +122,7 @@ def test_the_conflict_has_no_order_and_each_sentence_is_true(model, with_past, m
 def test_a_long_history_has_a_short_explanation(model, options):
     chance = Random(model)
     events = history(chance, model, by_depth(300, 2000), 4, **options)
-    for _ in range(by_depth(1, 3)):
+    for _ in range(by_depth(1, 10)):
         while found := check_history(events[:400] + mutated(chance, events)[400:], model):
             pass
         assert len(found.conflict) <= 6, found

@@ -239,7 +239,7 @@ def test_plain_lines_of_edn_read_as_the_parser_reads_them():
         except edn.BadLineError as error:
             return error.line
 
-    for _ in range(by_depth(2000, 50_000)):
+    for _ in range(by_depth(2000, 200_000)):
         lines = []
         for _ in range(chance.randint(1, 2)):
             some = chance.choices(words, k=chance.randrange(4))

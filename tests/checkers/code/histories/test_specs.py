@@ -123,7 +123,7 @@ def run(*calls, **more):
 
 def test_a_spec_agrees_with_brute_force():
     chance, model, seen = Random(0), SpecModel(Fifo), set()
-    for _ in range(by_depth(60, 600)):
+    for _ in range(by_depth(60, 1500)):
         events = mutated(chance, history(chance, "queue", 6, 3, values=3, keys=2, lost=0.1))
         for sequential in (False, True):
             right = has_order(events, "queue", sequential=sequential)

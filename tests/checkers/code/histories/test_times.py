@@ -67,7 +67,7 @@ def as_events(whole):
 
 def test_equal_times_have_one_meaning():
     seen = set()
-    for seed in range(by_depth(120, 1500)):
+    for seed in range(by_depth(120, 20_000)):
         chance = Random(seed)
         whole = operations(chance)
         events, right = as_events(whole), has_order(whole)

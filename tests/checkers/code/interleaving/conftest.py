@@ -4,7 +4,9 @@ import tempfile
 
 import pytest
 
+from quorate.checkers.code.interleaving import running, search
 from quorate.harness.event_loop.intercepting import intercepting
+from quorate.tests.depth import by_depth
 
 
 @pytest.fixture(autouse=True, scope="module")
@@ -17,14 +19,15 @@ def intercepted_once():
 
 @pytest.fixture
 def first_failure_is_enough(monkeypatch):
-    """A failure is shrunk, but no further seeds are tried for a smaller one."""
-    monkeypatch.setattr("quorate.checkers.code.interleaving.search._OTHERS", 0)
+    """A failure is shrunk, but only the deep suite tries further seeds for a smaller one."""
+    for name, value in by_depth({"_OTHERS": 0}, {}).items():
+        monkeypatch.setattr(search, name, value)
 
 
 @pytest.fixture
 def few_last_turns(monkeypatch):
-    """A run that seems endless gets its last hour in larger strides."""
-    monkeypatch.setattr("quorate.checkers.code.interleaving.running._LAST_TURNS", 4000)
+    """In the shallow suite, a run that seems endless gets its last hour in larger strides."""
+    monkeypatch.setattr(running, "_LAST_TURNS", by_depth(4000, running._LAST_TURNS))
 
 
 @pytest.fixture

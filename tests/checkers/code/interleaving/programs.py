@@ -230,13 +230,13 @@ async def asserts_after_a_time_out():
 
 
 async def only_takes_long():
-    await _beside_a_heartbeat(lambda: asyncio.sleep(9000))
+    await _beside_a_heartbeat(lambda: asyncio.sleep(86_400))
 
 
 async def only_polls_long():
     async def poll():
         async with asyncio.timeout(1000):
-            for _ in range(12_000):
+            for _ in range(30_000):
                 await asyncio.sleep(0)
 
     await _beside_a_heartbeat(poll)

@@ -96,7 +96,7 @@ def test_a_public_race(program, racy, repaired, tmp_path, monkeypatch):
     command = [sys.executable, "-c", "from quorate.cli.main import main; main()", "interleave"]
     command += [HERE / "libraries" / program, "--time-limit=100"]
     for release, status in ((racy, 1), (repaired, 3))[: 1 + bool(repaired)]:
-        words = [*command, "--with", release, f"--schedules={by_depth(50, 300)}"]
+        words = [*command, "--with", release, f"--schedules={by_depth(50, 1000)}"]
         ran = subprocess.run(words, cwd=tmp_path, capture_output=True, text=True)
         assert ran.returncode == status, ran.stdout + ran.stderr
 

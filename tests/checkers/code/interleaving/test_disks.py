@@ -28,7 +28,7 @@ from quorate.tests.checkers.code.interleaving.durable import append_all, count_u
 from quorate.tests.depth import by_depth, when_deep
 
 pytestmark = pytest.mark.usefixtures("folders_in_memory")
-RUNS = by_depth(12, 250)
+RUNS = by_depth(12, 2000)
 FAULTS = "crash=node", "crash=node_with_job"
 
 
@@ -273,7 +273,7 @@ def at_random(chance, folder, steps):
                     os.truncate(one, chance.randrange(6))
 
 
-@pytest.mark.parametrize("seed", range(by_depth(4, 200)))
+@pytest.mark.parametrize("seed", range(by_depth(4, 500)))
 def test_random_operations_against_copies_of_the_folder(seed):
     copies = []
 
@@ -350,6 +350,6 @@ def test_sqlite_still_gives_up_and_still_refuses_to_deadlock():
 
 
 def test_a_dead_host_has_no_locks_in_sqlite():
-    found = list(runs(durable.restarts_with_database, by_depth(5, 100), ("crash=with_database",)))
+    found = list(runs(durable.restarts_with_database, by_depth(5, 300), ("crash=with_database",)))
     assert [one.ending for one in found if one.ending] == []
     assert any("SQLite" in text for one in found for text in one.unfollowed)

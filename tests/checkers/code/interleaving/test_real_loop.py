@@ -54,7 +54,7 @@ async def socket_calls(seed):
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="the sockets are modelled on Linux's")
-@pytest.mark.parametrize("first", range(0, by_depth(40, 500), 20))
+@pytest.mark.parametrize("first", range(0, by_depth(40, 2000), 20))
 def test_sockets_answer_as_real_ones(first):
     for seed in range(first, first + 20):
         assert simulated(socket_calls(seed)) == asyncio.run(socket_calls(seed)), seed
@@ -89,7 +89,7 @@ async def tasks_and_locks(seed):
 
 
 def test_callbacks_run_in_the_order_of_asyncio():
-    for seed in range(by_depth(30, 1000)):
+    for seed in range(by_depth(30, 2000)):
         assert simulated(tasks_and_locks(seed)) == asyncio.run(tasks_and_locks(seed))
 
 

@@ -13,7 +13,7 @@ from quorate.tests.depth import by_depth, sample, when_deep
 
 RACES = sorted(Path(__file__).parent.glob("races/*.py"))
 DOZEN = sorted(Path(__file__).parent.glob("dozen/*.py"))
-RUNS = by_depth(30, 800)
+RUNS = by_depth(30, 5000)
 
 
 def searched(name, **options):
@@ -94,7 +94,7 @@ def test_a_note_says_that_the_time_limit_has_cut_shrinking_short(let_each_run_ta
 )
 @pytest.mark.usefixtures("few_last_turns")
 def test_a_right_program_never_fails(name, faults):
-    runs = 10 if name.startswith("only") else RUNS
+    runs = by_depth(10, 20) if name.startswith("only") else RUNS
     found = searched(name, faults=faults, schedules=runs)
     assert (found.verdict, found.hindrances) == ("nothing found", ()), str(found)
     assert all(found.faults.values())

@@ -46,7 +46,7 @@ def search(program, schedules=600, **options):
 def test_a_race_is_told_from_its_repair(name, failure):
     program = getattr(threaded, name)
     assert failure in search(program).reason
-    repaired = search(partial(program, right=True), by_depth(16, 500))
+    repaired = search(partial(program, right=True), by_depth(16, 2000))
     assert repaired, str(repaired)
 
 

@@ -17,11 +17,11 @@ from quorate.cli.catalog.registry import find
 from quorate.cli.running.instances import build
 from quorate.implementations.raft import RaftFlaw
 from quorate.language.instance import Instance
-from quorate.tests.depth import sample, when_deep
+from quorate.tests.depth import by_depth, sample, when_deep
 from quorate.tests.implementations.raft.logged import event_log
 
 EVENTS = 1500
-BEYOND = 50
+BEYOND = by_depth(50, EVENTS)
 """The events that are kept after a mistake. Validation stops there, but all are read first."""
 MODEL = find("raft")
 LOG_MAP, PARAMETERS = MODEL.log_map("raft")
@@ -135,7 +135,7 @@ def test_what_is_sent_before_it_was_asked_for_is_found() -> None:
     ],
 )
 def test_a_changed_field_is_named(event: str, change: dict[str, Any]) -> None:
-    lines = list(log(2)[: EVENTS // 3])
+    lines = list(log(2)[: by_depth(EVENTS // 3, None)])
     place = [n for n, line in enumerate(lines) if json.loads(line)["event"] == event][-1]
     line = json.loads(lines[place])
     line["state"] |= change

@@ -151,7 +151,7 @@ def test_a_remembered_step_is_the_step_that_would_run(body):
     assert_as_afresh(with_steps(SETS if body in OF_SETS else INSTANCES, [body]), by_depth(14, 300))
 
 
-@pytest.mark.parametrize("seed", range(by_depth(2, 50)))
+@pytest.mark.parametrize("seed", range(by_depth(2, 100)))
 def test_so_it_is_among_other_steps(seed):
     head, bodies = (SETS, OF_SETS) if seed % 2 else (INSTANCES, PORTABLE + OTHERS)
     assert_as_afresh(with_steps(head, random.Random(seed).sample(bodies, 4)), by_depth(20, 300))

@@ -19,7 +19,7 @@ from quorate.tests.generated.ir.progress import nameless_instance, progress_inst
 from quorate.tests.reference_progress import Answer, Judge, Runs
 
 SEEDS = (5, 18, 19, 24)
-SMALL = 700  # states; an instance without a recorded count is tried only with this limit
+SMALL = 10_000  # states; an instance without a recorded count is tried only with this limit
 KINDS = {kind.value for kind in PropertyKind if kind.of_runs}
 
 
@@ -43,7 +43,7 @@ def generated(seed: int) -> tuple[Runs, CheckResult]:
     return Runs(instance), explore(instance, once=True, workers=2 if seed % 9 == 0 else 1)
 
 
-@pytest.mark.parametrize("seed", by_depth((*SEEDS, 48), range(64)))
+@pytest.mark.parametrize("seed", by_depth((*SEEDS, 48), range(128)))
 def test_generated_specs(seed: int) -> None:
     runs, result = generated(seed)
     assert len(result.properties) == len(runs.instance.ir.properties)

@@ -84,8 +84,8 @@ def compare_natively(instance, twin, states, seed):
         (processes, range(40, 46), True, 2),
         (any_ir, range(30), False, 1),
         *when_deep(
-            (processes, range(1000, 1420), False, 280),
-            (processes, range(100, 160), True, 40),
+            (processes, range(1000, 4000), False, 2000),
+            (processes, range(100, 400), True, 200),
             (any_ir, range(1000, 1600), False, 50),
             (any_ir, range(100, 200), True, 5),
             (any_python, range(150), False, 1),

@@ -65,7 +65,7 @@ def test_a_sweep_and_the_rates_that_matter(measure):
     assert points[0]["sensitivity"] == {"crash": close(2.01, 1e-3), "restart": close(-1.97, 1e-3)}
 
 
-@pytest.mark.parametrize("seed", range(by_depth(3, 30)))
+@pytest.mark.parametrize("seed", range(by_depth(3, 60)))
 @pytest.mark.parametrize("scheduled", [False, True])
 @pytest.mark.parametrize("compiled", [False, True])
 def test_a_generated_spec_has_the_share_or_range_of_the_twin(measure, seed, scheduled, compiled):

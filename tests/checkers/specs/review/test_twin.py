@@ -112,7 +112,7 @@ def by_operands(seed, folder):
     return found
 
 
-@pytest.fixture(params=by_depth(range(2), range(16)))
+@pytest.fixture(params=by_depth(range(2), range(60)))
 def twins(request, tmp_path):
     """A subject whose claims hold, and the claims that each mutant violates."""
     (tmp_path / "drawn.py").write_text(drawn(request.param))
@@ -175,7 +175,7 @@ RUNS = """
 """
 
 
-@pytest.mark.parametrize("seed", by_depth([1], range(8)))
+@pytest.mark.parametrize("seed", by_depth([1], range(30)))
 def test_the_schema_judges_progress_and_deadlock_as_a_check_of_each_mutant(seed, tmp_path):
     (tmp_path / "drawn.py").write_text(drawn(seed) + RUNS)
     with forgetting(tmp_path):

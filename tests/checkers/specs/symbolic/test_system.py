@@ -233,7 +233,7 @@ def test_every_model_has_the_successors_that_cpython_computes(name: str) -> None
     semantics, formulas = python.evaluator(), Formulas(instance)
     assert_same_start(instance, semantics)
     states = walked(formulas, semantics, by_depth(12, 40))
-    for state in states[:: -by_depth(6, 13)]:
+    for state in states[:: -by_depth(6, 1)]:
         assert_same_steps(formulas, semantics, state)
         assert_same_predicates(formulas, semantics, state)
 

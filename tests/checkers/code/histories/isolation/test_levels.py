@@ -54,7 +54,7 @@ def assert_is_true(edge, source, target):
 @pytest.mark.parametrize("lists", [True, False])
 def test_small_histories_satisfy_the_levels_that_brute_force_finds(lists):
     strongest = Counter()
-    for seed in range(by_depth(400, 4000)):
+    for seed in range(by_depth(400, 15_000)):
         events = small(seed, lists)
         found, right = (
             check_history(events, isolation=STRICT),
@@ -93,7 +93,7 @@ def has_times(events, *, snapshots):
 
 def test_hidden_orders_of_registers_are_found_where_z3_finds_one():
     outcomes = Counter()
-    for seed in range(by_depth(40, 200)):
+    for seed in range(by_depth(40, 1000)):
         random = Random(seed)
         events = databases.tangled(random, random.randint(6, 22), random.randint(3, 8))
         found = check_history(events, isolation="serializable")
@@ -115,7 +115,7 @@ def test_hidden_orders_of_registers_are_found_where_z3_finds_one():
 )
 def test_a_long_run_of_a_database_shows_its_level_and_no_stronger_one(kind, gravest, lists):
     sizes = {"clients": 8, "keys": 6, "lists": lists, "lost": 0.01}
-    events = databases.history(Random(1), kind, by_depth(1000, 10_000), **sizes)
+    events = databases.history(Random(1), kind, by_depth(1000, 30_000), **sizes)
     found = check_history(events, isolation=kind)
     assert found
     assert found.satisfied[-1] == kind
@@ -126,7 +126,7 @@ def test_no_verdict_rests_on_the_search_for_short_cycles(monkeypatch):
     monkeypatch.setattr(cycles, "_EFFORT", 0)
     monkeypatch.setattr(inference, "_MOST_PAIRS", 0)
     monkeypatch.setattr(inference, "_PAIRS_EACH", 0)
-    for seed in range(by_depth(200, 1500)):
+    for seed in range(by_depth(200, 3000)):
         events, lists = small(seed, seed % 2), seed % 2
         right = brute_force.satisfied(events, lists=lists)
         assert check_history(events, isolation=STRICT).satisfied == right, seed

@@ -30,7 +30,7 @@ from quorate.language import (
 )
 from quorate.language.ir.types import IntType
 from quorate.tests.checkers.specs.explorer.store.small import checker, fast_instances
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.dicts import dict_source
 from quorate.tests.generated.ir.progress import progress_instance
 from quorate.tests.generated.ir.specs import random_spec
@@ -81,7 +81,7 @@ def widenings(search, monkeypatch):
 
 def test_generated_ir(monkeypatch):
     total = 0
-    for seed in range(by_depth(15, 150)):
+    for seed in range(by_depth(15, 400)):
         subject = Instance.from_ir(random_spec(seed))
         options = {"max_depth": 5, "deadlock": seed % 3 == 0, "witness_traces": True, "once": True}
         total += widenings(partial(explore, subject, **options), monkeypatch)
@@ -91,7 +91,7 @@ def test_generated_ir(monkeypatch):
 def test_generated_python(monkeypatch):
     total = 0
     for seed, source in product(
-        range(by_depth(2, 30)), [unbounded_source, dict_source, list_source]
+        range(by_depth(2, 80)), [unbounded_source, dict_source, list_source]
     ):
         try:
             subject = instance_of(source(random.Random(seed).randrange))
@@ -102,11 +102,11 @@ def test_generated_python(monkeypatch):
 
 
 def test_claims_of_progress(monkeypatch):
-    made = (progress_instance(seed, claims=6) for seed in range(by_depth(2, 20)))
+    made = (progress_instance(seed, claims=6) for seed in range(by_depth(2, 40)))
     assert sum(widenings(partial(explore, one, once=True), monkeypatch) for one in made)
 
 
-@pytest.mark.parametrize("name", ["two-phase-commit/rms-3", *when_deep(*fast_instances(3))])
+@pytest.mark.parametrize("name", fast_instances("two-phase-commit/rms-3"))
 def test_built_in_instances(name, monkeypatch):
     widenings(checker(name), monkeypatch)
 

@@ -22,6 +22,7 @@ from quorate.language.instance import Instance
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.tests.checkers.specs.explorer.bfs import test_search
+from quorate.tests.depth import when_deep
 
 _PADDING = "\n  (variable padding (map (int 0 40) (int 0 3)) (each :(map (int 0 40) (int 0 3)) 1))"
 
@@ -64,18 +65,16 @@ def widened(ir):
     return Instance.from_ir(parse_ir(head + _PADDING + mark + rest))
 
 
-def fast_instances(quarter):
-    """Names of instances: up to two of each model, dealt out among four tests.
-
-    One is the model's largest of up to 20,000 states, and one has its longest short violation.
-    """
-    chosen = []
-    for name, manifest in sorted(registry.manifests().items()):
-        fast = [entry for entry in manifest.instances if entry.fast]
-        counted = [(one.distinct, one.name) for one in fast if 0 < (one.distinct or 0) <= 20_000]
-        violated = [(one.length, one.name) for one in fast if 0 < (one.length or 0) <= 10]
-        chosen += [f"{name}/{max(some)[1]}" for some in (counted, violated) if some]
-    return chosen[quarter::4]
+def fast_instances(*few):
+    """Names of instances: these few, and in a deep run every fast instance of every model."""
+    every = [
+        f"{name}/{entry.name}"
+        for name, manifest in sorted(registry.manifests().items())
+        for entry in manifest.instances
+        if entry.fast
+    ]
+    others = [name for name in every if name not in few]
+    return [*few, *when_deep(*others)]
 
 
 @functools.cache

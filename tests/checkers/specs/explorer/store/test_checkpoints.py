@@ -33,7 +33,7 @@ from quorate.tests.generated.ir.specs import random_spec
 KEPT = Path(__file__).parents[4] / "compatibility" / "checkpoints-version-1.tar.xz"
 
 
-@pytest.mark.parametrize("name", ["batch/chain", *when_deep(*fast_instances(0))])
+@pytest.mark.parametrize("name", fast_instances("batch/chain"))
 def test_built_in_instances_in_three_goes(name, monkeypatch, tmp_path):
     plain = plain_result(name)
     checker(name)(checkpoint=tmp_path, max_depth=max(1, plain.depth // 3))
@@ -42,7 +42,7 @@ def test_built_in_instances_in_three_goes(name, monkeypatch, tmp_path):
     assert facts(checker(name)(resume=tmp_path)) == facts(plain)
 
 
-@pytest.mark.parametrize("seed", range(by_depth(6, 60)))
+@pytest.mark.parametrize("seed", range(by_depth(6, 300)))
 def test_generated_specs_level_by_level(seed, tmp_path):
     subject = widened(random_spec(seed)) if seed % 2 else Instance.from_ir(random_spec(seed))
     options = {"deadlock": seed % 3 == 0, "partial_order": seed % 5 == 0, "witness_traces": True}
@@ -104,7 +104,7 @@ def test_every_moment_of_a_save_leaves_a_checkpoint(monkeypatch, tmp_path):
             patch.setattr(os, name, copying(getattr(os, name)))
         checker("zab/two-servers")(checkpoint=folder, checkpoint_every=1e-9)
     assert len(copies) > 8
-    for copy in copies[:: by_depth(3, 4)]:
+    for copy in copies[:: by_depth(3, 1)]:
         assert facts(checker("zab/two-servers")(resume=copy)) == facts(plain)
 
 

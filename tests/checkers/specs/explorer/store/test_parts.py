@@ -27,7 +27,7 @@ from quorate.tests.checkers.specs.explorer.store.small import (
     squeeze,
     widened,
 )
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.specs import random_spec
 
 
@@ -70,7 +70,7 @@ def _without_ray(monkeypatch):
     monkeypatch.setattr(shard, "object_code", functools.cache(shard.object_code))
 
 
-@pytest.mark.parametrize("name", ["raft-membership/two-servers", *when_deep(*fast_instances(1))])
+@pytest.mark.parametrize("name", fast_instances("raft-membership/two-servers"))
 def test_built_in_instances(name, monkeypatch):
     plain = plain_result(name)
     for actors in (1, 2, 4):
@@ -80,7 +80,7 @@ def test_built_in_instances(name, monkeypatch):
     assert facts(checker(name)(cluster="local", actors=3, workers=None)) == facts(plain)
 
 
-@pytest.mark.parametrize("seed", range(by_depth(12, 100)))
+@pytest.mark.parametrize("seed", range(by_depth(12, 300)))
 def test_generated_specs(seed, monkeypatch):
     subject = widened(random_spec(seed)) if seed % 2 else Instance.from_ir(random_spec(seed))
     options = {"deadlock": seed % 3 == 0, "max_depth": 8, "witness_traces": True}

@@ -35,7 +35,7 @@ from quorate.tests.checkers.specs.explorer.store.small import (
     squeeze,
     widened,
 )
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.reference_search import reference_search
 
@@ -44,7 +44,7 @@ def two_phase(rms):
     return 6**rms + 4**rms + 2**rms
 
 
-@pytest.mark.parametrize("seed", range(by_depth(12, 200)))
+@pytest.mark.parametrize("seed", range(by_depth(12, 400)))
 def test_generated_specs(seed, monkeypatch):
     ir = random_spec(seed)
     subject = widened(ir) if seed % 2 else Instance.from_ir(ir)
@@ -61,7 +61,7 @@ def test_generated_specs(seed, monkeypatch):
 FEW = "batch/chain", "paxos/acceptors-4-symmetric", "transaction-commit/rms-5"
 
 
-@pytest.mark.parametrize("name", [*FEW, *when_deep(*fast_instances(2))])
+@pytest.mark.parametrize("name", fast_instances(*FEW))
 def test_built_in_instances(name, monkeypatch):
     plain = plain_result(name)
     squeeze(monkeypatch, most=max(64, plain.distinct_states // 20))

@@ -174,7 +174,7 @@ def learnt(
     "name",
     [
         "distributed-lock",
-        *when_deep("two-phase-commit"),
+        *when_deep("two-phase-commit", "raft-election"),
     ],
 )
 def test_candidates_are_what_the_reference_finds_true_and_no_shorter_clause_is(name: str) -> None:
