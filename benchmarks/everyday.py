@@ -65,7 +65,7 @@ def _spec(name: str, parameters: str, *counts: int) -> Workload:
 
 def _kafka(brokers: int, max_epoch: int, *counts: int) -> Workload:
     parameters = f"brokers={brokers} max_records=2 max_epoch={max_epoch} max_crashes=0"
-    spec = _HERE / "projects" / "kafka" / "specs" / "replication.py"
+    spec = _HERE.parent / "examples" / "kafka" / "specs" / "replication.py"
     return Workload(str(spec), parameters, StateCounts(*counts))
 
 

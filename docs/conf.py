@@ -14,6 +14,7 @@ include_patterns = [
     "CONTRIBUTING.md",
     "benchmarks/*.md",
     "docs/**",
+    "examples/**.md",
     "models/*/*.md",
 ]
 # Whole folders that are not looked into; the environment has a link back to the repository.

@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from ...support import programs
-from .planting import PROJECTS, changed_lines, declare_keys, lift_time_limit, planted
+from .planting import EXAMPLES, PROJECTS, changed_lines, declare_keys, lift_time_limit, planted
 
 
 class Score(NamedTuple):
@@ -110,7 +110,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--kind", default="", help="only the mistakes of this kind")
     given = parser.parse_args(arguments)
     setup = Setup(is_patient=given.patient, has_keys=given.keys)
-    folders = [one.resolve() for one in given.folders or [PROJECTS]]
+    folders = [one.resolve() for one in given.folders or [EXAMPLES, PROJECTS]]
     found = (x for one in folders for x in (one, *sorted(one.iterdir())))
     projects = [one for one in found if (one / "mistakes").is_dir()]
     if not projects:

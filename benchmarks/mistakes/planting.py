@@ -9,6 +9,12 @@ from pathlib import Path
 from ...support import programs
 
 PROJECTS = Path(__file__).parents[1] / "projects"
+EXAMPLES = Path(__file__).parents[2] / "examples"
+
+
+def project_named(name: str) -> Path:
+    """Find a project among the examples or those of the benchmark."""
+    return EXAMPLES / name if (EXAMPLES / name).is_dir() else PROJECTS / name
 
 
 def planted(project: Path, mistake: str | None, folder: Path) -> Path:

@@ -24,7 +24,7 @@ from ...harness.coroutines import strict_awaiting
 from ...harness.lockstep.coverage import ComparedVariableCounts
 from ...support.limits import NO_DEADLINE
 from ...support.processes import ProcessPool
-from ..mistakes.planting import PROJECTS, planted
+from ..mistakes.planting import planted, project_named
 
 TASKS = ("chain", "backup", "two-writes"), ("kafka", "replication", "two-brokers")
 ROUNDS = 5
@@ -71,7 +71,7 @@ def measured(model: Model, entry: str) -> tuple[float, float]:
 def row(task: tuple[str, str, str]) -> str:
     """Measure a project. It needs a process of its own, since modules have the same names."""
     with tempfile.TemporaryDirectory() as folder:
-        model = find(task[1], planted(PROJECTS / task[0], None, Path(folder)))
+        model = find(task[1], planted(project_named(task[0]), None, Path(folder)))
         ours, plain = map(max, zip(*(measured(model, task[2]) for _ in range(ROUNDS)), strict=True))
     return f"{task[0]:6} {ours:7,.0f}/s   asyncio {plain:7,.0f}/s   {ours / plain:.2f} times"
 

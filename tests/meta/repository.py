@@ -98,7 +98,12 @@ OWN_CLOCKS = (
 CODE = ("implementations.", "integrations.")
 NOT_SHIPPED = {"tests", "benchmarks", "docs"}
 # Of users, not modules of ours.
-PROJECTS = ("cli/scaffolding/template", "benchmarks/projects", "benchmarks/scheduling/programs")
+PROJECTS = (
+    "cli/scaffolding/template",
+    "benchmarks/projects",
+    "benchmarks/scheduling/programs",
+    "examples",
+)
 
 # In pieces, so that this file does not contain what it looks for.
 MACHINE_PATH = re.compile(

@@ -2,20 +2,21 @@
 
 from __future__ import annotations
 
-from quorate.benchmarks.mistakes.planting import PROJECTS, changed_lines, planted
+from quorate.benchmarks.mistakes.planting import changed_lines, planted, project_named
 
 
 def _changed(name: str) -> set[tuple[str, int]]:
-    return changed_lines((PROJECTS / f"{name}.patch").read_text(encoding="utf-8"))
+    project, _, patch = name.partition("/")
+    return changed_lines((project_named(project) / f"{patch}.patch").read_text(encoding="utf-8"))
 
 
 def test_a_gap_counts_only_in_a_pure_deletion():
     assert _changed("chain/mistakes/ack_before_write") == {("replica.py", 85)}
-    assert _changed("kafka/mistakes/off_by_one") == {("specs/broker.py", 98)}
+    assert _changed("kafka/mistakes/off_by_one") == {("specs/broker.py", 105)}
     assert _changed("election/mistakes/vote_not_saved") == {("server.py", 44), ("server.py", 45)}
 
 
 def test_a_mistake_is_planted_in_a_copy(tmp_path):
-    copy = planted(PROJECTS / "kafka", "off_by_one", tmp_path)
-    texts = [(one / "specs/broker.py").read_text("utf-8") for one in (PROJECTS / "kafka", copy)]
+    copy = planted(project_named("kafka"), "off_by_one", tmp_path)
+    texts = [(one / "specs/broker.py").read_text("utf-8") for one in (project_named("kafka"), copy)]
     assert ["= offset + 1" in one for one in texts] == [False, True]

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.benchmarks.mistakes.planting import PROJECTS, changed_lines, planted
+from quorate.benchmarks.mistakes.planting import changed_lines, planted, project_named
 from quorate.harness.lockstep import line_tracing
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.running.test_causes import ADAPTER, CODE, SPEC
@@ -50,7 +50,7 @@ def _named(text: str) -> list[tuple[str, int]]:
 )
 def test_the_changed_line_is_named(quorate, tmp_path, monkeypatch, name, stage, rank):
     project, mistake = name.split("/")
-    monkeypatch.chdir(planted(PROJECTS / project, mistake, tmp_path))
+    monkeypatch.chdir(planted(project_named(project), mistake, tmp_path))
     monkeypatch.setenv("QUORATE_COUNTS", f"crashes={by_depth(60, 200)},schedules=150")
     ran = quorate("conform", _NAMES[project][0], "--stages", stage, "--workers", 1)
     changed = changed_lines(Path(f"mistakes/{mistake}.patch").read_text(encoding="utf-8"))
@@ -60,7 +60,7 @@ def test_the_changed_line_is_named(quorate, tmp_path, monkeypatch, name, stage, 
 
 
 def test_every_output_of_ci_has_the_lines_and_their_calls(quorate, tmp_path, monkeypatch):
-    monkeypatch.chdir(planted(PROJECTS / "stock", "last_item_refused", tmp_path))
+    monkeypatch.chdir(planted(project_named("stock"), "last_item_refused", tmp_path))
     monkeypatch.setenv("GITHUB_ACTIONS", "true")
     ran = quorate("ci", "--stages", "transitions", "--json", "o.json", "--sarif", "o.sarif")
     (code,) = json.loads(Path("o.json").read_text(encoding="utf-8"))["implementations"]

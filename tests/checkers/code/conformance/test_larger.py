@@ -8,7 +8,7 @@ from typing import Annotated
 
 import pytest
 
-from quorate.benchmarks.mistakes.planting import PROJECTS, planted
+from quorate.benchmarks.mistakes.planting import planted, project_named
 from quorate.checkers.code.conformance import conform
 from quorate.checkers.code.conformance.larger import RUNS, run_larger
 from quorate.checkers.code.conformance.larger.sizes import InstanceSizes
@@ -481,7 +481,7 @@ print(found.finding.group.first.outcome.value)
 )
 @pytest.mark.parametrize("seed", by_depth([0], range(5)))
 def test_a_mistake_of_a_service_is_found_and_no_file_is_left(project, mistake, seed, tmp_path):
-    folder = planted(PROJECTS / project, mistake, tmp_path)
+    folder = planted(project_named(project), mistake, tmp_path)
     script = SCRIPT.format(*SERVICES[project], by_depth(60, RUNS), seed)
     before = set(folder.iterdir())
     done = subprocess.run([sys.executable, "-Bc", script], cwd=folder, capture_output=True)

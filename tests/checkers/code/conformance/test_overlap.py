@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.benchmarks.mistakes.planting import PROJECTS
+from quorate.benchmarks.mistakes.planting import project_named
 from quorate.checkers.code.conformance.overlap import sampling
 from quorate.tests.checkers.code.interleaving.conftest import (
     first_failure_is_enough,
@@ -562,7 +562,7 @@ RACES = {
 
 @pytest.mark.parametrize("race", [*when_deep(None, "in the worker"), "in the store"])
 def test_both_races_of_the_job_service(quorate, race):
-    shutil.copytree(PROJECTS / "jobs", ".", dirs_exist_ok=True)
+    shutil.copytree(project_named("jobs"), ".", dirs_exist_ok=True)
     adapter = "claims_adapter.py"
     if race:
         name, old, new = RACES[race]

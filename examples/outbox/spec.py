@@ -1,8 +1,24 @@
+"""An order service tells billing of each order through a transactional outbox."""
+
 from dataclasses import dataclass
 
 from quorate.language import (
-    Map, Node, Nodes, Set, crash, deliver, each, empty, invariant, parameter,
-    request, require, restart, timeout, within, witness,
+    Map,
+    Node,
+    Nodes,
+    Set,
+    crash,
+    deliver,
+    each,
+    empty,
+    invariant,
+    parameter,
+    request,
+    require,
+    restart,
+    timeout,
+    within,
+    witness,
 )
 from quorate.models.environment import UnorderedNetwork
 

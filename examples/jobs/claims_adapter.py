@@ -8,7 +8,9 @@ from quorate.harness import Control
 
 class Session:
     def __init__(self):
-        self.store, self.nodes, self.held = Store(":memory:"), {None: None}, {}
+        self.store = Store(":memory:")
+        self.nodes = {None: None}
+        self.held = {}
 
     async def begin(self, initial):
         await self.store.submit("j", "")

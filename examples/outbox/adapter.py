@@ -1,6 +1,9 @@
+"""Makes the two services take the spec's steps."""
+
 import spec
-from quorate.harness import Control, Host, StepRefused
 from service import Ack, Billing, Database, OrderService
+
+from quorate.harness import Control, Host, StepRefused
 
 
 class Session:
@@ -75,7 +78,9 @@ class Session:
                 node: rows.get(("orders", name), {"status": "none"})["status"]
                 for name, node in self.nodes.items()
             },
-            "last_event": self.orders.last_event if self.orders else rows.get(("counters", "event"), 0),
+            "last_event": self.orders.last_event
+            if self.orders
+            else rows.get(("counters", "event"), 0),
             "outbox": {self.shown(row) for (table, _), row in rows.items() if table == "outbox"},
             "applied": {*range(1, floor + 1), *ahead},
             "balance": books.get(("ledger", "balances"), {}).get("ann", 0),

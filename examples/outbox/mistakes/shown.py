@@ -1,4 +1,4 @@
-"""`python mistakes/shown.py NAME`: exit status 1 if the scenario does harm, 0 if not, 2 on an error."""
+"""A plain asyncio scenario for each patch: `python mistakes/shown.py`. Status 1 if one fails."""
 
 import asyncio
 import sys

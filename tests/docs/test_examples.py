@@ -1,0 +1,52 @@
+"""The projects in `examples/` work in a copy outside the clone, as their READMEs say."""
+
+import re
+import subprocess
+import sys
+
+import pytest
+
+from quorate.benchmarks.mistakes.planting import EXAMPLES, lift_time_limit, planted
+from quorate.tests.cli.conftest import own_imports, quorate
+from quorate.tests.depth import by_depth, sample
+
+__all__ = ["own_imports", "quorate"]
+
+NAMES = sorted(file.parent.name for file in EXAMPLES.glob("*/pyproject.toml"))
+
+
+@pytest.fixture(autouse=True)
+def size_of_campaigns(monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", by_depth("states=20,runs=0,crashes=10,schedules=20", ","))
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_the_tests_of_an_example_pass(name, tmp_path, monkeypatch):
+    copy = planted(EXAMPLES / name, None, tmp_path)
+    lift_time_limit(copy)
+    monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
+    command = [sys.executable, "-m", "pytest", "-v", "-p", "quorate.cli.plugin"]
+    command += by_depth(["-k", "not kip-279"], [])  # That instance has three brokers.
+    ran = subprocess.run(command, cwd=copy, capture_output=True, text=True, check=False)
+    assert ran.returncode == 0, ran.stdout + ran.stderr
+    assert "does_what_the_spec_does PASSED" in ran.stdout
+
+
+@pytest.mark.parametrize("name", sample(NAMES, 1))
+def test_ci_finds_the_mistake_that_the_readme_suggests(name, quorate, tmp_path, monkeypatch):
+    readme = (EXAMPLES / name / "README.md").read_text(encoding="utf-8")
+    (mistake,) = re.findall(r"patch -p1 -i mistakes/(\w+)\.patch", readme)
+    copy = planted(EXAMPLES / name, mistake, tmp_path)
+    lift_time_limit(copy)
+    monkeypatch.chdir(copy)
+    ran = quorate("ci", "--workers", 1, "--json", "-")
+    assert ran.status == 1, ran
+    assert "surprising" in [code["standing"] for code in ran.json["implementations"]]
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_every_patch_fits_the_code(name, tmp_path):
+    patches = sorted((EXAMPLES / name).glob("mistakes/*.patch"))
+    assert patches
+    for patch in patches:
+        planted(EXAMPLES / name, patch.stem, tmp_path / patch.stem)
