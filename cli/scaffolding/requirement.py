@@ -5,8 +5,9 @@ from __future__ import annotations
 import importlib.metadata
 import json
 import re
+import string
 import subprocess
-from urllib.parse import urlsplit
+from urllib.parse import quote, urlsplit
 
 from ...support.installation import ROOT
 
@@ -23,8 +24,14 @@ def address() -> str:
     installed = json.loads(record or "{}")
     url: str = installed.get("url", UNKNOWN)
     if control := installed.get("vcs_info"):
-        return f"{control['vcs']}+{_without_secrets(url)}@{control['commit_id']}"
-    return _origin() or _without_secrets(url)
+        url = _at_commit(control["vcs"], url, control["commit_id"])
+    elif origin := _origin():
+        return origin
+    else:
+        url = _without_secrets(url)
+    if folder := installed.get("subdirectory"):
+        url += f"#subdirectory={quote(folder)}"
+    return url
 
 
 def is_remote(url: str) -> bool:
@@ -41,7 +48,17 @@ def _origin() -> str | None:
     except (OSError, subprocess.SubprocessError):
         return None
     url = re.sub(r"^([\w.-]+@[\w.-]+):/?", r"ssh://\1/", url)
-    return f"git+{_without_secrets(url)}@{commit}" if urlsplit(url).netloc else None
+    return _at_commit("git", url, commit) if urlsplit(url).netloc else None
+
+
+def _at_commit(system: str, url: str, commit: str) -> str:
+    """Write the address of a commit in a form that old and new installers accept.
+
+    pip 23.0 refuses a repository without a host. A space ends the address in a requirement, yet
+    pip and git record it unquoted.
+    """
+    url = re.sub(r"^file:///", "file://localhost/", _without_secrets(url))
+    return f"{system}+{quote(url, safe=string.punctuation)}@{commit}"
 
 
 def _git(*words: str) -> str:

@@ -142,11 +142,14 @@ def test_quorates_own_folder_is_refused(quorate):
     assert not (ROOT / "out" / "first").exists()
 
 
+GIT = {"vcs": "git", "commit_id": "1"}
+
+
 @pytest.mark.parametrize(
     ("recorded", "origin", "address"),
     [
         (
-            {"url": "https://me:token@example.org/q", "vcs_info": {"vcs": "git", "commit_id": "1"}},
+            {"url": "https://me:token@example.org/q", "vcs_info": GIT},
             None,
             "git+https://example.org/q@1",
         ),
@@ -154,6 +157,15 @@ def test_quorates_own_folder_is_refused(quorate):
         ({"url": "file:///q"}, "https://token@example.org/q", "git+https://example.org/q@2"),
         ({"url": "file:///q"}, "/another/clone", "file:///q"),
         ({}, None, requirement.UNKNOWN),
+        ({"url": "file:///q", "vcs_info": GIT}, None, "git+file://localhost/q@1"),
+        ({"url": "file://localhost/a q", "vcs_info": GIT}, None, "git+file://localhost/a%20q@1"),
+        ({"url": "file:///a%20q", "vcs_info": GIT}, None, "git+file://localhost/a%20q@1"),
+        ({"url": "file:///q"}, "git@example.org:a q", "git+ssh://git@example.org/a%20q@2"),
+        (
+            {"url": "https://example.org/all", "vcs_info": GIT, "subdirectory": "tools/q"},
+            None,
+            "git+https://example.org/all@1#subdirectory=tools/q",
+        ),
     ],
 )
 def test_the_workflow_installs_quorate_from_where_it_came(
