@@ -16,14 +16,14 @@ import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from ..api.catalog.manifest import InstanceEntry
+from ..api.catalog.registry import Model, from_manifest, manifests
+from ..api.catalog.settings import resolve_settings
+from ..api.running.instances import build
 from ..checkers.errors import InternalDisagreement
 from ..checkers.result import CheckResult, PropertyVerdict, Verdict
 from ..checkers.specs.explorer import explore
 from ..checkers.specs.symbolic.bmc import search
-from ..cli.catalog.manifest import InstanceEntry
-from ..cli.catalog.registry import Model, from_manifest, manifests
-from ..cli.catalog.settings import resolve_settings
-from ..cli.running.instances import build
 from ..cli.terminal.status import outcome, quit_with
 from ..language import Instance
 from ..language.tla.module import TlcChecks, write_module

@@ -28,8 +28,8 @@ from pathlib import Path
 from statistics import geometric_mean, median
 from typing import NamedTuple
 
-from ..cli.catalog.registry import find
-from ..cli.catalog.settings import CheckSettings, resolve_settings
+from ..api.catalog.registry import find
+from ..api.catalog.settings import CheckSettings, resolve_settings
 from ..cli.commands.export import module_of
 from . import tlc
 from .measure import ElapsedTime, StateCounts, timed

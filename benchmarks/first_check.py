@@ -19,8 +19,8 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 
-from ..cli.catalog.registry import find
-from ..cli.catalog.settings import resolve_settings
+from ..api.catalog.registry import find
+from ..api.catalog.settings import resolve_settings
 from ..cli.commands.export import module_of
 from ..tests.cli.documents import block
 from .measure import ElapsedTime, timed

@@ -15,11 +15,11 @@ from collections.abc import Iterator, Sequence
 from itertools import accumulate, pairwise
 from statistics import fmean
 
+from ..api.catalog.registry import find, manifests
+from ..api.catalog.settings import resolve_settings
+from ..api.running.instances import build
 from ..checkers.specs.explorer import explore
 from ..checkers.specs.explorer.forecast import total_states
-from ..cli.catalog.registry import find, manifests
-from ..cli.catalog.settings import resolve_settings
-from ..cli.running.instances import build
 
 FITTED = ("atomic_commit", "batch", "counters", "locks", "raft")
 """The folders of the models to which the forecast's margins were fitted."""

@@ -14,11 +14,11 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from typing import NamedTuple
 
+from ..api.catalog.registry import find
+from ..api.catalog.settings import CheckSettings, assignments, resolve_settings
+from ..api.running.instances import build
 from ..checkers.result import Verdict
 from ..checkers.specs.explorer import explore
-from ..cli.catalog.registry import find
-from ..cli.catalog.settings import CheckSettings, assignments, resolve_settings
-from ..cli.running.instances import build
 from .measure import prepare
 from .peers import commit, paxos
 

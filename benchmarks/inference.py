@@ -10,11 +10,11 @@ import dataclasses
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from ..api.catalog.registry import find
+from ..api.running.instances import build
 from ..checkers.result import Verdict
 from ..checkers.specs.symbolic.infer.clauses import ClauseTemplate
 from ..checkers.specs.symbolic.infer.engine import InferenceResult, infer
-from ..cli.catalog.registry import find
-from ..cli.running.instances import build
 from ..language.instance import Instance
 
 TASKS = (

@@ -13,13 +13,13 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
+from quorate.api.catalog import registry
+from quorate.api.catalog.settings import resolve_settings
+from quorate.api.running.instances import build
 from quorate.checkers.result import CheckResult
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.compiled import restricted_to
 from quorate.checkers.specs.explorer.partial_order.search import PRESERVED
-from quorate.cli.catalog import registry
-from quorate.cli.catalog.settings import resolve_settings
-from quorate.cli.running.instances import build
 from quorate.language import Node, Nodes, Spec, action, each, instantiate, invariant, require
 
 Run = Callable[..., CheckResult]

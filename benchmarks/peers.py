@@ -22,11 +22,11 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
+from ..api.catalog.registry import find
+from ..api.catalog.settings import assignments, resolve_settings
+from ..api.running.instances import build
 from ..checkers.specs.explorer import explore
-from ..cli.catalog.registry import find
-from ..cli.catalog.settings import assignments, resolve_settings
 from ..cli.commands.export import module_of
-from ..cli.running.instances import build
 from ..language import Instance
 from ..language.tla.module import TlaModule
 from . import tlc

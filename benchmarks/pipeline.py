@@ -12,11 +12,11 @@ import tempfile
 import time
 from pathlib import Path
 
+from ..api.catalog.registry import manifests
+from ..api.judging.parallel import judge_all
+from ..api.judging.specs import SpecCheckJob, cases_of
 from ..checkers.specs.explorer.jit.cache import cache_directory
 from ..checkers.specs.explorer.jit.kernel_code import load_kernels
-from ..cli.catalog.registry import manifests
-from ..cli.judging.parallel import judge_all
-from ..cli.judging.specs import SpecCheckJob, cases_of
 from ..reports.judged import CiVerdict
 
 MODELS = ("two-phase-commit", "paxos", "lock-service", "raft-election")

@@ -14,14 +14,14 @@ from collections.abc import Iterator, Sequence
 from contextlib import closing
 from typing import Annotated
 
+from ..api.catalog.registry import find
+from ..api.running.instances import build
 from ..checkers.specs.explorer.bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals
 from ..checkers.specs.explorer.compiled import CompiledCheck
 from ..checkers.specs.explorer.counterexamples import TraceBuilder
 from ..checkers.specs.explorer.jit.codegen import FAST
 from ..checkers.specs.explorer.jit.kernel_code import kernels_of
 from ..checkers.specs.explorer.liveness.verdicts import judge_graph_properties
-from ..cli.catalog.registry import find
-from ..cli.running.instances import build
 from ..invariants.zab import quorum_delivers_all
 from ..language import (
     Instance,

@@ -10,10 +10,10 @@ import sys
 from collections.abc import Mapping
 from typing import Any
 
+from ..api.catalog.registry import Model, from_manifest, manifests
+from ..api.running.instances import build
 from ..checkers.result import CheckResult, Verdict
 from ..checkers.specs.symbolic.prove.engine import prove
-from ..cli.catalog.registry import Model, from_manifest, manifests
-from ..cli.running.instances import build
 from ..language.instance import Instance
 
 

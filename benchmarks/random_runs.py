@@ -14,10 +14,10 @@ import argparse
 from collections.abc import Sequence
 from statistics import median
 
+from ..api.catalog.manifest import InstanceEntry
+from ..api.catalog.registry import Model, find
 from ..checkers.specs.stateful import coverage
 from ..checkers.specs.stateful.search import RandomSearchLimits, search
-from ..cli.catalog.manifest import InstanceEntry
-from ..cli.catalog.registry import Model, find
 from ..support.errors import UsageError
 from .agreement import instance_of
 

@@ -13,8 +13,8 @@ from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 
+from ..api.catalog.registry import manifests
 from ..checkers.specs.review.result import ClaimStrength, FindingKind
-from ..cli.catalog.registry import manifests
 from ..support import programs
 
 

@@ -23,11 +23,11 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import partial
 
+from ..api.catalog.registry import find
+from ..api.catalog.settings import resolve_settings
+from ..api.running.instances import build
+from ..api.running.seeds import simulate_in_parallel
 from ..checkers.code.simulation import InvariantMonitor
-from ..cli.catalog.registry import find
-from ..cli.catalog.settings import resolve_settings
-from ..cli.running.instances import build
-from ..cli.running.seeds import simulate_in_parallel
 from ..harness.adapter import Adapter
 from ..harness.simulation import NO_FAULTS, Faults, simulate
 from ..language.instance import Instance

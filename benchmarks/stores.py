@@ -12,10 +12,10 @@ import argparse
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
+from ..api.catalog.registry import find
+from ..api.running.instances import build
 from ..checkers.result import CheckResult
 from ..checkers.specs.explorer import explore
-from ..cli.catalog.registry import find
-from ..cli.running.instances import build
 from ..language.ir.nodes import PropertyKind
 from .growth import MODELS, ScalingBenchmarkCase, sizes
 from .measure import prepare

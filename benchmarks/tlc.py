@@ -20,12 +20,12 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+from ..api.catalog.registry import Model, find, manifests
+from ..api.catalog.settings import CheckSettings, resolve_settings
+from ..api.running.instances import build
 from ..checkers.result import Verdict
 from ..checkers.specs.explorer import explore
-from ..cli.catalog.registry import Model, find, manifests
-from ..cli.catalog.settings import CheckSettings, resolve_settings
 from ..cli.commands.export import module_of
-from ..cli.running.instances import build
 from ..language.ir.nodes import PropertyKind
 from ..language.tla.module import TlaModule
 from ..support.errors import UsageError

@@ -14,9 +14,9 @@ import time
 from collections import Counter
 from collections.abc import Sequence
 
+from ..api.catalog.registry import find
+from ..api.running.instances import build
 from ..checkers.code.validation import EventOrder, Verdict, read_log, validate
-from ..cli.catalog.registry import find
-from ..cli.running.instances import build
 from ..tests.implementations.raft.logged import event_log
 
 LENGTHS = (1_000, 3_000, 10_000, 30_000)

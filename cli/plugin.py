@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 import pytest
 
 if TYPE_CHECKING:
+    from ..api.judging.specs import SpecCheckJob
     from ..checkers.code.conformance import Conformance
     from ..checkers.code.histories import HistoryResult, Recorder
     from ..checkers.result import CheckResult
@@ -23,7 +24,6 @@ if TYPE_CHECKING:
     from ..reports.judged import JobResult
     from ..support.omissions import Omission
     from ..traces.trace import Setting
-    from .judging.specs import SpecCheckJob
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -103,8 +103,8 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 def _cases(config: pytest.Config, *places: str | Path, slow: bool = False) -> list[SpecCheckJob]:
     """The instances that a marker's arguments select. Raises UsageError."""
-    from .catalog.manifest import load
-    from .judging.specs import cases_of
+    from ..api.catalog.manifest import load
+    from ..api.judging.specs import cases_of
 
     return cases_of([load(from_root(config, place)) for place in places], slow=slow)
 
@@ -115,7 +115,7 @@ def check_instance(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[.
 
     Cached verdicts are reused if their inputs are unchanged.
     """
-    from .running.engines import CheckLimits
+    from ..api.running.engines import CheckLimits
     from .testing import judged_as_expected
 
     def check(*, time_limit: float | None = None) -> JobResult:

@@ -7,6 +7,19 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from ..api.catalog.layers import select_layer
+from ..api.catalog.locations import located
+from ..api.catalog.named_code import replay_command
+from ..api.catalog.registry import find, from_class
+from ..api.catalog.settings import assignments
+from ..api.judging.implementations import TypedJobResult
+from ..api.judging.specs import SpecCheckJob, judge
+from ..api.running import conform, replay
+from ..api.running.campaign_verdict import cause_in, decisive, differs, further_details
+from ..api.running.check import run
+from ..api.running.engines import CheckLimits
+from ..api.running.instances import CORRECT
+from ..api.running.results import CheckReport
 from ..checkers.code.conformance import Conformance
 from ..checkers.code.stages import stages_named
 from ..checkers.result import CheckResult, Verdict, Violation
@@ -19,22 +32,8 @@ from ..support.errors import UsageError
 from ..support.omissions import Omission, OmissionKind, sentences, within
 from ..support.results import Status
 from ..traces.claims.explanation import explain_violation
-from ..traces.display.changes import why_lines
 from ..traces.display.render import diagram_text
 from ..traces.trace import Setting
-from .catalog.layers import select_layer
-from .catalog.locations import located
-from .catalog.named_code import replay_command
-from .catalog.registry import find, from_class
-from .catalog.settings import assignments
-from .judging.implementations import TypedJobResult
-from .judging.specs import SpecCheckJob, judge
-from .running import conform, replay
-from .running.check import run
-from .running.divergences import cause_in, decisive, differs, further_details
-from .running.engines import CheckLimits
-from .running.instances import CORRECT
-from .running.results import CheckReport
 
 if TYPE_CHECKING:
     from ..checkers.code.histories import HistoryResult
@@ -148,7 +147,7 @@ def _violation(report: CheckReport, violation: Violation) -> Iterator[str]:
     yield from (f"assumes: {one}" for one in report.result.assumed.get(violation.property, ()))
     if violation.trace is not None:
         if why := explain_violation(violation.trace, report.instance):
-            yield from (one.plain for one in why_lines(why))
+            yield from why.lines()
         yield diagram_text(violation.trace)
     if violation.property in report.saved:
         yield f"trace: {report.saved[violation.property]}"
@@ -212,11 +211,11 @@ def linearized(
     doubted: Doubted = lambda _: None,
 ) -> HistoryResult:
     """Check a history. Raises UnexpectedResult unless it holds, and leaves a page in the folder."""
+    from ..api.catalog.history_models import spec_model
     from ..checkers.code.histories import Recorder, check_history
     from ..checkers.code.histories.isolation.choice import TRANSACTIONS
     from ..checkers.code.histories.models import MODELS
     from ..reports.histories import drawing, render
-    from .catalog.history_models import spec_model
 
     if isinstance(model, str) and model not in (*MODELS, *TRANSACTIONS):
         model = spec_model(model, None, None, None, ())

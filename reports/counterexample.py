@@ -18,7 +18,7 @@ from ..language.values.universe import Universe
 from ..traces.claims.explanation import EXPLAINED, Explanation, explain, explain_violation
 from ..traces.claims.properties import PropertyOnTrace, property_values
 from ..traces.differences import FieldDiff
-from ..traces.display.changes import marked_first
+from ..traces.display.contrasts import marked_first
 from ..traces.display.events import SYSTEM, DiagramEvent, events_of, lanes, message_text, sent_in
 from ..traces.display.glossary import ANY_STEP
 from ..traces.formatting import move_text, show, sorted_values, step_text

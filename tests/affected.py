@@ -11,8 +11,8 @@ from pathlib import Path
 import networkx
 import pytest
 
-from quorate.cli.catalog import registry
-from quorate.cli.catalog.built_in import CODE_PACKAGES
+from quorate.api.catalog import registry
+from quorate.api.catalog.built_in import CODE_PACKAGES
 from quorate.tests.cli.documents import EXAMPLE
 from quorate.tests.meta.repository import imports_of, module_name, python_files
 

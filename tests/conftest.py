@@ -12,7 +12,7 @@ import pytest
 from _pytest import runner
 from hypothesis import settings
 
-from quorate.cli.catalog import packages, registry
+from quorate.api.catalog import packages, registry
 from quorate.language import instantiate
 from quorate.language.base.stack import on_large_stack
 from quorate.language.reference import ReferenceSemantics
@@ -68,7 +68,7 @@ def garbage_of_one_file(request):
     since a small process forks faster, and where they run for long.
     """
     yield
-    folders = by_depth(("cli", "checkers/code", "harness", "runtime", "support"), (".",))
+    folders = by_depth(("api", "cli", "checkers/code", "harness", "runtime", "support"), (".",))
     if any(request.path.is_relative_to(Path(__file__).parent / one) for one in folders):
         gc.collect()
     gc.freeze()
@@ -123,14 +123,14 @@ def shared_instances():
         return _INSTANCES[key]
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("quorate.cli.running.instances.instantiate", shared)
+        patch.setattr("quorate.api.running.instances.instantiate", shared)
         yield
 
 
 @pytest.fixture(autouse=True)
 def instances_by_folder(request):
     """Tests of the language and the commands may be about translation, and ask for sharing."""
-    if request.path.relative_to(Path(__file__).parent).parts[0] not in ("language", "cli"):
+    if request.path.relative_to(Path(__file__).parent).parts[0] not in ("language", "api", "cli"):
         request.getfixturevalue("shared_instances")
 
 

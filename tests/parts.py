@@ -23,16 +23,17 @@ ROOT = Path(__file__).parents[1]
 # Folders below `tests`. The long parts come first, so that the cores finish together. The folders
 # of one part share their translations of built-in instances.
 PARTS = (
-    "implementations integrations invariants models corpus cli/catalog",
+    "implementations integrations invariants models corpus api/catalog",
     "runtime support",
     "checkers/code/interleaving",
     "language",
     "checkers/specs",
     "checkers/specs/explorer",
-    "cli/running",
+    "api/running",
     "checkers/code/conformance",
     "checkers/code",
     "cli",
+    "api",
     "cli/commands",
     ".",
     "cli/terminal",
@@ -47,7 +48,7 @@ PARTS = (
 INTERPRETER = (
     (
         "language/test_spellings.py language/test_patches.py language/test_reference.py"
-        " language/process/test_meaning.py checkers/specs/cpython cli/cache/test_digests.py"
+        " language/process/test_meaning.py checkers/specs/cpython api/cache/test_digests.py"
     ),
     (
         "harness support checkers/code/conformance/test_crashes.py"

@@ -11,13 +11,13 @@ import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from ..cli.catalog.built_in import CORPUS
-from ..cli.catalog.expectations import unmet_expectations
-from ..cli.catalog.manifest import InstanceEntry
-from ..cli.catalog.registry import Model, from_manifest, manifests
-from ..cli.catalog.settings import resolve_settings
-from ..cli.running.check import run
-from ..cli.running.engines import CheckLimits
+from ..api.catalog.built_in import CORPUS
+from ..api.catalog.expectations import unmet_expectations
+from ..api.catalog.manifest import InstanceEntry
+from ..api.catalog.registry import Model, from_manifest, manifests
+from ..api.catalog.settings import resolve_settings
+from ..api.running.check import run
+from ..api.running.engines import CheckLimits
 from ..cli.terminal.status import outcome, quit_with, tell
 from ..support.errors import UsageError
 from ..support.plurals import counted

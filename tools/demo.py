@@ -10,15 +10,16 @@ import sys
 import time
 from pathlib import Path
 
+from ..api.catalog.expectations import unmet_expectations
+from ..api.catalog.registry import Model, find
+from ..api.catalog.settings import resolve_settings
+from ..api.running.check import run
+from ..api.running.check_verdict import check_result
+from ..api.running.engines import CheckLimits
+from ..api.running.results import CheckReport
 from ..checkers.specs.explorer.jit.kernel_code import load_kernels
-from ..cli.catalog.expectations import unmet_expectations
-from ..cli.catalog.registry import Model, find
-from ..cli.catalog.settings import resolve_settings
 from ..cli.commands import replay
-from ..cli.running.check import run
-from ..cli.running.engines import CheckLimits
-from ..cli.running.present import check_details, check_result
-from ..cli.running.results import CheckReport
+from ..cli.rendering.checks import check_details
 from ..cli.terminal.screen import present
 from ..cli.terminal.status import outcome, quit_with, tell
 from ..support.results import Status

@@ -12,12 +12,12 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from ..cli.catalog.built_in import CORPUS
-from ..cli.catalog.flaws import corpus_file, source_of, split_identifier
-from ..cli.catalog.manifest import InstanceEntry, Manifest
-from ..cli.catalog.registry import Model, from_manifest, manifests
-from ..cli.running.instances import CORRECT
-from ..cli.running.replay import load, run
+from ..api.catalog.built_in import CORPUS
+from ..api.catalog.flaws import corpus_file, source_of, split_identifier
+from ..api.catalog.manifest import InstanceEntry, Manifest
+from ..api.catalog.registry import Model, from_manifest, manifests
+from ..api.running.instances import CORRECT
+from ..api.running.replay import load, run
 from ..cli.terminal.status import outcome, quit_with
 from ..support.installation import ROOT
 from ..support.plurals import counted

@@ -12,12 +12,12 @@ import sys
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
+from ..api.catalog.registry import find, manifests
+from ..api.catalog.survivors import score, survivor_reasons
+from ..api.judging.code_mutation import together
 from ..checkers.specs.mutation.judging import MutantVerdict
 from ..checkers.specs.mutation.sites import MutationSite
-from ..cli.catalog.registry import find, manifests
-from ..cli.catalog.survivors import score, survivor_reasons
 from ..cli.commands.mutate import MutationReport
-from ..cli.judging.code_mutation import together
 from ..cli.terminal.status import outcome, quit_with
 from ..support.errors import UsageError
 from ..support.installation import ROOT

@@ -22,7 +22,7 @@ from types import ModuleType
 from typing import Any
 
 from .. import moved
-from ..cli.catalog.schema import descriptions
+from ..api.catalog.schema import descriptions
 from ..language.declare.temporal import ClaimDecorator
 from ..support.installation import ROOT
 

@@ -11,10 +11,10 @@ import re
 from collections.abc import Mapping
 from pathlib import Path
 
-from ..cli.catalog.built_in import CORPUS
-from ..cli.catalog.manifest import DefectEntry, Manifest
-from ..cli.catalog.registry import from_manifest, manifests
-from ..cli.judging.scripted_runs import follow
+from ..api.catalog.built_in import CORPUS
+from ..api.catalog.manifest import DefectEntry, Manifest
+from ..api.catalog.registry import from_manifest, manifests
+from ..api.judging.scripted_runs import follow
 from ..cli.terminal.status import outcome, quit_with
 from ..support.files import write_whole
 from ..support.installation import ROOT

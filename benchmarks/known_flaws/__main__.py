@@ -16,9 +16,9 @@ from fnmatch import fnmatch
 from pathlib import Path
 from tempfile import mkdtemp
 
+from ...api.catalog.targets import faults_named, find_target, with_settings
 from ...checkers.code.stress.run import StressSettings, run
 from ...checkers.code.stress.search import schedule_of
-from ...cli.catalog.targets import faults_named, find_target, with_settings
 from ...support import programs, toml
 from ...support.errors import UsageError
 from ...support.limits import Deadline

@@ -7,11 +7,11 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
+from ...api.catalog.manifest import MeasureEntry
+from ...api.catalog.registry import from_class
+from ...api.catalog.settings import resolve_settings
+from ...api.running.measure import MarkovLimits, run
 from ...checkers.specs.measure.figures import MarkovResult
-from ...cli.catalog.manifest import MeasureEntry
-from ...cli.catalog.registry import from_class
-from ...cli.catalog.settings import resolve_settings
-from ...cli.running.measure import MarkovLimits, run
 from ...language import Spec
 from .qcomp import KanbanSystem, PollingServer, WorkstationCluster
 

@@ -14,10 +14,10 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from ...cli.catalog.manifest import MeasureEntry
-from ...cli.catalog.registry import find
-from ...cli.catalog.settings import resolve_settings
-from ...cli.running.measure import MarkovLimits, run
+from ...api.catalog.manifest import MeasureEntry
+from ...api.catalog.registry import find
+from ...api.catalog.settings import resolve_settings
+from ...api.running.measure import MarkovLimits, run
 from ...reports.measures import aligned
 
 GAP = 0.25

@@ -15,11 +15,11 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
+from ...api.catalog.registry import Model, find
+from ...api.running.instances import build
 from ...checkers.code.conformance import CoverageGoal
 from ...checkers.code.conformance.engine import ConformanceOptions, TransitionTester, explore
 from ...checkers.code.conformance.planning import ShortestPathTree, plan_walks
-from ...cli.catalog.registry import Model, find
-from ...cli.running.instances import build
 from ...harness.coroutines import strict_awaiting
 from ...harness.lockstep.coverage import ComparedVariableCounts
 from ...support.limits import NO_DEADLINE

@@ -8,6 +8,9 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Annotated, Any
 
+from ...api.catalog.locations import located
+from ...api.catalog.packages import versions
+from ...api.running.replay import LoadedTrace, load, run
 from ...checkers.result import INTERRUPTED
 from ...harness.judgement import has_mistake
 from ...harness.replay import SPEC
@@ -18,14 +21,12 @@ from ...support.results import CommandResult, Status, VerdictEnum
 from ...support.suggestions import unknown
 from ...traces.formatting import step_text
 from ...traces.trace import Outcome
-from ..catalog.locations import located
-from ..catalog.packages import versions
-from ..running.replay import LoadedTrace, load, run
+from ..terminal.observer import say
 from ..terminal.options import JsonOption, TracedOption, path_argument, text_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.progress import ProgressDisplay
 from ..terminal.screen import publish
-from ..terminal.status import guarded, say
+from ..terminal.status import guarded
 
 _UNDECIDED = (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE, Outcome.RAISED)
 

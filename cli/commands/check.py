@@ -1,26 +1,20 @@
-"""`quorate check`: the options of a check. `running/check.py` runs it."""
+"""`quorate check`: checks the properties of a spec."""
 
 from __future__ import annotations
 
 import gc
-import math
-from dataclasses import replace
 from pathlib import Path
 from typing import Annotated, Any
 
 import typer
 
+from ...api.functions.check import LARGEST_K, MOST_ACTORS, check
+from ...api.results import Result
+from ...api.running.results import CheckReport
 from ...checkers.result import INTERRUPTED
 from ...checkers.specs.explorer.jit.background import builds_finished_last
 from ...reports.json_objects import check_json
 from ...reports.summaries import CheckSummary, RunInputs
-from ...support.results import CommandResult
-from ..catalog.layers import layer_implementation, select_layer
-from ..catalog.registry import find
-from ..running.check import run
-from ..running.engines import CheckLimits, require_options
-from ..running.results import CheckReport
-from ..running.saving import say_unsaved
 from ..terminal.detail import is_verbose
 from ..terminal.interrupts import is_quorate_command
 from ..terminal.options import (
@@ -41,8 +35,7 @@ from ..terminal.options import (
     size_option,
     text_option,
 )
-from ..terminal.outputs import JsonOutput, require_trace_dir
-from ..terminal.spec_errors import failures_of, note_spec_errors
+from ..terminal.outputs import JsonOutput
 from ..terminal.status import guarded
 
 _ENGINE_HELP = (
@@ -76,7 +69,7 @@ ResumeOption = Annotated[
 ]
 ActorsOption = Annotated[
     int | None,
-    int_option("Parts of a search on a cluster. Default: one for each machine.", most=1024),
+    int_option("Parts of a search on a cluster. Default: one for each machine.", most=MOST_ACTORS),
 ]
 
 
@@ -117,7 +110,8 @@ def command(
     max_depth: Annotated[int | None, int_option("Stop as inconclusive at this depth.")] = None,
     time_limit: TimeLimitOption = None,
     k: Annotated[
-        int | None, int_option("Steps of k-induction. Default: 1.", 1, 100, "--k", metavar="K")
+        int | None,
+        int_option("Steps of k-induction. Default: 1.", 1, LARGEST_K, "--k", metavar="K"),
     ] = None,
     runs: RunsOption = None,
     seed: SeedOption = None,
@@ -127,42 +121,47 @@ def command(
     confirm: ConfirmOption = None,
     trace_dir: TraceDirOption = None,
     json: JsonOption = None,
-) -> CommandResult[CheckReport]:
+) -> Result[CheckReport]:
     """Check the properties of a model on a bounded instance."""
-    named = find(model)
-    found, settings = select_layer(
-        named, instance, set_, flaw, property_, symmetry=symmetry, shown=True
-    )
-    settings = settings.with_partial_order(partial_order)
-    against = against and layer_implementation(against, named, found)
-    limits = CheckLimits(workers or 1, max_states, max_depth, time_limit, k, runs, seed, against)
-    limits = replace(limits, confirm=confirm, cluster=cluster, seeds=seeds, actors=actors)
-    limits = replace(limits, memory_bytes=max_memory, all_cores=workers is None, resume=resume)
-    limits = replace(
-        limits, checkpoint=checkpoint, checkpoint_every=checkpoint_every, operator=operator
-    )
-    limits = replace(limits, proposals_up_to=math.inf if json or is_verbose() else 0)
-    require_options(engine, settings, limits)
     output = JsonOutput(json)
-    require_trace_dir(trace_dir)
     with builds_finished_last():
-        quiet = output.on_stdout
-        report = run(
-            found, settings, engine=engine, limits=limits, trace_dir=trace_dir, quiet=quiet
+        result = check(
+            model,
+            set_,
+            flaws=flaw,
+            properties=property_,
+            instance=instance,
+            engine=engine,
+            workers=workers,
+            cluster=cluster,
+            actors=actors,
+            max_memory=max_memory,
+            checkpoint=checkpoint,
+            checkpoint_every=checkpoint_every,
+            resume=resume,
+            symmetry=symmetry,
+            partial_order=partial_order,
+            max_states=max_states,
+            max_depth=max_depth,
+            time_limit=time_limit,
+            k=k,
+            runs=runs,
+            seed=seed,
+            seeds=seeds,
+            against=against,
+            operator=operator,
+            confirm=confirm,
+            trace_dir=trace_dir,
+            propose_bounds=output.wanted or is_verbose(),
         )
-        result = _published(report, output, trace_dir)
+        _show(result, output)
     if is_quorate_command() and against is None:  # Only an implementation needs finalizers.
         gc.freeze()  # or Python scans all objects several times as it exits
     return result
 
 
-def _published(
-    report: CheckReport, output: JsonOutput, trace_dir: Path | None
-) -> CommandResult[CheckReport]:
-    from ..running.present import check_details, check_result  # `--help` does without rich
-    from ..terminal.screen import publish
+def _show(result: Result[CheckReport], output: JsonOutput) -> None:
+    from ..rendering.checks import check_details  # `--help` does without rich
+    from ..terminal.screen import show
 
-    note_spec_errors(failures_of(report.result))
-    result = publish(check_result(report), output, check_details, CheckReport.document)
-    say_unsaved(report.unsaved, trace_dir)
-    return result
+    show(result, output, check_details)

@@ -14,6 +14,19 @@ from typing import IO, Annotated, Any
 
 from rich.text import Text
 
+from ...api.catalog.configuration import (
+    CiConfiguration,
+    manifests_of,
+    overridden,
+    read_configuration,
+)
+from ...api.catalog.manifest import Manifest
+from ...api.catalog.named_code import replay_command
+from ...api.judging.implementations import TypedJobResult
+from ...api.judging.project import CiShard, judge_cases, judge_implementations
+from ...api.judging.specs import cases_of, unreadable
+from ...api.running.pools import pool_for_manifests, require_one_of
+from ...api.running.replay import load
 from ...checkers.code.stages import stages_named
 from ...reports.annotations import in_github, without_commands, workflow_commands
 from ...reports.doubts import omissions_of
@@ -31,20 +44,13 @@ from ...traces.display.diagram import MOST_STEPS, sketch, steps_heading
 from ...traces.display.fitting import TextSizeLimit
 from ...traces.display.render import trace_lines
 from ...traces.trace import Trace
-from ..catalog.configuration import CiConfiguration, manifests_of, overridden, read_configuration
-from ..catalog.manifest import Manifest
-from ..catalog.named_code import replay_command
-from ..judging.implementations import TypedJobResult
-from ..judging.project import CiShard, judge_cases, judge_implementations
-from ..judging.specs import cases_of, unreadable
-from ..running.pools import pool_for_manifests, require_one_of
-from ..running.replay import load
 from ..terminal import options
 from ..terminal.detail import is_verbose
-from ..terminal.outputs import JsonOutput, OutputTarget, stdout_is_ours
+from ..terminal.observer import say, stdout_is_ours
+from ..terminal.outputs import JsonOutput, OutputTarget
 from ..terminal.screen import ScreenSection, heading, more, present, to_copy, window
 from ..terminal.spec_errors import note_spec_errors
-from ..terminal.status import guarded, say, tolerating_closed_output
+from ..terminal.status import guarded, tolerating_closed_output
 
 _MODELS = 12
 """Models that are listed although nothing is wrong with them."""
@@ -152,7 +158,7 @@ def ci(
     cases = cases[part.number - 1 :: part.of]
     scripted = [one for one in manifests if one.runs]
     if scripted and part.number == 1:
-        from ..judging.scripted_runs import wrong_runs  # few manifests have runs
+        from ...api.judging.scripted_runs import wrong_runs  # few manifests have runs
 
         judged += [unreadable(path, fault) for path, fault in wrong_runs(scripted)]
     quiet = writers.on_stdout

@@ -15,9 +15,10 @@ from ...support.errors import UsageError
 from ...support.limits import Deadline
 from ...support.programs import scratch_folder
 from ...support.results import CommandResult, Status
-from ..running.serving import ProtocolArgument, SettingOption, TimeoutOption, needing_the_runtime
+from ..terminal.observer import say
 from ..terminal.options import FlawOption, int_option, path_option, seconds_option
-from ..terminal.status import guarded, say, tell
+from ..terminal.serving import ProtocolArgument, SettingOption, TimeoutOption, needing_the_runtime
+from ..terminal.status import guarded, tell
 
 _HIDDEN = ("node", "ready", "peers", "connections", "open_requests", "log_bytes", "store_bytes")
 _OF_IDENTITY = ("cluster", "refusals", "claimed_by")

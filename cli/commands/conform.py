@@ -10,15 +10,17 @@ from typing import Annotated, Any
 
 import typer
 
+from ...api.catalog.registry import find
+from ...api.folders import require_trace_dir
+from ...api.running.campaign_verdict import conformance_document, conformance_result
+from ...api.running.conform import EDGES, ConformanceReport, ConformRequest, resolved, run
+from ...api.running.saving import say_unsaved
 from ...checkers.code.stages import stages_named
 from ...harness.outside import stall_doubts
 from ...support.omissions import INTERRUPTION, doubt_lines
 from ...support.results import CommandResult
 from ...support.stalls import WorkerStalled, watched_by_fork
-from ..catalog.registry import find
-from ..running.conform import EDGES, ConformanceReport, ConformRequest, resolved, run
-from ..running.divergences import conformance_details, conformance_document, conformance_result
-from ..running.saving import say_unsaved
+from ..rendering.campaigns import conformance_details
 from ..terminal.interrupts import is_quorate_command
 from ..terminal.options import (
     AGAINST_HELP,
@@ -35,7 +37,7 @@ from ..terminal.options import (
     int_option,
     text_option,
 )
-from ..terminal.outputs import JsonOutput, require_trace_dir
+from ..terminal.outputs import JsonOutput
 from ..terminal.screen import publish
 from ..terminal.status import guarded
 

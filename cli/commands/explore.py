@@ -9,10 +9,12 @@ from typing import Annotated
 
 import typer
 
+from ...api.folders import DEFAULT_TRACE_DIR
 from ...support.errors import UsageError
 from ...support.omissions import doubt_lines
 from ...support.results import CommandResult, Status
 from ..explore_server.questions import ExploreOptions, WebUiRequest
+from ..terminal.observer import say
 from ..terminal.options import (
     MODEL_HELP,
     FlawOption,
@@ -22,8 +24,7 @@ from ..terminal.options import (
     path_option,
     seconds_option,
 )
-from ..terminal.outputs import DEFAULT_TRACE_DIR
-from ..terminal.status import guarded, say, tell
+from ..terminal.status import guarded, tell
 
 SECONDS = 20.0
 

@@ -11,6 +11,14 @@ from typing import Annotated
 
 import typer
 
+from ...api.catalog.bounds import bounds_of
+from ...api.catalog.layers import select_layer
+from ...api.catalog.registry import Model, find, manifest_of
+from ...api.catalog.settings import CheckSettings, instance_options, stored
+from ...api.folders import require_writable
+from ...api.running.instances import build
+from ...api.running.replay import load
+from ...api.running.second_opinion import require_same
 from ...language.base.diagnostics import SpecErrors
 from ...language.declare.assumptions import sentence
 from ...language.instance import Instance
@@ -29,13 +37,6 @@ from ...traces.itf.document import ItfDocument, read_document
 from ...traces.itf.files import is_untyped
 from ...traces.itf.untyped import as_trace
 from ...traces.trace import Trace
-from ..catalog.bounds import bounds_of
-from ..catalog.layers import select_layer
-from ..catalog.registry import Model, find, manifest_of
-from ..catalog.settings import CheckSettings, instance_options, stored
-from ..running.instances import build
-from ..running.replay import load
-from ..running.second_opinion import require_same
 from ..terminal.options import (
     FlawOption,
     InstanceOption,
@@ -45,7 +46,7 @@ from ..terminal.options import (
     path_option,
     text_option,
 )
-from ..terminal.outputs import OutputTarget, require_writable
+from ..terminal.outputs import OutputTarget
 from ..terminal.screen import present
 from ..terminal.status import guarded, tolerating_closed_output
 

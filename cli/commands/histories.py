@@ -26,9 +26,10 @@ from ...support.suggestions import unknown
 from ...traces.display.fitting import Line
 from ..terminal import options
 from ..terminal.detail import is_verbose
-from ..terminal.outputs import JsonOutput, OutputTarget, stdout_is_ours
+from ..terminal.observer import say, stdout_is_ours
+from ..terminal.outputs import JsonOutput, OutputTarget
 from ..terminal.screen import more, present, verdict, window
-from ..terminal.status import guarded, say
+from ..terminal.status import guarded
 
 EPILOG = (
     "Exit status: 0 linearizable, 1 not, 2 wrong input, 3 not decided. "
@@ -184,7 +185,7 @@ def _model(
         if instance or set_ or flaws or unlogged:
             raise UsageError(f"--instance, --set, --flaw and --unlogged are for specs, not {name}")
         return model_of(name, initial)
-    from ..catalog.history_models import spec_model  # the language takes long to load
+    from ...api.catalog.history_models import spec_model  # the language takes long to load
 
     return model_of(spec_model(name, instance, set_, flaws, unlogged or ()), initial)
 

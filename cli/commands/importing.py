@@ -10,6 +10,15 @@ from functools import cache
 from pathlib import Path
 from typing import Annotated
 
+from ...api.catalog.layers import select_layer
+from ...api.catalog.named_code import replay_command
+from ...api.catalog.registry import Model, find
+from ...api.catalog.settings import CheckSettings, instance_options, stored
+from ...api.folders import DEFAULT_TRACE_DIR, require_writable
+from ...api.running.instances import build
+from ...api.running.results import sign
+from ...api.running.saving import SUFFIX
+from ...api.running.second_opinion import doubts_along, require_same
 from ...language.instance import Instance
 from ...language.retries import with_capacity
 from ...support.errors import UsageError
@@ -19,16 +28,8 @@ from ...traces import itf
 from ...traces.interchange.matching import broken_earlier, match_trace
 from ...traces.interchange.reading import read_foreign
 from ...traces.trace import OF_RUNS, Trace, TraceMeta
-from ..catalog.layers import select_layer
-from ..catalog.named_code import replay_command
-from ..catalog.registry import Model, find
-from ..catalog.settings import CheckSettings, instance_options, stored
-from ..running.instances import build
-from ..running.results import sign
-from ..running.saving import SUFFIX
-from ..running.second_opinion import doubts_along, require_same
 from ..terminal import options
-from ..terminal.outputs import DEFAULT_TRACE_DIR, OutputTarget, require_writable
+from ..terminal.outputs import OutputTarget
 from ..terminal.screen import present, to_copy
 from ..terminal.status import guarded
 

@@ -8,28 +8,32 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
+from ...api.catalog.layers import select_layer
+from ...api.catalog.registry import Model, find
+from ...api.catalog.settings import CheckSettings, instance_options
+from ...api.folders import as_warnings, require_trace_dir, require_writable
+from ...api.running.check_verdict import check_result
+from ...api.running.engines import INFER, CheckLimits
+from ...api.running.instances import build
+from ...api.running.results import CheckReport, command_line, finished
+from ...api.running.saving import say_unsaved
+from ...api.running.second_opinion import require_same
+from ...api.spec_errors import failures_of
 from ...checkers.result import Verdict
 from ...language.ir.nodes import PropertyKind
 from ...support.errors import UsageError
 from ...support.files import read_text, write_whole
 from ...support.results import CommandResult
 from ...traces.trace import Setting
-from ..catalog.layers import select_layer
-from ..catalog.registry import Model, find
-from ..catalog.settings import CheckSettings, instance_options
-from ..running.engines import INFER, CheckLimits
-from ..running.instances import build
-from ..running.present import check_details, check_result
-from ..running.results import CheckReport, command_line, finished
-from ..running.saving import say_unsaved
-from ..running.second_opinion import require_same
+from ..rendering.checks import check_details
 from ..terminal import options
 from ..terminal.detail import is_quiet
-from ..terminal.outputs import JsonOutput, as_warnings, require_trace_dir, require_writable
+from ..terminal.observer import say
+from ..terminal.outputs import JsonOutput
 from ..terminal.progress import ProgressDisplay
 from ..terminal.screen import ScreenSection, present, to_copy
-from ..terminal.spec_errors import failures_of, note_spec_errors
-from ..terminal.status import guarded, say, tell, tolerating_closed_output
+from ..terminal.spec_errors import note_spec_errors
+from ..terminal.status import guarded, tell, tolerating_closed_output
 
 if TYPE_CHECKING:
     from collections.abc import Callable

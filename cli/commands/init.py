@@ -10,10 +10,10 @@ from typing import Annotated
 import typer
 from rich.text import Text
 
+from ...api.catalog.schema import schema_text
 from ...support.errors import UsageError
 from ...support.results import CommandResult, Status
 from ...traces.display.fitting import Line
-from ..catalog.schema import schema_text
 from ..scaffolding.project import ProjectScaffold, plan_scaffold, write
 from ..terminal.options import path_argument
 from ..terminal.screen import heading, present

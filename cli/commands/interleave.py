@@ -13,6 +13,9 @@ from typing import Annotated, Any
 
 import typer
 
+from ...api.catalog.loading import load_module, member, split
+from ...api.catalog.packages import installed
+from ...api.folders import DEFAULT_TRACE_DIR, require_trace_dir
 from ...checkers.code.interleaving import Interleaving, interleave
 from ...checkers.code.interleaving.result import SavedSchedule
 from ...checkers.code.interleaving.running import Program
@@ -23,9 +26,8 @@ from ...support.omissions import INTERRUPTION, OmissionKind
 from ...support.plurals import counted
 from ...support.results import CommandResult
 from ...traces.display.fitting import Line
-from ..catalog.loading import load_module, member, split
-from ..catalog.packages import installed
 from ..terminal.hash_seed import with_hash_seed
+from ..terminal.observer import say
 from ..terminal.options import (
     JsonOption,
     TraceDirOption,
@@ -34,10 +36,10 @@ from ..terminal.options import (
     seconds_option,
     text_option,
 )
-from ..terminal.outputs import DEFAULT_TRACE_DIR, JsonOutput, require_trace_dir
+from ..terminal.outputs import JsonOutput
 from ..terminal.progress import ProgressDisplay
 from ..terminal.screen import publish, to_copy, window
-from ..terminal.status import guarded, say
+from ..terminal.status import guarded
 
 EPILOG = "Exit status: 1 a failure was found, 2 wrong input, 3 none was, or it cannot be scheduled."
 

@@ -10,22 +10,24 @@ from typing import Annotated, Any
 import typer
 from rich.text import Text
 
+from ...api.catalog.built_in import is_built_in
+from ...api.catalog.manifest import InstanceEntry, Manifest
+from ...api.catalog.registry import Model, Parameter, PropertyInfo, find, registered
+from ...api.catalog.settings import assignments, stored
+from ...api.spec_errors import entries_of
 from ...language.base.diagnostics import SpecErrors
 from ...support.errors import UsageError
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status
 from ...traces.display.fitting import Line, first_that_fits
 from ...traces.trace import Setting
-from ..catalog.built_in import is_built_in
-from ..catalog.manifest import InstanceEntry, Manifest
-from ..catalog.registry import Model, Parameter, PropertyInfo, find, registered
-from ..catalog.settings import assignments, stored
 from ..terminal.detail import is_verbose
+from ..terminal.observer import say
 from ..terminal.options import MODEL_HELP, JsonOption
 from ..terminal.outputs import JsonOutput
 from ..terminal.screen import ScreenSection, heading, more, publish, window
-from ..terminal.spec_errors import entries_of, note_spec_errors
-from ..terminal.status import guarded, say
+from ..terminal.spec_errors import note_spec_errors
+from ..terminal.status import guarded
 
 
 @guarded()

@@ -10,16 +10,11 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from ...reports.measures import MarkovReport
-from ...support.errors import UsageError
-from ...support.omissions import within
-from ...support.results import CommandResult, Status
-from ...traces.display.fitting import Line
-from ..catalog.layers import select_layer
-from ..catalog.manifest import MeasureEntry
-from ..catalog.registry import find
-from ..catalog.settings import assignments, resolve_settings
-from ..running.measure import (
+from ...api.catalog.layers import select_layer
+from ...api.catalog.manifest import MeasureEntry
+from ...api.catalog.registry import find
+from ...api.catalog.settings import assignments, resolve_settings
+from ...api.running.measure import (
     MarkovLimits,
     document,
     of_dependencies,
@@ -28,6 +23,11 @@ from ..running.measure import (
     require_no_variation,
     run,
 )
+from ...reports.measures import MarkovReport
+from ...support.errors import UsageError
+from ...support.omissions import within
+from ...support.results import CommandResult, Status
+from ...traces.display.fitting import Line
 from ..terminal.detail import is_verbose
 from ..terminal.options import (
     MODEL_HELP,

@@ -9,6 +9,14 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any
 
+from ...api.catalog.locations import located
+from ...api.catalog.manifest import InstanceEntry
+from ...api.catalog.registry import Model, find, inherited_files
+from ...api.catalog.settings import resolve_settings
+from ...api.catalog.survivors import MutationScore, score, survivor_reasons
+from ...api.running.instances import build
+from ...api.running.second_opinion import require_same
+from ...api.spec_errors import failures_of
 from ...checkers.specs.string_coverage import untried_in
 from ...support.errors import UsageError
 from ...support.files import from_here
@@ -16,20 +24,14 @@ from ...support.omissions import INTERRUPTION, Omission, OmissionKind, SourceLin
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status
 from ...traces.display.fitting import Line
-from ..catalog.locations import located
-from ..catalog.manifest import InstanceEntry
-from ..catalog.registry import Model, find, inherited_files
-from ..catalog.settings import resolve_settings
-from ..catalog.survivors import MutationScore, score, survivor_reasons
-from ..running.instances import build
-from ..running.second_opinion import require_same
 from ..terminal.detail import is_verbose
+from ..terminal.observer import say
 from ..terminal.options import JobsOption, JsonOption, ModelArgument, int_option, text_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.progress import ProgressDisplay
 from ..terminal.screen import heading, more, publish
-from ..terminal.spec_errors import failures_of, note_spec_errors
-from ..terminal.status import guarded, say
+from ..terminal.spec_errors import note_spec_errors
+from ..terminal.status import guarded
 
 if TYPE_CHECKING:
     from ...checkers.specs.mutation.judging import MutantVerdict, MutationBaseline
@@ -184,8 +186,8 @@ def _in_code(
     model: Model, of_code: CodeMutationOptions, progress: ProgressDisplay
 ) -> Iterator[MutantVerdict]:
     """Mistakes in an implementation and its adapters."""
+    from ...api.judging.code_mutation import code_of
     from ...checkers.code.mutation.trials import judge_code_mutants
-    from ..judging.code_mutation import code_of
 
     code = code_of(model, of_code.against, of_code.tests)
     workers = of_code.workers or os.cpu_count() or 1

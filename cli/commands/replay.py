@@ -9,6 +9,9 @@ from typing import Annotated, Any
 
 import typer
 
+from ...api.running.instances import CORRECT
+from ...api.running.replay import files_of, load, read, run, status_of
+from ...api.spec_errors import entries_of
 from ...checkers.result import INTERRUPTED
 from ...harness.judgement import ReplayVerdict
 from ...harness.replay import ReplayResult
@@ -18,9 +21,7 @@ from ...support.errors import UsageError
 from ...support.results import CommandResult, Status
 from ...traces.itf.document import read_document
 from ...traces.trace import Outcome
-from ..running.instances import CORRECT
-from ..running.replay import files_of, load, read, run, status_of
-from ..running.replayed import (
+from ..rendering.replays import (
     FinishedReplay,
     ReplayedFile,
     outcome_of,
@@ -29,12 +30,13 @@ from ..running.replayed import (
 )
 from ..terminal.detail import Verbosity, detailed
 from ..terminal.hash_seed import with_hash_seed
+from ..terminal.observer import say
 from ..terminal.options import AGAINST_HELP, JsonOption, TracedOption, path_argument, text_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.screen import present
-from ..terminal.spec_errors import entries_of, note_spec_errors
+from ..terminal.spec_errors import note_spec_errors
 from ..terminal.stages import shown
-from ..terminal.status import guarded, say
+from ..terminal.status import guarded
 
 
 def _on_interrupt(

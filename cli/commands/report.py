@@ -17,6 +17,21 @@ from typing import Annotated
 import typer
 from rich.text import Text
 
+from ...api.catalog.configuration import (
+    CiConfiguration,
+    manifests_of,
+    overridden,
+    read_configuration,
+)
+from ...api.catalog.locations import relative
+from ...api.catalog.manifest import MANIFEST, Manifest, ManifestError, load
+from ...api.catalog.registry import find
+from ...api.judging.implied import implied_manifest
+from ...api.judging.project import judge_cases, judge_implementations
+from ...api.judging.report_data import ReportLimits, protocol_of, without_more
+from ...api.judging.revisions import GitRevision, RevisionCheckout
+from ...api.judging.specs import SpecCheckJob, cases_of
+from ...api.running.engines import PROVE
 from ...language.base.diagnostics import SpecErrors
 from ...reports.changes import Facts, changes, facts_of
 from ...reports.contents import ProtocolReport, ReportContents
@@ -27,16 +42,6 @@ from ...support.errors import UsageError
 from ...support.processes import ProcessDied, apart
 from ...support.results import CommandResult, Status, gravest
 from ...support.version import VERSION
-from ..catalog.configuration import CiConfiguration, manifests_of, overridden, read_configuration
-from ..catalog.locations import relative
-from ..catalog.manifest import MANIFEST, Manifest, ManifestError, load
-from ..catalog.registry import find
-from ..judging.implied import implied_manifest
-from ..judging.project import judge_cases, judge_implementations
-from ..judging.report_data import ReportLimits, protocol_of, without_more
-from ..judging.revisions import GitRevision, RevisionCheckout
-from ..judging.specs import SpecCheckJob, cases_of
-from ..running.engines import PROVE
 from ..terminal.options import (
     MODEL_HELP,
     CacheOption,

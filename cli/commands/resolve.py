@@ -11,10 +11,10 @@ import typer
 from ...reports.json_objects import as_json
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status, gravest
-from ..running.serving import needing_the_runtime
 from ..terminal.options import JsonOption, path_option, text_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.screen import publish
+from ..terminal.serving import needing_the_runtime
 from ..terminal.status import guarded
 
 EPILOG = "Exit status: 0 none is left in doubt, 1 logs contradict each other, 3 some are in doubt."

@@ -6,21 +6,22 @@ import dataclasses
 from collections.abc import Iterator
 from typing import Annotated, Any
 
+from ...api.catalog.locations import located
+from ...api.catalog.registry import find
+from ...api.judging.reviewing import subject_of
+from ...api.running.second_opinion import require_same
 from ...checkers.specs.review.result import ClaimStrength, ReviewFinding, ReviewResult
 from ...checkers.specs.string_coverage import untried_in
 from ...support.omissions import INTERRUPTION
 from ...support.results import CommandResult
 from ...traces.display.fitting import Line
-from ..catalog.locations import located
-from ..catalog.registry import find
-from ..judging.reviewing import subject_of
-from ..running.second_opinion import require_same
 from ..terminal import options
 from ..terminal.detail import is_verbose
+from ..terminal.observer import say
 from ..terminal.outputs import JsonOutput
 from ..terminal.progress import ProgressDisplay
 from ..terminal.screen import heading, publish
-from ..terminal.status import guarded, say
+from ..terminal.status import guarded
 
 SECONDS = 45.0
 """The default time limit. With the start of the program, a review ends within a minute."""

@@ -7,8 +7,8 @@ from typing import Annotated
 
 from ...runtime.node.config import USUAL_TIMEOUT, NodeConfig
 from ...support.results import CommandResult, Status
-from ..running.serving import ProtocolArgument, SettingOption, TimeoutOption, needing_the_runtime
 from ..terminal.options import FlawOption, int_option, path_option, text_option
+from ..terminal.serving import ProtocolArgument, SettingOption, TimeoutOption, needing_the_runtime
 from ..terminal.status import guarded
 
 _ADDRESS = "HOST:PORT"

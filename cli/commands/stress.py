@@ -14,6 +14,8 @@ from typing import Annotated, Any
 
 import typer
 
+from ...api.catalog.targets import faults_named, find_target, with_settings
+from ...api.folders import DEFAULT_TRACE_DIR, require_writable
 from ...checkers.code.stress import summary
 from ...checkers.code.stress.maelstrom import NodesCountFromOne
 from ...checkers.code.stress.run import StressRunResult, StressSettings
@@ -27,16 +29,10 @@ from ...support.omissions import INTERRUPTION, OmissionKind
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status
 from ...traces.display.fitting import Line
-from ..catalog.targets import faults_named, find_target, with_settings
 from ..terminal import interrupts, options, stages
 from ..terminal.detail import is_verbose
-from ..terminal.outputs import (
-    DEFAULT_TRACE_DIR,
-    JsonOutput,
-    OutputTarget,
-    require_writable,
-    stdout_is_ours,
-)
+from ..terminal.observer import stdout_is_ours
+from ..terminal.outputs import JsonOutput, OutputTarget
 from ..terminal.screen import more, present, to_copy, window
 from ..terminal.status import guarded
 

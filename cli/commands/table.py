@@ -16,9 +16,10 @@ from typer.core import TyperCommand, TyperGroup
 from ...support.results import Status
 from ...support.version import VERSION
 from ..terminal.interrupts import is_quorate_command
+from ..terminal.observer import say
 from ..terminal.options import with_detail, with_plain_conversion
 from ..terminal.outputs import with_spec_errors
-from ..terminal.status import outcome, prepare_process, quit_with, say
+from ..terminal.status import outcome, prepare_process, quit_with
 from ..watch_mode.option import with_watch
 
 

@@ -9,6 +9,12 @@ from typing import Annotated, Any
 
 import typer
 
+from ...api.catalog.layers import select_layer
+from ...api.catalog.locations import located
+from ...api.catalog.registry import Model, find
+from ...api.catalog.settings import CheckSettings, assignments, non_defaults, stored
+from ...api.running.instances import build
+from ...api.running.second_opinion import require_same
 from ...checkers.code import validation
 from ...harness.log_map import LogMap
 from ...language.instance import Instance
@@ -27,13 +33,8 @@ from ...support.suggestions import unknown
 from ...traces.claims.lassos import finite_runs_note
 from ...traces.display.fitting import Line
 from ...traces.trace import Setting
-from ..catalog.layers import select_layer
-from ..catalog.locations import located
-from ..catalog.registry import Model, find
-from ..catalog.settings import CheckSettings, assignments, non_defaults, stored
-from ..running.instances import build
-from ..running.second_opinion import require_same
 from ..terminal.detail import is_verbose
+from ..terminal.observer import say, stdout_is_ours
 from ..terminal.options import (
     FlawOption,
     InstanceOption,
@@ -44,9 +45,9 @@ from ..terminal.options import (
     int_option,
     text_option,
 )
-from ..terminal.outputs import JsonOutput, stdout_is_ours
+from ..terminal.outputs import JsonOutput
 from ..terminal.screen import heading, more, publish
-from ..terminal.status import guarded, say
+from ..terminal.status import guarded
 
 STATES = 3
 """Maximum number of possible states to print."""

@@ -10,6 +10,16 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
+from ...api.catalog.layers import select_layer
+from ...api.catalog.locations import located
+from ...api.catalog.registry import Model, find
+from ...api.catalog.settings import assignments
+from ...api.judging.report_data import glossary_of
+from ...api.running import replay
+from ...api.running.coroutines import as_checked, has_variant
+from ...api.running.instances import runnable, under_python
+from ...api.running.saving import SUFFIX
+from ...api.running.second_opinion import confirmed_instance
 from ...checkers.result import Verdict
 from ...checkers.specs.stepping import conditions
 from ...checkers.specs.stepping.navigator import DEADLOCK, SOUGHT, NamedPath, StateNavigator
@@ -25,16 +35,6 @@ from ...traces import itf
 from ...traces.display.glossary import roles_of
 from ...traces.itf.document import document_of, read_document
 from ...traces.trace import Trace, TraceError, TraceMeta, stored
-from ..catalog.layers import select_layer
-from ..catalog.locations import located
-from ..catalog.registry import Model, find
-from ..catalog.settings import assignments
-from ..judging.report_data import glossary_of
-from ..running import replay
-from ..running.coroutines import as_checked, has_variant
-from ..running.instances import runnable, under_python
-from ..running.saving import SUFFIX
-from ..running.second_opinion import confirmed_instance
 from .questions import ExploreOptions, WebUiRequest
 
 _QUICK = 1.0

@@ -7,13 +7,13 @@ import os
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from ...api.catalog.configuration import configured
+from ...api.catalog.loading import PROJECT
+from ...api.catalog.manifest import read_table
+from ...api.catalog.schema import schema_text
 from ...support import toml
 from ...support.errors import UsageError
 from ...support.installation import ROOT
-from ..catalog.configuration import configured
-from ..catalog.loading import PROJECT
-from ..catalog.manifest import read_table
-from ..catalog.schema import schema_text
 from . import requirement
 
 TEMPLATE = Path(__file__).with_name("template")

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import typer
 
-from ..catalog import registry
-from ..catalog.layers import layers_of
+from ...api.catalog import registry
+from ...api.catalog.layers import layers_of
+from ...api.running.engines import ENGINES
 from ..commands.table import COMMANDS, app, load_command
-from ..running.engines import ENGINES
 from .names import ModelCompletions, Words
 
 
@@ -33,7 +33,7 @@ def _choices(metavar: str) -> list[str]:
         case "ENGINE":
             return list(ENGINES)
         case "TARGET":
-            from ..catalog.targets import built_in_targets
+            from ...api.catalog.targets import built_in_targets
 
             return list(built_in_targets())
         case "PROTOCOL":

@@ -46,7 +46,7 @@ def models() -> Words:
 def names(model: str) -> ModelCompletions:
     """The names that belong to a model."""
     if model in _built_in():
-        folders = ["models", "invariants", "cli/catalog", "cli/shell_completion"]
+        folders = ["models", "invariants", "api/catalog", "cli/shell_completion"]
         return ModelCompletions(
             *_cached(f"model {model}", folders, lambda: _declared().names(model))
         )

@@ -6,11 +6,11 @@ import ast
 import contextlib
 from pathlib import Path
 
+from ...api.catalog.manifest import Manifest, load
+from ...api.catalog.projects import project_of
 from ...language.declare.flaws import manifest_beside
 from ...support.errors import UsageError
 from ...support.files import read_python
-from ..catalog.manifest import Manifest, load
-from ..catalog.projects import project_of
 from .names import ModelCompletions, Words
 
 _CLAIMS = ("invariant", "witness", "step_", "always_", "eventually", "leads_to", "refines")

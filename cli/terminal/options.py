@@ -12,6 +12,8 @@ from typing import Annotated, Any
 
 import typer
 
+from ...api.running.confirming import confirm_seconds
+from ...support.errors import UsageError
 from ...support.suggestions import brief
 from .detail import Verbosity, detailed
 
@@ -98,12 +100,10 @@ def _bytes(text: str) -> int:
 
 def parse_confirm(text: str) -> float:
     """Convert the budget of a second opinion to seconds."""
-    if text in ("all", "none"):
-        return math.inf if text == "all" else 0.0
     try:
-        return _seconds(text)
-    except typer.BadParameter as error:
-        raise typer.BadParameter(f"{error.message}, `all` or `none`") from None
+        return confirm_seconds(text)
+    except UsageError as error:
+        raise typer.BadParameter(str(error)) from None
 
 
 def with_plain_conversion(parameters: list[Any]) -> list[Any]:

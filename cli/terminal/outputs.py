@@ -5,48 +5,27 @@ A failed write is reported, but affects neither the other outputs nor the exit s
 
 from __future__ import annotations
 
-import contextlib
 import functools
 import json
 import os
 import sys
-import tempfile
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
+from ...api.folders import UnwritablePath, as_warnings, require_writable
 from ...support.errors import UsageError
 from ...support.escaping import plain
 from ...support.files import write_whole
 from ...support.omissions import Omission, omission_keys
 from .interrupts import answered
+from .observer import say
 from .spec_errors import collecting_spec_errors, take_spec_errors
 from .stages import erase
-from .status import result_is_in, say, tolerating_closed_output
+from .status import result_is_in, tolerating_closed_output
 
-DEFAULT_TRACE_DIR = Path("quorate-traces")
-
-
-@contextlib.contextmanager
-def stdout_is_ours() -> Iterator[None]:
-    """Redirect the stdout of user code and its subprocesses to stderr; stdout is for results."""
-    handle = None
-    with contextlib.suppress(OSError, ValueError):  # a stream without a descriptor: in tests
-        if sys.stdout.fileno() == 1:
-            sys.stdout.flush()
-            handle = os.dup(1)
-            os.dup2(sys.stderr.fileno(), 1)
-    try:
-        with contextlib.redirect_stdout(sys.stderr):
-            yield
-    finally:
-        if handle is not None:
-            os.dup2(handle, 1)
-            os.close(handle)
-
-
-class UnwritablePath(UsageError):
-    """A location that cannot be written. Fatal only if it is the command's sole output."""
+if TYPE_CHECKING:
+    from ...api.results import Result
 
 
 class OutputTarget:
@@ -100,6 +79,12 @@ class JsonOutput(OutputTarget):
         whole = document | take_spec_errors() | omission_keys(omissions)
         return self.write_text(json.dumps(whole, indent=2) + "\n")
 
+    def write_result(self, result: Result[object]) -> None:
+        """Write the object of a function's result, if it is wanted."""
+        if self.wanted:
+            self.write(result.document(), result.omissions)
+        answered()
+
 
 def with_spec_errors(command: Callable[..., None]) -> Callable[..., None]:
     """Make a command write its JSON object even if an error in the spec has left it no result."""
@@ -118,15 +103,6 @@ def with_spec_errors(command: Callable[..., None]) -> Callable[..., None]:
     return run
 
 
-@contextlib.contextmanager
-def as_warnings(of: type[UsageError] | tuple[()] = UnwritablePath) -> Iterator[None]:
-    """Turn errors of the given type into warnings."""
-    try:
-        yield
-    except of as error:
-        say(f"warning: {error}")
-
-
 def _require_file(path: Path, what: str) -> None:
     if path.is_dir():
         raise UsageError(f"{what}: is a folder")
@@ -134,28 +110,3 @@ def _require_file(path: Path, what: str) -> None:
         require_writable(path.parent, what)
     if path.exists() and not os.access(path, os.W_OK):
         raise UnwritablePath(f"{what}: the file is not writable")
-
-
-def require_trace_dir(folder: Path | None) -> None:
-    """Validate `--trace-dir` before the work starts. An unwritable folder only gets a warning."""
-    if folder is not None:
-        with as_warnings():
-            require_writable(folder, f"--trace-dir {folder}", create=True)
-
-
-def require_writable(folder: Path, what: str, *, create: bool = False) -> None:
-    """Raise UsageError for a path that is not a folder, UnwritablePath for one that takes no files.
-
-    With `create`, the nearest existing parent is tested.
-    """
-    there = folder.absolute()
-    while create and not there.exists():
-        there = there.parent
-    if not there.is_dir():
-        problem = "is not a folder" if there.exists() else "does not exist"
-        raise UsageError(f"{what}: {there} {problem}")
-    try:
-        with tempfile.NamedTemporaryFile(dir=there, prefix=".quorate-"):
-            pass
-    except OSError as error:
-        raise UnwritablePath(f"{what}: cannot write in {there}: {error.strerror}") from None

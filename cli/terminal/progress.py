@@ -7,9 +7,9 @@ import logging
 import math
 import shutil
 import sys
-from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Self
 
+from ...api.observer import ProgressMeter, figures_line
 from ...checkers.result import SymmetryObstacle
 from ...checkers.specs.growth import growth_note
 from ...support.escaping import plain
@@ -21,10 +21,9 @@ from .detail import is_quiet
 from .stages import erase, shown, speaks
 
 if TYPE_CHECKING:
+    from ...api.observer import Adviser
     from ...checkers.specs.explorer.bfs.search import SearchProgress as Figures
     from ...checkers.specs.explorer.forecast import SearchForecast
-
-    Adviser = Callable[[Figures], Iterable[str]]
 
 _PLAIN_EVERY = 10.0  # seconds between lines in a log
 _LONG = 5.0  # seconds of a search before its first forecast
@@ -33,7 +32,7 @@ _RAREST = 600.0  # seconds between forecasts; until then, the time doubles from 
 _LOG = logging.getLogger("quorate")
 
 
-class ProgressDisplay:
+class ProgressDisplay(ProgressMeter):
     """Shows figures on stderr; `quiet` shows none outside a terminal, and `-q` none at all."""
 
     def __init__(self, *, quiet: bool = False) -> None:
@@ -109,7 +108,7 @@ class ProgressDisplay:
             self._forecast(figures)
             for text in advice(figures):
                 self.tell(f"would help: {text}")
-        self._write(line(figures))
+        self._write(figures_line(figures))
 
     def _forecast(self, figures: Figures) -> None:
         from ...checkers.specs.explorer.forecast import forecast  # small checks do not pay for it
@@ -132,17 +131,6 @@ class ProgressDisplay:
         elif self._pause.is_over:
             self._pause = Deadline(_PLAIN_EVERY)
             sys.stderr.write(text + "\n")
-
-
-def line(figures: Figures) -> str:
-    """The figures as one line."""
-    if figures.stage:
-        return f"{figures.stage}, {figures.seconds:.0f} s"
-    return (
-        f"{figures.distinct:,} states, {figures.generated:,} generated, depth {figures.depth}, "
-        f"queue {figures.frontier:,}, {figures.rate:,.0f}/s, {size(figures.memory_bytes)}, "
-        f"{figures.seconds:.0f} s"
-    )
 
 
 def expected(forecast: SearchForecast, machine: int) -> str:

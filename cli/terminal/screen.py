@@ -7,7 +7,7 @@ import os
 import shlex
 import sys
 from collections.abc import Callable, Iterable, Iterator
-from typing import IO, Any, TypeVar
+from typing import IO, TYPE_CHECKING, Any, TypeVar
 
 from rich.cells import cell_len
 from rich.text import Text
@@ -20,6 +20,9 @@ from .detail import is_quiet, is_verbose
 from .outputs import JsonOutput
 from .stages import end
 from .status import tolerating_closed_output
+
+if TYPE_CHECKING:
+    from ...api.results import Result
 
 ScreenSection = Line | Callable[[TextSizeLimit], Iterable[Line]]
 """A piece of a result. A function gets the room that the other pieces leave."""
@@ -44,6 +47,20 @@ def publish(
     if not output.on_stdout:
         present(result, details, whole=whole)
     output.write(document(result.evidence), result.omissions)
+    return result
+
+
+def show(
+    result: Result[E],
+    output: JsonOutput,
+    details: Callable[[E], Iterable[ScreenSection]],
+    *,
+    whole: bool = False,
+) -> Result[E]:
+    """Render a function's result for the terminal and for `--json`, and return it."""
+    if not output.on_stdout:
+        present(result, details, whole=whole)
+    output.write_result(result)
     return result
 
 

@@ -1,68 +1,13 @@
-"""Errors in a spec as JSON data. They are collected until the command writes its JSON object."""
+"""Collects the errors in a spec until the command writes its JSON object."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING
 
-from ...checkers.errors import FailingSpec, SpecProblem
-from ...language.base.diagnostics import Code, Diagnostic, ImportFailure, SpecErrors, UnusableSpec
-from ...support.files import from_here
-from ...support.omissions import SourceLine
+from ...api.spec_errors import SpecErrorEntry, distinct_errors
 
-if TYPE_CHECKING:
-    from ...checkers.result import CheckResult
-
-SpecErrorEntry = dict[str, object]
-
-_PLACE = ("line", "column", "end_line", "end_column")
 _collectors: list[list[SpecErrorEntry]] = []
-
-
-def entries_of(error: BaseException) -> tuple[SpecErrorEntry, ...]:
-    """The errors in a spec that an exception reports. A wrong call reports none."""
-    if isinstance(error, SpecErrors):
-        return tuple(map(_entry, error.diagnostics))
-    for one in (error, error.__context__):  # a caller may raise it again with more words
-        if isinstance(one, ImportFailure):
-            return (_entry(one.diagnostic),)
-        if isinstance(one, UnusableSpec):
-            from ...language.syntax.source import SourceCache
-
-            span = None if one.owner is None else SourceCache().attribute(one.owner, one.member)
-            return (_entry(Diagnostic(one.code, str(one), span)),)
-        if isinstance(one, FailingSpec):
-            return (_line_entry(Code.FAILURE.value, str(one), one.place),)
-    return (_line_entry(None, str(error), None),) if isinstance(error, SpecProblem) else ()
-
-
-def failures_of(result: CheckResult) -> tuple[SpecErrorEntry, ...]:
-    """The errors in a spec that have given a check the verdict `error`."""
-    failed = (one for one in result.violations if one.kind == "bounds")
-    return tuple(_line_entry(Code.FAILURE.value, one.message, one.place) for one in failed)
-
-
-def _line_entry(code: str | None, message: str, place: SourceLine | None) -> SpecErrorEntry:
-    """An error of which at most the line is known."""
-    from ...language.declare.parts import written_in
-
-    entry: SpecErrorEntry = dict.fromkeys(("code", "message", "help", "file", *_PLACE))
-    entry |= {"code": code, "message": message}
-    if place is not None:
-        entry |= {"file": from_here(written_in(place.file)), "line": place.line}
-    return entry
-
-
-def _entry(diagnostic: Diagnostic) -> SpecErrorEntry:
-    span = diagnostic.span
-    return {
-        "code": diagnostic.code.value,
-        "message": diagnostic.message,
-        "help": diagnostic.advice or None,
-        "file": span and from_here(span.file),
-        **{key: span and getattr(span, key) for key in _PLACE},
-    }
 
 
 @contextmanager
@@ -77,20 +22,14 @@ def collecting_spec_errors() -> Iterator[list[SpecErrorEntry]]:
 
 def note_spec_errors(entries: Iterable[SpecErrorEntry]) -> None:
     """Keep errors for the command's JSON object, each of them once."""
-    for entry in entries:
-        if _collectors and _identity(entry) not in map(_identity, _collectors[-1]):
-            _collectors[-1].append(entry)
-
-
-def _identity(entry: SpecErrorEntry) -> SpecErrorEntry:
-    """A failing line is one error, although a check and a campaign word it differently."""
-    is_failing_line = entry["code"] == Code.FAILURE.value and entry["line"] is not None
-    return entry | {"message": ""} if is_failing_line else entry
+    if _collectors:
+        _collectors[-1][:] = distinct_errors([*_collectors[-1], *entries])
 
 
 def take_spec_errors() -> dict[str, list[SpecErrorEntry]]:
     """The key `spec_errors` with the errors that are not yet written, if there are any."""
     if not (_collectors and _collectors[-1]):
         return {}
-    taken, _collectors[-1][:] = _collectors[-1][:], []
+    taken = _collectors[-1].copy()
+    _collectors[-1].clear()
     return {"spec_errors": taken}

@@ -11,6 +11,8 @@ import traceback
 from collections.abc import Callable, Iterator
 from typing import NoReturn, ParamSpec
 
+from ...api.observer import observed_by
+from ...api.spec_errors import entries_of
 from ...checkers.errors import SpecProblem
 from ...language.base.diagnostics import SpecErrors
 from ...language.ir.capacity import OutOfCapacity
@@ -21,20 +23,14 @@ from ...support.memory import is_out_of_memory
 from ...support.results import CommandResult, Status
 from .detail import is_quiet
 from .interrupts import answered, began, is_quorate_command, release
-from .spec_errors import entries_of, note_spec_errors
+from .observer import TerminalObserver, say
+from .spec_errors import note_spec_errors
 from .stages import begin, end, erase, seen
 
 P = ParamSpec("P")
 
 
 _FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO, errno.EROFS)
-
-
-def say(text: str) -> None:
-    """Print a message on stderr."""
-    erase()
-    with contextlib.suppress(OSError):  # the exit status still reports the outcome
-        sys.stderr.write(plain(text.rstrip("\n")) + "\n")
 
 
 def tell(
@@ -124,7 +120,8 @@ def guarded(
     def guard(command: Callable[P, CommandResult[object]]) -> Callable[P, None]:
         @functools.wraps(command)
         def run(*args: P.args, **kwargs: P.kwargs) -> None:
-            wanted = sys.stderr.isatty() or "-" not in kwargs.values()
+            is_piped = "-" in kwargs.values()
+            wanted = sys.stderr.isatty() or not is_piped
             if doing and is_quorate_command() and wanted and not is_quiet():
                 begin(doing, began())
 
@@ -137,18 +134,19 @@ def guarded(
                         interrupted(*args, **kwargs)
                     raise
 
-            quit_with(outcome(heard))
+            quit_with(outcome(heard, is_piped=is_piped))
 
         return run
 
     return guard
 
 
-def outcome(command: Callable[[], Status]) -> Status:
-    """The status of a command; failures are reported on stderr, in three families."""
+def outcome(command: Callable[[], Status], *, is_piped: bool = False) -> Status:
+    """The status of a command. Its progress and its failures are reported on stderr."""
     debug = bool(os.environ.get("QUORATE_DEBUG"))
     try:
-        return command()
+        with observed_by(TerminalObserver(is_piped=is_piped)):
+            return command()
     except (SpecErrors, UsageError, SpecProblem) as error:
         if debug:
             traceback.print_exc()

@@ -17,16 +17,16 @@ from importlib.util import cache_from_source, source_from_cache
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from ...api.catalog.loading import project_root
 from ...checkers.specs.explorer.jit.cache import cache_directory
 from ...support.installation import ROOT
-from ..catalog.loading import project_root
 
 Stamp = list[int] | list[str] | None
 """Identifies a file's version, or lists a folder's names. None if there is no such thing."""
 
 SOURCES = (".py", ".toml")
 _LISTED = (*SOURCES, ".json")
-_TOOLS = ("checkers", "cli", "language", "reports", "support", "moved.txt")
+_TOOLS = ("api", "checkers", "cli", "language", "reports", "support", "moved.txt")
 _EVENTS = frozenset({"open", "os.rename", "os.listdir", "os.scandir", "subprocess.Popen"})
 
 

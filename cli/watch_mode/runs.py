@@ -16,7 +16,7 @@ from ...support import lifeline
 from ...support.files import from_here
 from ...support.programs import SupervisedProcess
 from ...support.results import CommandResult, Status
-from ..terminal.status import say
+from ..terminal.observer import say
 from .files import (
     SOURCES,
     Stamp,

@@ -75,7 +75,7 @@ def test_a_server_that_is_never_quiet_is_inconclusive(
 ) -> None:
     server = Path("turns_server.py")
     server.write_text(server.read_text().replace("requests.task_done()", "pass"))
-    monkeypatch.setattr("quorate.cli.running.conform.STEP_LIMIT", 0.5)
+    monkeypatch.setattr("quorate.api.running.conform.STEP_LIMIT", 0.5)
     ran = quorate("conform", *TURNS, "--cover", "actions")
     assert ran.status == 3
     assert "not quiet within 0.5 seconds after ask(client1)" in ran.out

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.catalog import registry
+from quorate.api.catalog import registry
 from quorate.support.results import Status
 from quorate.tools import demo
 

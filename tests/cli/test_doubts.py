@@ -10,17 +10,17 @@ from xml.etree import ElementTree
 
 import pytest
 
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
 from quorate.checkers.code.stress.run import StressRunResult
 from quorate.checkers.result import SecondOpinion
 from quorate.checkers.specs.review.result import ClaimStrength, ClaimStrengthRating, ReviewResult
 from quorate.checkers.specs.second_opinion.background import BackgroundCrossCheck
-from quorate.cli.catalog.registry import find
 from quorate.cli.commands.bisect import BisectStepResult
 from quorate.cli.commands.table import COMMANDS, load_command
 from quorate.cli.explore_server.questions import ExploreOptions, WebUiRequest
 from quorate.cli.explore_server.server import ExploreServer
 from quorate.cli.explore_server.session import ExploreSession
-from quorate.cli.running.instances import build
 from quorate.support.omissions import OmissionKind
 from quorate.support.results import CommandResult
 from quorate.traces import Trace, TraceMeta, itf

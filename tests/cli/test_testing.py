@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from hypothesis import settings
 
-from quorate.cli.catalog.loading import load_module
+from quorate.api.catalog.loading import load_module
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.documents import EXAMPLE
 from quorate.tests.cli.specs import write

@@ -11,7 +11,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from quorate.cli.catalog import manifest, registry
+from quorate.api.catalog import manifest, registry
 
 COMMANDS = (
     "list",

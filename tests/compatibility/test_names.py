@@ -11,8 +11,8 @@ import pytest
 import typer
 
 from quorate import moved
-from quorate.cli.catalog import registry
-from quorate.cli.catalog.targets import find_target
+from quorate.api.catalog import registry
+from quorate.api.catalog.targets import find_target
 from quorate.language import Node, Spec
 from quorate.language.declare.flaws import with_flaws
 from quorate.support.installation import ROOT

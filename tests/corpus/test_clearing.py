@@ -12,9 +12,9 @@ from typing import Any
 
 import pytest
 
-from quorate.cli.catalog.built_in import CORPUS
-from quorate.cli.running.lifts import lift_of
-from quorate.cli.running.replay import LoadedTrace, load, run
+from quorate.api.catalog.built_in import CORPUS
+from quorate.api.running.lifts import lift_of
+from quorate.api.running.replay import LoadedTrace, load, run
 from quorate.harness import StepRefused
 from quorate.harness.designs import retaken
 from quorate.harness.flaw_findings import FlawEvidence

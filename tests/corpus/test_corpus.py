@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.cli.catalog.built_in import CORPUS
-from quorate.cli.running.replay import CORRECT, LoadedTrace, load, run
+from quorate.api.catalog.built_in import CORPUS
+from quorate.api.running.replay import CORRECT, LoadedTrace, load, run
 from quorate.harness.replay import ReplayResult
 from quorate.tests.depth import by_depth, sample
 from quorate.tools.corpus import expected_traces

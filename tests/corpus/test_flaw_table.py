@@ -14,12 +14,12 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.catalog.flaws import corpus_file, source_of
-from quorate.cli.catalog.manifest import InstanceEntry, Manifest, load
-from quorate.cli.catalog.registry import Model, from_manifest, manifests
-from quorate.cli.catalog.settings import resolve_settings
-from quorate.cli.running.check import run
-from quorate.cli.running.engines import CheckLimits
+from quorate.api.catalog.flaws import corpus_file, source_of
+from quorate.api.catalog.manifest import InstanceEntry, Manifest, load
+from quorate.api.catalog.registry import Model, from_manifest, manifests
+from quorate.api.catalog.settings import resolve_settings
+from quorate.api.running.check import run
+from quorate.api.running.engines import CheckLimits
 from quorate.support.results import Status
 from quorate.tools import corpus, flaw_table
 from quorate.tools.flaw_table import (

@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.catalog.built_in import CORPUS
-from quorate.cli.catalog.manifest import DefectEntry, Manifest, ManifestError, load
-from quorate.cli.catalog.registry import from_manifest, manifests
-from quorate.cli.judging.scripted_runs import follow
-from quorate.cli.running.replay import load as load_trace
-from quorate.cli.running.replay import run
+from quorate.api.catalog.built_in import CORPUS
+from quorate.api.catalog.manifest import DefectEntry, Manifest, ManifestError, load
+from quorate.api.catalog.registry import from_manifest, manifests
+from quorate.api.judging.scripted_runs import follow
+from quorate.api.running.replay import load as load_trace
+from quorate.api.running.replay import run
 from quorate.tests.depth import by_depth, sample
 from quorate.tools import robustness
 from quorate.tools.flaw_table import RELEASES

@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.catalog.layers import select_layer
+from quorate.api.running.engines import ENGINES
+from quorate.api.running.instances import build
+from quorate.api.running.lifts import lift_of
 from quorate.checkers.code.histories.models import MODELS
-from quorate.cli.catalog import registry
-from quorate.cli.catalog.layers import select_layer
 from quorate.cli.commands.table import load_command
-from quorate.cli.running.engines import ENGINES
-from quorate.cli.running.instances import build
-from quorate.cli.running.lifts import lift_of
 from quorate.tests.docs import test_pages
 
 ROOT = Path(__file__).parents[2]

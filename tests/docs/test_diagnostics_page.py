@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.catalog.registry import find
-from quorate.cli.running.instances import build
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
 from quorate.language import SpecErrors
 from quorate.language.base.diagnostics import Code
 from quorate.tests.docs.diagnostic_examples import EXAMPLES, HEAD

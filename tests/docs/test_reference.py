@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import quorate.language
-from quorate.cli.catalog import manifest
+from quorate.api.catalog import manifest
 from quorate.harness import adapter
 from quorate.tools.reference_pages import PAGES, renewed
 

@@ -15,9 +15,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from quorate.api.catalog import manifest
 from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.validation import ValidationLimits, read_log, validate
-from quorate.cli.catalog import manifest
 from quorate.language import instantiate
 from quorate.language.ir.text.parser import IRSyntaxError, parse_ir
 from quorate.language.ir.text.printer import print_ir

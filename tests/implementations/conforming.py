@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.running.instances import build
 from quorate.checkers.code.conformance import Conformance, ConformanceVerdict, conform
 from quorate.checkers.code.simulation import InvariantMonitor
-from quorate.cli.catalog import registry
-from quorate.cli.running.instances import build
 from quorate.harness import check_adapter
 from quorate.harness.simulation import simulate
 from quorate.language import Instance

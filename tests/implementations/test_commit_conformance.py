@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
+from quorate.api.catalog.registry import find
 from quorate.checkers.code.conformance import conform
 from quorate.checkers.code.simulation.judge import InvariantMonitor
-from quorate.cli.catalog.registry import find
 from quorate.harness.sessions import InProcess
 from quorate.harness.simulation import simulate
 from quorate.implementations.three_phase_commit.messages import FLAWS

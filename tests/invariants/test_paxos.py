@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.running.instances import build
 from quorate.checkers.specs.explorer import explore
-from quorate.cli.catalog import registry
-from quorate.cli.running.instances import build
 from quorate.invariants import consensus, paxos
 from quorate.language import Set, action, deliver, instantiate, require
 from quorate.language.declare.declarations import mark_of

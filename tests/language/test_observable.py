@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate.cli.catalog import registry
+from quorate.api.catalog import registry
 from quorate.language import Spec, deliver, flaw, invariant, request, require
 from quorate.language.cpython_fallback import under_cpython
 from quorate.language.instance import Instance, instantiate

@@ -10,8 +10,8 @@ from types import ModuleType
 
 import pytest
 
-from quorate.cli.cache.digests import identity
-from quorate.cli.catalog import registry
+from quorate.api.cache.digests import identity
+from quorate.api.catalog import registry
 from quorate.language import instantiate
 from quorate.language.declare.declarations import StepContext, choose, running
 

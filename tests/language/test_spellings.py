@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from quorate.cli.cache.digests import identity
+from quorate.api.cache.digests import identity
 from quorate.language import SpecErrors, instantiate
 from quorate.language.ir.text.printer import print_ir
 from quorate.tests.checkers.specs.cpython.specs import checked

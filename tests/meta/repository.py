@@ -19,7 +19,7 @@ from typing import NamedTuple, TypeGuard
 
 import networkx
 
-from quorate.cli.catalog.built_in import adapter_of
+from quorate.api.catalog.built_in import adapter_of
 
 MAX_FILE_LINES = 800
 MAX_MODULES = 25
@@ -55,6 +55,11 @@ LAYERS: dict[str, set[str] | None] = {
         *("runtime.node", "runtime.postgres", *SPECS, *SHARED),
     },
     "reports": {"checkers", "harness", "invariants", *SPECS},
+    "api": {
+        *("checkers", "harness", "models", "reports", "runtime.node", "runtime.postgres"),
+        *SPECS,
+        *SHARED,
+    },
     "cli": EVERYTHING,
     "tools": EVERYTHING,
     "tests": EVERYTHING,

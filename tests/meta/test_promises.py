@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from quorate import moved
-from quorate.cli.catalog import registry
+from quorate.api.catalog import registry
 from quorate.language.declare.declarations import mark_of
 
 HOME = "quorate.invariants."

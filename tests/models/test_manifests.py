@@ -5,8 +5,8 @@ from collections import Counter
 
 import pytest
 
-from quorate.cli.catalog import registry
-from quorate.cli.running.instances import build, under_python
+from quorate.api.catalog import registry
+from quorate.api.running.instances import build, under_python
 from quorate.tests.depth import by_depth, sample, when_deep
 from quorate.tests.reference_search import reference_search
 

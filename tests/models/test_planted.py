@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
 from quorate.checkers.specs.explorer import explore
-from quorate.cli.catalog.registry import find
-from quorate.cli.running.instances import build
 from quorate.language import Node, deliver, restart
 from quorate.models.batch.messages import File, Run, Split, Task
 from quorate.models.batch.spec import Batch

@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.catalog.built_in import CORPUS
+from quorate.api.running.instances import build
+from quorate.api.running.replay import load
 from quorate.checkers.specs.explorer import explore
-from quorate.cli.catalog import registry
-from quorate.cli.catalog.built_in import CORPUS
-from quorate.cli.running.instances import build
-from quorate.cli.running.replay import load
 from quorate.harness.conformance import walk
 from quorate.language import instantiate
 from quorate.models.locks.service import LockService

@@ -5,14 +5,14 @@ from __future__ import annotations
 from html.parser import HTMLParser
 from pathlib import Path
 
+from quorate.api.catalog.built_in import CORPUS
+from quorate.api.catalog.manifest import load
+from quorate.api.judging.implementations import code_cases, judge_code
+from quorate.api.judging.report_data import CORRECT, FLAWED, ReportLimits, glossary_of, protocol_of
+from quorate.api.judging.specs import cases_of, judge
+from quorate.api.running import replay
+from quorate.api.running.engines import CheckLimits
 from quorate.checkers.result import EVERY_STATE, CheckResult, PropertyVerdict, Verdict
-from quorate.cli.catalog.built_in import CORPUS
-from quorate.cli.catalog.manifest import load
-from quorate.cli.judging.implementations import code_cases, judge_code
-from quorate.cli.judging.report_data import CORRECT, FLAWED, ReportLimits, glossary_of, protocol_of
-from quorate.cli.judging.specs import cases_of, judge
-from quorate.cli.running import replay
-from quorate.cli.running.engines import CheckLimits
 from quorate.harness.judgement import judge_replay, of_correct
 from quorate.reports.contents import (
     FlawDescription,

@@ -13,11 +13,11 @@ from typing import Any
 import pytest
 from playwright.sync_api import expect
 
+from quorate.api.catalog.targets import find_target, with_settings
 from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.stress.nemesis import InjectedFault
 from quorate.checkers.code.stress.run import StressRunResult
 from quorate.checkers.code.stress.schedule import ScheduledFault
-from quorate.cli.catalog.targets import find_target, with_settings
 from quorate.reports import histories, timeline
 from quorate.reports.html import render
 from quorate.tests.checkers.code.histories.generated import history

@@ -11,9 +11,9 @@ from xml.etree import ElementTree
 
 import pytest
 
-from quorate.cli.catalog.manifest import load
-from quorate.cli.judging.specs import cases_of, judge
-from quorate.cli.running.engines import CheckLimits
+from quorate.api.catalog.manifest import load
+from quorate.api.judging.specs import cases_of, judge
+from quorate.api.running.engines import CheckLimits
 from quorate.reports.annotations import workflow_commands
 from quorate.reports.findings import findings
 from quorate.reports.judged import CiVerdict, JobResult, PropertySource

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 from pathlib import Path
 
-from quorate.cli.catalog.configuration import CiConfiguration
-from quorate.cli.catalog.registry import manifests
+from quorate.api.catalog.configuration import CiConfiguration
+from quorate.api.catalog.registry import manifests
+from quorate.api.judging.report_data import ReportLimits
 from quorate.cli.commands.report import contents_of
-from quorate.cli.judging.report_data import ReportLimits
 from quorate.reports.html import render
 from quorate.tests.depth import by_depth
 from quorate.tests.reports.pages import contents

@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
+from quorate.api.catalog.registry import find
 from quorate.benchmarks.agreement import instance_of
 from quorate.checkers.specs.explorer import explore
-from quorate.cli.catalog.registry import find
 from quorate.harness.conformance import walk
 from quorate.language import Instance, UsageError, choose, choosing, instantiate
 from quorate.language.schema.shape import flaws_of

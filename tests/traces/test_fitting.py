@@ -16,7 +16,8 @@ from quorate.language.values.core import FrozenBag
 from quorate.language.values.labels import Label
 from quorate.traces import Trace, TraceMeta
 from quorate.traces.differences import state_differences
-from quorate.traces.display.changes import change_texts, contrast
+from quorate.traces.display.changes import change_texts
+from quorate.traces.display.contrasts import contrast
 from quorate.traces.display.diagram import sketch
 from quorate.traces.display.fitting import TextSizeLimit, shortened, wrapped
 from quorate.traces.display.render import console_for, print_lines

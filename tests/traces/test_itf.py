@@ -14,7 +14,7 @@ import pytest
 from hypothesis import HealthCheck, assume, given, settings
 from hypothesis import strategies as st
 
-from quorate.cli.running.replay import load
+from quorate.api.running.replay import load
 from quorate.language import instantiate
 from quorate.language.ir.nodes import Const, Kind, SpecIR, TrapKind, Variable
 from quorate.language.ir.types import (

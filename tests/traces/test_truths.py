@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from quorate.cli.catalog.built_in import CORPUS
-from quorate.cli.running import replay
+from quorate.api.catalog.built_in import CORPUS
+from quorate.api.running import replay
 from quorate.traces.claims.properties import property_values
 
 

@@ -56,6 +56,11 @@ class Explanation:
             return "false whatever the state is"
         return f"false for {', '.join(self.nodes)} because" if self.nodes else "false because"
 
+    def lines(self) -> list[str]:
+        """The heading and the values as plain text."""
+        width = max((len(value.field) for value in self.values), default=0)
+        return [self.heading, *(f"  {value.field:{width}}  {value.text}" for value in self.values)]
+
     def marks(self, field: str) -> bool:
         """True if a field of the state is marked, or lies in or around one that is."""
         return any(_within(field, one.field) or _within(one.field, field) for one in self.values)

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator
 
 from rich.text import Text
 
@@ -13,10 +12,9 @@ from ..claims.explanation import Explanation
 from ..differences import FieldDiff, state_differences
 from ..formatting import show
 from ..trace import Trace
+from .contrasts import net_elements
 
 OLD, NEW, STEP, FAINT, BAD = "red", "green", "bold cyan", "dim", "bold red"
-
-_COPIES = re.compile(r"(\d+) x (.*)", re.DOTALL)
 
 
 def why_lines(why: Explanation, most: int | None = None) -> Iterator[Text]:
@@ -27,11 +25,6 @@ def why_lines(why: Explanation, most: int | None = None) -> Iterator[Text]:
     yield from (Text.assemble("  ", (one.field.ljust(width), BAD), "  ", one.text) for one in shown)
     if rest := len(why.values) - len(shown):
         yield Text(f"  and {rest} more values", style=FAINT)
-
-
-def marked_first(found: Iterable[FieldDiff], why: Explanation | None) -> list[FieldDiff]:
-    """Some changes, of which those to the values that make a claim false come first."""
-    return sorted(found, key=lambda one: not (why and why.marks(one.field)))
 
 
 def field_text(field: str, why: Explanation | None, width: int = 0) -> Text:
@@ -54,7 +47,7 @@ def changes_of(trace: Trace, step: int) -> tuple[FieldDiff, ...]:
 def change_texts(found: FieldDiff) -> list[Text]:
     """The words after the name of a field that changed: one text, or one for each element."""
     if found.elements:
-        lost, gained = _net(found)
+        lost, gained = net_elements(found)
         return [
             *(Text.assemble("loses ", (one, OLD)) for one in lost),
             *(Text.assemble("gains ", (one, NEW)) for one in gained),
@@ -64,31 +57,3 @@ def change_texts(found: FieldDiff) -> list[Text]:
     if not found.right:
         return [Text.assemble("removed (was ", (found.left[0], OLD), ")")]
     return [Text.assemble((found.left[0], OLD), " → ", (found.right[0], NEW))]
-
-
-def contrast(found: Sequence[FieldDiff], left: str, right: str) -> Iterator[str]:
-    """A line for each field in which two sides differ, such as "the spec" and "the code"."""
-    width = max((len(one.field) for one in found), default=0)
-    for one in found:
-        field = one.field.ljust(width)
-        if one.elements:
-            missing, extra = _net(one)
-            yield from (f"{field}  has an extra {element} in {right}" for element in extra)
-            yield from (f"{field}  lacks {element} in {right}" for element in missing)
-        else:
-            theirs, ours = (next(iter(side), "absent") for side in (one.right, one.left))
-            yield f"{field}  is {theirs} in {right}, but {ours} in {left}"
-
-
-def _net(found: FieldDiff) -> tuple[list[str], list[str]]:
-    """The elements that only one side has. Of a bag, those are the further copies."""
-    left, right = Counter[str](), Counter[str]()
-    for counts, texts in ((left, found.left), (right, found.right)):
-        for text in texts:
-            copies = _COPIES.fullmatch(text)
-            counts[copies[2] if copies else text] += int(copies[1]) if copies else 1
-    ours, theirs = (
-        [text if number == 1 else f"{number} x {text}" for text, number in more.items()]
-        for more in (left - right, right - left)
-    )
-    return ours, theirs

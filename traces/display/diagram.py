@@ -18,7 +18,8 @@ from ...support.plurals import counted
 from ..claims.explanation import Explanation
 from ..formatting import move_text, record_name, show, show_briefly
 from ..trace import Trace
-from .changes import BAD, FAINT, STEP, change_texts, changes_of, field_text, marked_first, why_lines
+from .changes import BAD, FAINT, STEP, change_texts, changes_of, field_text, why_lines
+from .contrasts import marked_first
 from .events import DiagramEvent, Participants, events_of, lanes, message_of, message_text
 from .fitting import TextSizeLimit, all_wrapped, clipped, first_that_fits, wrapped
 from .glossary import OF_THE_NETWORK

@@ -16,17 +16,8 @@ from ...support.plurals import counted
 from ..claims.explanation import Explanation
 from ..formatting import move_text, show, show_briefly, step_text
 from ..trace import Trace
-from .changes import (
-    BAD,
-    FAINT,
-    OLD,
-    STEP,
-    change_texts,
-    changes_of,
-    field_text,
-    marked_first,
-    why_lines,
-)
+from .changes import BAD, FAINT, OLD, STEP, change_texts, changes_of, field_text, why_lines
+from .contrasts import marked_first
 from .diagram import SequenceDiagram, failure, for_ever, left_out, usual_gaps
 from .events import Participants
 

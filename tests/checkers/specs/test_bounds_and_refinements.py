@@ -7,11 +7,11 @@ from typing import Annotated
 
 import pytest
 
+from quorate.api.catalog.registry import find
+from quorate.api.catalog.settings import resolve_settings
 from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.symbolic import bmc
-from quorate.cli.catalog.registry import find
-from quorate.cli.catalog.settings import resolve_settings
 from quorate.language import (
     Node,
     Nodes,

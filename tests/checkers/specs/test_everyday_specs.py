@@ -2,10 +2,10 @@
 
 import pytest
 
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
 from quorate.benchmarks.everyday import SMALL
 from quorate.benchmarks.measure import explored
-from quorate.cli.catalog.registry import find
-from quorate.cli.running.instances import build
 
 
 @pytest.mark.parametrize("name", SMALL)

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.catalog import packages
+from quorate.api.catalog import packages
 from quorate.cli.commands.bisect import BisectStepResult, VersionBisection
 from quorate.support.errors import UsageError
 from quorate.tests.cli.conftest import Quorate

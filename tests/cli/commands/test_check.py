@@ -9,12 +9,12 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.catalog import registry
-from quorate.cli.catalog.registry import Model
-from quorate.cli.catalog.settings import CheckSettings, resolve_settings, stored
-from quorate.cli.running.engines import CheckLimits
-from quorate.cli.running.instances import build
-from quorate.cli.running.results import command_line
+from quorate.api.catalog import registry
+from quorate.api.catalog.registry import Model
+from quorate.api.catalog.settings import CheckSettings, resolve_settings, stored
+from quorate.api.running.engines import CheckLimits
+from quorate.api.running.instances import build
+from quorate.api.running.results import command_line
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import LOCK, MANIFEST, write
 from quorate.traces.trace import Setting

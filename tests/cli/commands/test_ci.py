@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from quorate.cli.judging import parallel
+from quorate.api.judging import parallel
 from quorate.support.omissions import OmissionKind
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import LOCK, MANIFEST, write
@@ -222,7 +222,7 @@ def test_an_interrupt_leaves_what_was_judged(
             yield one
             raise KeyboardInterrupt
 
-    monkeypatch.setattr("quorate.cli.judging.project.judge_all", interrupted)
+    monkeypatch.setattr("quorate.api.judging.project.judge_all", interrupted)
     ran = quorate("ci", "--no-cache", "--json", "-")
     assert ran.status == 3
     standings = {one["instance"]: one["standing"] for one in ran.json["instances"]}

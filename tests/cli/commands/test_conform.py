@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.catalog import registry
-from quorate.cli.running import conform
+from quorate.api.catalog import registry
+from quorate.api.running import conform
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import ADAPTER, LOCK, write
 from quorate.tests.cli.terminal.test_interrupts import SAID, interrupted

@@ -10,15 +10,15 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.catalog.manifest import Manifest, ManifestError, SurvivorEntry, load
+from quorate.api.catalog.survivors import score
+from quorate.api.judging import code_mutation
+from quorate.api.judging.code_mutation import code_of
 from quorate.checkers.specs.mutation.judging import MutantVerdict
 from quorate.checkers.specs.mutation.sites import MutationSite
 from quorate.checkers.specs.mutation.sites import functions as functions_of
-from quorate.cli.catalog import registry
-from quorate.cli.catalog.manifest import Manifest, ManifestError, SurvivorEntry, load
-from quorate.cli.catalog.survivors import score
 from quorate.cli.commands.mutate import MutationReport, mutate
-from quorate.cli.judging import code_mutation
-from quorate.cli.judging.code_mutation import code_of
 from quorate.support.errors import UsageError
 from quorate.support.results import Status
 from quorate.tests.cli.conftest import Quorate

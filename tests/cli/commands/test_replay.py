@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.catalog import registry
-from quorate.cli.catalog.settings import stored
-from quorate.cli.running.instances import build
+from quorate.api.catalog import registry
+from quorate.api.catalog.settings import stored
+from quorate.api.running.instances import build
 from quorate.language.values.labels import Trap
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import ADAPTER, MANIFEST, write

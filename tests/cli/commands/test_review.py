@@ -4,11 +4,11 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.catalog.registry import find
+from quorate.api.judging.reviewing import subject_of
 from quorate.checkers.specs.review import claims
 from quorate.checkers.specs.review.options import gaps
 from quorate.checkers.specs.review.session import ReviewScheduler
-from quorate.cli.catalog.registry import find
-from quorate.cli.judging.reviewing import subject_of
 
 SHOP = """
 from typing import Annotated

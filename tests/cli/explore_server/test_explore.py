@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.catalog.built_in import CORPUS
 from quorate.checkers.specs.stepping import navigator
-from quorate.cli.catalog.built_in import CORPUS
 from quorate.cli.explore_server import session as sessions
 from quorate.cli.explore_server.questions import ExploreOptions, WebUiRequest
 from quorate.support.errors import UsageError

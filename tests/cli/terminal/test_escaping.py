@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.judging.specs import unreadable
+from quorate.api.judging.specs import unreadable
 from quorate.reports.annotations import workflow_commands
 from quorate.reports.markdown import markdown
 from quorate.tests.cli.conftest import run_program

@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.catalog import registry
-from quorate.cli.catalog.projects import project_of
+from quorate.api.catalog import registry
+from quorate.api.catalog.projects import project_of
 from quorate.cli.commands import listing
 from quorate.cli.commands.table import COMMANDS, load_command
 from quorate.tests.cli import specs

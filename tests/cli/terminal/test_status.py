@@ -13,8 +13,9 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.folders import require_writable
 from quorate.checkers.errors import InternalDisagreement, SpecProblem
-from quorate.cli.terminal.outputs import JsonOutput, require_writable
+from quorate.cli.terminal.outputs import JsonOutput
 from quorate.cli.terminal.status import outcome
 from quorate.language.base.diagnostics import Code, Diagnostic, SpecErrors
 from quorate.support.errors import UsageError

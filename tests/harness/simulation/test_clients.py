@@ -4,11 +4,11 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.catalog.layers import select_layer
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
 from quorate.checkers.code.histories import check_history
 from quorate.checkers.result import Verdict
-from quorate.cli.catalog.layers import select_layer
-from quorate.cli.catalog.registry import find
-from quorate.cli.running.instances import build
 from quorate.harness.sessions import NodeUnderTest
 from quorate.harness.simulation import simulate
 from quorate.implementations import multi_paxos, raft

@@ -2,10 +2,10 @@
 
 import pytest
 
+from quorate.api.catalog.layers import select_layer
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
 from quorate.checkers.code.simulation import InvariantMonitor
-from quorate.cli.catalog.layers import select_layer
-from quorate.cli.catalog.registry import find
-from quorate.cli.running.instances import build
 from quorate.harness.simulation import Faults, simulate
 from quorate.runtime.contract.identity import NodeIdentity
 from quorate.tests.cli.conftest import own_imports, quorate

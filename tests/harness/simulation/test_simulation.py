@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
 from quorate.checkers.code.simulation import InvariantMonitor
-from quorate.cli.catalog.registry import find
-from quorate.cli.running.instances import build
 from quorate.harness import sessions
 from quorate.harness.adapter import Adapter
 from quorate.harness.simulation import (

@@ -6,9 +6,9 @@ from itertools import count, product
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.running.instances import build
 from quorate.checkers.code.validation import read_log, survey, validate
-from quorate.cli.catalog import registry
-from quorate.cli.running.instances import build
 from quorate.integrations.pyspark.log_map import log_map
 from quorate.tests.depth import sample
 from quorate.traces.trace import TraceError

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.cli.catalog.built_in import CORPUS
-from quorate.cli.running.replay import load
+from quorate.api.catalog.built_in import CORPUS
+from quorate.api.running.replay import load
 from quorate.harness.replay import follow
 from quorate.implementations.paxos.adapters.system import adapter
 from quorate.traces.trace import Outcome

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.catalog.built_in import CORPUS
+from quorate.api.running import replay
+from quorate.api.running.instances import build
 from quorate.checkers.code.conformance import ConformanceVerdict, Divergence, conform
-from quorate.cli.catalog import registry
-from quorate.cli.catalog.built_in import CORPUS
-from quorate.cli.running import replay
-from quorate.cli.running.instances import build
 from quorate.harness.replay import follow
 from quorate.tests.depth import by_depth, sample, when_deep
 from quorate.tests.implementations.conforming import (

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
+from quorate.api.catalog import registry
 from quorate.checkers.code.conformance import conform
-from quorate.cli.catalog import registry
 from quorate.harness.adapter import StepRefused
 from quorate.harness.replay import replay
 from quorate.language import Instance

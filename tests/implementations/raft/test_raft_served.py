@@ -10,8 +10,8 @@ from random import Random
 
 import pytest
 
-from quorate.cli.catalog.layers import select_layer
-from quorate.cli.catalog.registry import find
+from quorate.api.catalog.layers import select_layer
+from quorate.api.catalog.registry import find
 from quorate.cli.commands.validate import LogCheckOptions, validate_log
 from quorate.runtime.node.cluster import LocalCluster
 from quorate.runtime.storage.file import tear

@@ -2,8 +2,8 @@
 
 import pytest
 
+from quorate.api.catalog import registry
 from quorate.checkers.specs.explorer import explore
-from quorate.cli.catalog import registry
 from quorate.language import instantiate
 from quorate.models.sharding.chord import Chord
 from quorate.models.sharding.chord_system import ChordSystem

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.running.instances import build
 from quorate.checkers.code.conformance import conform
 from quorate.checkers.specs.explorer import explore
-from quorate.cli.catalog import registry
-from quorate.cli.running.instances import build
 from quorate.harness import check_adapter
 from quorate.harness.replay import follow
 from quorate.tests.depth import sample, when_deep

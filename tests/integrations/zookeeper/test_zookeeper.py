@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.running.instances import build
 from quorate.checkers.code.validation import Verdict, read_log, validate
 from quorate.checkers.code.validation.persistent import MANY
-from quorate.cli.catalog import registry
-from quorate.cli.running.instances import build
 from quorate.integrations.zookeeper.__main__ import main
 from quorate.integrations.zookeeper.ensemble import SERVERS, missing
 from quorate.integrations.zookeeper.events import extract

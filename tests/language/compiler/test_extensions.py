@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from quorate.cli.catalog.registry import manifests
+from quorate.api.catalog.registry import manifests
 from quorate.language import SpecErrors
 from quorate.language.base.hooks import ExtensionHook, load
 from quorate.language.compiler import extensions
@@ -38,8 +38,8 @@ def loaded():
     print(sorted(name.removeprefix({PREFIX!r}) for name in names))
 """
 MODELS = """
-from quorate.cli.catalog import registry
-from quorate.cli.running.instances import build
+from quorate.api.catalog import registry
+from quorate.api.running.instances import build
 for model in map(registry.find, {names}):
     entry = model.instances[0]
     assert build(model, entry.parameters, entry.flaws).compiled

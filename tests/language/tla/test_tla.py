@@ -18,11 +18,11 @@ import pytest
 import tree_sitter_tlaplus
 from tree_sitter import Language, Node, Parser
 
+from quorate.api.catalog.registry import find
+from quorate.api.catalog.settings import resolve_settings
+from quorate.api.running.instances import build
 from quorate.benchmarks import tlc
-from quorate.cli.catalog.registry import find
-from quorate.cli.catalog.settings import resolve_settings
 from quorate.cli.commands.export import module_of
-from quorate.cli.running.instances import build
 from quorate.language import (
     Map,
     Nodes,

@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.catalog.registry import find
+from quorate.api.catalog.settings import resolve_settings
 from quorate.benchmarks import tlc
 from quorate.benchmarks.agreement import compare_with_tlc
 from quorate.checkers.errors import InternalDisagreement
-from quorate.cli.catalog.registry import find
-from quorate.cli.catalog.settings import resolve_settings
 from quorate.cli.commands.export import export_model
 from quorate.language.tla import enabled_values
 from quorate.language.tla.module import TlaModule, TlcChecks, write_module

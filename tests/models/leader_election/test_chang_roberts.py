@@ -2,9 +2,9 @@
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.running.instances import build
 from quorate.checkers.specs.explorer import explore
-from quorate.cli.catalog import registry
-from quorate.cli.running.instances import build
 
 MODEL = registry.find("chang-roberts")
 

@@ -7,9 +7,9 @@ import math
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.catalog.manifest import InstanceEntry
 from quorate.checkers.specs.explorer import explore
-from quorate.cli.catalog import registry
-from quorate.cli.catalog.manifest import InstanceEntry
 from quorate.language import action, instantiate, require
 from quorate.language.base.failures import ActionDisabled
 from quorate.models.leader_election.ring import Message, RingLeaderElection, RingProcess

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.catalog.manifest import InstanceEntry
+from quorate.api.running.instances import build
 from quorate.checkers.specs.explorer import explore
-from quorate.cli.catalog import registry
-from quorate.cli.catalog.manifest import InstanceEntry
-from quorate.cli.running.instances import build
 from quorate.language.base.failures import ActionDisabled
 from quorate.models.locks.distributed import DistributedLock, Locked, Transfer
 

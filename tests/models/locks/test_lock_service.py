@@ -7,8 +7,8 @@ from typing import NamedTuple
 
 import pytest
 
+from quorate.api.catalog import registry
 from quorate.checkers.specs.explorer import explore
-from quorate.cli.catalog import registry
 from quorate.language import deliver, instantiate, request, require
 from quorate.language.base.failures import ActionDisabled
 from quorate.models.locks.service import Lease, LockClient, LockService, Release, Write

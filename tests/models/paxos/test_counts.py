@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.running.instances import build
 from quorate.checkers.specs.explorer import explore
-from quorate.cli.catalog import registry
-from quorate.cli.running.instances import build
 from quorate.tests.depth import sample
 from quorate.tests.reference_search import always_possible, reference_search
 

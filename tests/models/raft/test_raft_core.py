@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from quorate.cli.catalog import registry
+from quorate.api.catalog import registry
 from quorate.models.raft.calibration import RaftCore, RequestVoteRequest, RequestVoteResponse, Role
 
 MODEL = registry.find("raft-core")

@@ -7,9 +7,9 @@ from collections import Counter
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.running.instances import build
 from quorate.checkers.specs.explorer import explore
-from quorate.cli.catalog import registry
-from quorate.cli.running.instances import build
 from quorate.language import Node, deliver, instantiate, require
 from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.election import Leader, RaftElection, Term, Vote

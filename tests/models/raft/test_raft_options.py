@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from quorate.cli.catalog import registry
-from quorate.cli.running.instances import build
+from quorate.api.catalog import registry
+from quorate.api.running.instances import build
 from quorate.language import UsageError
 from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.reads import RaftReads, ReadMode

@@ -2,9 +2,9 @@
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.running.instances import build
 from quorate.checkers.code.validation.log import is_declared
-from quorate.cli.catalog import registry
-from quorate.cli.running.instances import build
 from quorate.models.raft.full import RaftFull
 
 

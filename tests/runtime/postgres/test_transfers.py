@@ -2,9 +2,9 @@
 
 import pytest
 
+from quorate.api.catalog.targets import find_target, with_settings
 from quorate.checkers.code.stress.run import StressSettings, run
 from quorate.checkers.code.stress.schedule import ScheduledFault
-from quorate.cli.catalog.targets import find_target, with_settings
 from quorate.integrations.postgres.stress import programs
 from quorate.support.limits import Deadline
 from quorate.tests.depth import when_deep

@@ -458,8 +458,8 @@ SERVICES = {
 }
 SCRIPT = """
 from quorate.checkers.code.conformance.larger import run_larger
-from quorate.cli.catalog.registry import find
-from quorate.cli.running.instances import build
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
 
 model = find({!r})
 code = model.adapter({!r})

@@ -23,7 +23,7 @@ __all__ = ["intercepted_once"]
 
 IMPATIENT = """
 from quorate.checkers.code.conformance import timeouts
-from quorate.cli.running import conform
+from quorate.api.running import conform
 conform.STEP_LIMIT, timeouts.OVERTIME = 2, 2
 """
 MANIFEST = """

@@ -7,9 +7,9 @@ import time
 from pathlib import Path
 from tempfile import mkdtemp
 
+from quorate.api.catalog.targets import find_target, with_settings
 from quorate.checkers.code.stress.run import StressRunResult, StressSettings, run
 from quorate.checkers.code.stress.schedule import ScheduledFault
-from quorate.cli.catalog.targets import find_target, with_settings
 from quorate.support.limits import Deadline
 
 NODES = "n1", "n2", "n3"

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.catalog.targets import find_target
 from quorate.checkers.code.histories.history import Operation
 from quorate.checkers.code.stress import ClientCall, Refused, WrongAnswer, summary
 from quorate.checkers.code.stress.clients import CallTally
@@ -17,7 +18,6 @@ from quorate.checkers.code.stress.coverage import rare_operations, too_few_succe
 from quorate.checkers.code.stress.run import StressRunResult, StressSettings, run
 from quorate.checkers.code.stress.schedule import ScheduledFault
 from quorate.checkers.code.stress.workloads import WORKLOADS
-from quorate.cli.catalog.targets import find_target
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind

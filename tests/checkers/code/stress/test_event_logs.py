@@ -6,12 +6,12 @@ from contextlib import ExitStack
 
 import pytest
 
+from quorate.api.catalog.targets import built_in_targets, find_target
 from quorate.checkers.code.stress import events, search
 from quorate.checkers.code.stress.cluster import TcpCluster
 from quorate.checkers.code.stress.events import EventLogOutcome, EventLogVerdict, RunEventLogs
 from quorate.checkers.code.stress.nemesis import InjectedFault
 from quorate.checkers.code.stress.run import StressRunResult, StressSettings
-from quorate.cli.catalog.targets import built_in_targets, find_target
 from quorate.support import toml
 from quorate.support.limits import Deadline
 from quorate.tests.checkers.code.stress.runs import crash

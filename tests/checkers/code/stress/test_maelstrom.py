@@ -13,10 +13,10 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.catalog.targets import find_target, with_settings
 from quorate.checkers.code.stress.maelstrom import DEFINITE, MaelstromRouter, grid
 from quorate.checkers.code.stress.run import StressSettings, _StressRun, run
 from quorate.checkers.code.stress.schedule import ScheduledFault
-from quorate.cli.catalog.targets import find_target, with_settings
 from quorate.support.limits import Deadline
 from quorate.tests.checkers.code.stress.runs import crash, isolate, strike, troubles
 from quorate.tests.depth import when_deep

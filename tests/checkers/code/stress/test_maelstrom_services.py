@@ -17,11 +17,11 @@ from unittest.mock import Mock
 
 import pytest
 
+from quorate.api.catalog.targets import find_target, with_settings
 from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.stress.maelstrom import MaelstromRouter
 from quorate.checkers.code.stress.maelstrom_services import MaelstromServices
 from quorate.checkers.code.stress.schedule import draw
-from quorate.cli.catalog.targets import find_target, with_settings
 from quorate.tests.checkers.code.stress.runs import strike, troubles
 from quorate.tests.checkers.code.stress.test_maelstrom import NODE
 

@@ -8,10 +8,10 @@ from tempfile import mkdtemp
 
 import pytest
 
+from quorate.api.catalog.targets import find_target, with_settings
 from quorate.checkers.code.stress import operator
 from quorate.checkers.code.stress.run import StressSettings, run
 from quorate.checkers.code.stress.schedule import OF_OPERATORS, ScheduledFault, draw
-from quorate.cli.catalog.targets import find_target, with_settings
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.tests.checkers.code.stress.runs import NODES

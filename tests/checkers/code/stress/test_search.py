@@ -8,11 +8,11 @@ from statistics import mean
 
 import pytest
 
+from quorate.api.catalog.targets import find_target
 from quorate.checkers.code.stress import search
 from quorate.checkers.code.stress.nemesis import InjectedFault
 from quorate.checkers.code.stress.run import StressRunResult, StressSettings
 from quorate.checkers.code.stress.schedule import CLIENTS, USUAL, draw, only, packed
-from quorate.cli.catalog.targets import find_target
 from quorate.harness.simulation import Faults
 from quorate.support.limits import Deadline
 from quorate.tests.checkers.code.stress.runs import NODES, crash

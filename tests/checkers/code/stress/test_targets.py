@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.catalog.targets import built_in_targets, find_target
 from quorate.checkers.code.stress import NodeClusterView
 from quorate.checkers.code.stress.loopback import (
     NonLoopbackAddress,
@@ -14,7 +15,6 @@ from quorate.checkers.code.stress.loopback import (
     require_loopback_text,
 )
 from quorate.checkers.code.stress.templates import PerNodeTextTemplate
-from quorate.cli.catalog.targets import built_in_targets, find_target
 
 # The command opens no socket, so nothing would be sent even if a guard failed.
 TARGET = """

@@ -11,12 +11,12 @@ from random import Random
 
 import pytest
 
+from quorate.api.catalog.targets import find_target, with_settings
 from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.stress import ClientCall
 from quorate.checkers.code.stress.calls import WrongAnswer
 from quorate.checkers.code.stress.run import StressSettings, run
 from quorate.checkers.code.stress.workloads import ListAppendWorkload
-from quorate.cli.catalog.targets import find_target, with_settings
 from quorate.support.limits import Deadline
 from quorate.tests.checkers.code.stress.runs import troubles
 from quorate.tests.depth import when_deep

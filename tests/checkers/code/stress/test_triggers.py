@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.catalog.targets import find_target
 from quorate.benchmarks.known_flaws.__main__ import known_flaws
 from quorate.checkers.code.stress import search
 from quorate.checkers.code.stress.cluster import TcpCluster
@@ -18,7 +19,6 @@ from quorate.checkers.code.stress.nemesis import InjectedFault
 from quorate.checkers.code.stress.run import StressRunResult, StressSettings
 from quorate.checkers.code.stress.schedule import ScheduledFault, draw_aimed, moved_to, only
 from quorate.checkers.code.stress.triggers import EventLogFollower, FaultTriggers
-from quorate.cli.catalog.targets import find_target
 from quorate.implementations.raft.options import RaftFlaw
 from quorate.implementations.two_phase_commit.options import TwoPhaseFlaw
 from quorate.implementations.zab.options import ZabFlaw

@@ -6,6 +6,7 @@ from random import Random
 
 import pytest
 
+from quorate.api.catalog.targets import find_target
 from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.histories.history import NEVER, Operation
 from quorate.checkers.code.stress import ClientCall, Refused
@@ -14,7 +15,6 @@ from quorate.checkers.code.stress.workloads import (
     CounterWorkload,
     RegisterWorkload,
 )
-from quorate.cli.catalog.targets import find_target
 from quorate.implementations.leader_election.stress import ElectionWorkload
 
 

@@ -12,9 +12,9 @@ from typing import Any
 
 import pytest
 
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
 from quorate.checkers.code.validation import EventOrder, Validation, Verdict, read_log, validate
-from quorate.cli.catalog.registry import find
-from quorate.cli.running.instances import build
 from quorate.implementations.raft import RaftFlaw
 from quorate.language.instance import Instance
 from quorate.tests.depth import by_depth, sample, when_deep

@@ -5,13 +5,13 @@ from functools import cache
 
 import pytest
 
+from quorate.api.catalog.registry import find, manifests
+from quorate.api.catalog.settings import resolve_settings
+from quorate.api.running import instances
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.second_opinion.aliasing import may_differ
 from quorate.checkers.specs.second_opinion.comparison import CompilerCrossCheck
 from quorate.checkers.specs.second_opinion.verdict import under_python
-from quorate.cli.catalog.registry import find, manifests
-from quorate.cli.catalog.settings import resolve_settings
-from quorate.cli.running import instances
 from quorate.language import SpecErrors, instantiate
 from quorate.language.cpython_fallback import under_cpython
 from quorate.tests import reference_python

@@ -9,10 +9,10 @@ from itertools import product
 import networkx
 import pytest
 
+from quorate.api.catalog.registry import find, manifests
 from quorate.benchmarks.agreement import claims_of, instance_of
 from quorate.checkers.result import CheckResult, PropertyVerdict
 from quorate.checkers.specs.explorer import explore
-from quorate.cli.catalog.registry import find, manifests
 from quorate.language.ir.nodes import Property, PropertyKind
 from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.progress import nameless_instance, progress_instance

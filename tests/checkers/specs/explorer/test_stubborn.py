@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.running.instances import build
 from quorate.benchmarks.partial_order import findings
 from quorate.checkers.result import EVERY_STATE, Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.partial_order import formulas
-from quorate.cli.catalog import registry
-from quorate.cli.running.instances import build
 from quorate.tests.generated.ir.processes import HEADER
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.reference_stubborn import Twin

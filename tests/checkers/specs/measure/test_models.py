@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.running.measure import for_report
 from quorate.checkers.specs.measure.figures import MetricValue
-from quorate.cli.catalog import registry
-from quorate.cli.running.measure import for_report
 from quorate.reports.measures import text_of
 from quorate.tests.checkers.specs.measure.conftest import QUORUM, RATES
 from quorate.tests.depth import by_depth

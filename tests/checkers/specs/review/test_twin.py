@@ -7,6 +7,9 @@ from functools import partial
 
 import pytest
 
+from quorate.api.catalog.registry import find
+from quorate.api.judging.reviewing import subject_of
+from quorate.api.running.instances import build
 from quorate.checkers.result import PropertyVerdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.mutation.specs import mutations
@@ -14,9 +17,6 @@ from quorate.checkers.specs.review.engine import review
 from quorate.checkers.specs.review.result import ClaimStrength
 from quorate.checkers.specs.review.reviewer import InstanceReviewer, MutantName
 from quorate.checkers.specs.review.violations import CheckBudget
-from quorate.cli.catalog.registry import find
-from quorate.cli.judging.reviewing import subject_of
-from quorate.cli.running.instances import build
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import PropertyKind
 from quorate.language.values.labels import Trap

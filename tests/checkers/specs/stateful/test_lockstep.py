@@ -12,6 +12,7 @@ import pytest
 from hypothesis import settings
 from hypothesis.stateful import invariant as also
 
+from quorate.api.running import replay
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.stateful.findings import CONFORMANCE, ImplementationUnderTest
 from quorate.checkers.specs.stateful.machine import SpecMachine, state_machine
@@ -21,7 +22,6 @@ from quorate.checkers.specs.stateful.target import (
     PoorCoverageWarning,
     PropertyViolated,
 )
-from quorate.cli.running import replay
 from quorate.harness import Control, NondeterministicStep, StepRefused
 from quorate.language import (
     Node,

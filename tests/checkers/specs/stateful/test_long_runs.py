@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
 from quorate.checkers.code.simulation import walk
 from quorate.checkers.result import PropertyVerdict, Verdict
-from quorate.cli.catalog.registry import find
-from quorate.cli.running.instances import build
 from quorate.language import Spec, action, instantiate, invariant, witness
 
 LARGE = {"servers": 5, "values": 2, "max_term": 4, "max_log": 4, "max_messages": 10}

@@ -6,11 +6,11 @@ from typing import Annotated
 
 import pytest
 
+from quorate.api.catalog.registry import find
 from quorate.benchmarks.agreement import instance_of
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.stateful.search import RandomSearchLimits, search
-from quorate.cli.catalog.registry import find
 from quorate.language import (
     Instance,
     Node,

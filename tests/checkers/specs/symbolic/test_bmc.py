@@ -11,6 +11,9 @@ from typing import Annotated
 import pytest
 import z3
 
+from quorate.api.catalog.manifest import InstanceEntry
+from quorate.api.catalog.registry import Model, find
+from quorate.api.running.instances import build
 from quorate.benchmarks.agreement import EnginesAgreedVerdict, compare, instance_of, lengths, main
 from quorate.checkers.errors import InternalDisagreement
 from quorate.checkers.result import CheckResult, PropertyVerdict, SolverQuery, Verdict
@@ -19,9 +22,6 @@ from quorate.checkers.specs.symbolic import bmc
 from quorate.checkers.specs.symbolic.bmc import search
 from quorate.checkers.specs.symbolic.induction import prove
 from quorate.checkers.specs.symbolic.queries import SmtSolver, SolverAnswer
-from quorate.cli.catalog.manifest import InstanceEntry
-from quorate.cli.catalog.registry import Model, find
-from quorate.cli.running.instances import build
 from quorate.language import (
     Instance,
     Spec,

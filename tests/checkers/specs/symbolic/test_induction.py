@@ -7,12 +7,12 @@ from typing import Annotated
 
 import pytest
 
+from quorate.api.catalog.registry import find, manifests
 from quorate.benchmarks.agreement import instance_of
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.specs.symbolic import steps
 from quorate.checkers.specs.symbolic.conjuncts import conjuncts
 from quorate.checkers.specs.symbolic.induction import prove
-from quorate.cli.catalog.registry import find, manifests
 from quorate.harness.replay import replay
 from quorate.language import (
     Instance,

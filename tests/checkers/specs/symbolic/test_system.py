@@ -12,6 +12,9 @@ from typing import Annotated
 import pytest
 import z3
 
+from quorate.api.catalog.registry import from_manifest, manifests
+from quorate.api.catalog.settings import resolve_settings
+from quorate.api.running.instances import build, under_python
 from quorate.checkers.specs.symbolic import bits
 from quorate.checkers.specs.symbolic.bits import Bit
 from quorate.checkers.specs.symbolic.system import (
@@ -20,9 +23,6 @@ from quorate.checkers.specs.symbolic.system import (
     SymbolicState,
     holds,
 )
-from quorate.cli.catalog.registry import from_manifest, manifests
-from quorate.cli.catalog.settings import resolve_settings
-from quorate.cli.running.instances import build, under_python
 from quorate.language import Instance, Set, Spec, action, at_most, between, empty, instantiate
 from quorate.language.ir.nodes import Property
 from quorate.language.semantics import Semantics

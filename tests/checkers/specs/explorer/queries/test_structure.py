@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from quorate.api.catalog import registry
+from quorate.api.running.instances import build
 from quorate.checkers.specs.explorer.queries.structure import SpecDigests, spec_digests
 from quorate.checkers.specs.mutation.specs import mutations
-from quorate.cli.catalog import registry
-from quorate.cli.running.instances import build
 from quorate.language.ir.nodes import SpecIR
 from quorate.tests.cli.specs import LOCK, edited, write
 from quorate.tests.generated.ir.specs import random_spec

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
 from quorate.checkers.specs.explorer.queries.visited import visited_states
-from quorate.cli.catalog.registry import find
-from quorate.cli.running.instances import build
 from quorate.language import Instance
 from quorate.tests.reference_search import reference_search
 

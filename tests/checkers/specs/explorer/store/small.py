@@ -3,6 +3,9 @@
 import dataclasses
 import functools
 
+from quorate.api.catalog import registry
+from quorate.api.catalog.settings import resolve_settings
+from quorate.api.running.instances import build
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.bfs import search
 from quorate.checkers.specs.explorer.control import ALWAYS_MASK, STEP_MASK
@@ -15,9 +18,6 @@ from quorate.checkers.specs.explorer.store import (
     table,
     tree,
 )
-from quorate.cli.catalog import registry
-from quorate.cli.catalog.settings import resolve_settings
-from quorate.cli.running.instances import build
 from quorate.language.instance import Instance
 from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir

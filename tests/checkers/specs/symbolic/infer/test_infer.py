@@ -9,6 +9,8 @@ from typing import Annotated, Any
 
 import pytest
 
+from quorate.api.catalog.registry import from_manifest, manifests
+from quorate.api.running.instances import build
 from quorate.benchmarks.inference import inferred
 from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.checkers.specs.explorer.queries.visited import visited_states
@@ -22,8 +24,6 @@ from quorate.checkers.specs.symbolic.infer.patterns import InvariantGrammar
 from quorate.checkers.specs.symbolic.infer.source import module
 from quorate.checkers.specs.symbolic.infer.truth import ClauseLiteral, TruthTable
 from quorate.checkers.specs.symbolic.prove.generalizing import generalize_sizes
-from quorate.cli.catalog.registry import from_manifest, manifests
-from quorate.cli.running.instances import build
 from quorate.language import (
     Instance,
     Map,

@@ -12,6 +12,8 @@ from typing import Any
 
 import z3
 
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
 from quorate.checkers.specs.symbolic import bits
 from quorate.checkers.specs.symbolic.bits import Bit
 from quorate.checkers.specs.symbolic.prove.generalizing import OrderedIntType, generalize_sizes
@@ -31,8 +33,6 @@ from quorate.checkers.specs.symbolic.prove.values import (
     SortElement,
     UnboundedInt,
 )
-from quorate.cli.catalog.registry import find
-from quorate.cli.running.instances import build
 from quorate.language import Instance
 from quorate.language.ir.types import (
     BoolType,

@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import build
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.specs.symbolic.prove import examples
 from quorate.checkers.specs.symbolic.prove.engine import prove
 from quorate.checkers.specs.symbolic.prove.queries import QUICK, Form, ProofQueryRunner
 from quorate.checkers.specs.symbolic.queries import SolverAnswer
-from quorate.cli.catalog.registry import find
-from quorate.cli.running.instances import build
 from quorate.harness.replay import replay
 from quorate.language import (
     Instance,

@@ -9,13 +9,13 @@ from typing import Any
 
 import pytest
 
+from quorate.api.catalog.registry import Model, from_manifest, manifests
+from quorate.api.running.instances import build
 from quorate.checkers.result import CheckResult, Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.symbolic.prove import examples
 from quorate.checkers.specs.symbolic.prove.engine import prove
 from quorate.checkers.specs.symbolic.prove.generalizing import SizeDependentSpec, generalize_sizes
-from quorate.cli.catalog.registry import Model, from_manifest, manifests
-from quorate.cli.running.instances import build
 from quorate.language import (
     Instance,
     Map,

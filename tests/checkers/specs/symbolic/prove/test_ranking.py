@@ -9,6 +9,8 @@ from typing import Any
 
 import pytest
 
+from quorate.api.catalog.registry import from_manifest, manifests
+from quorate.api.running.instances import build
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.specs.symbolic.prove import crosscheck
 from quorate.checkers.specs.symbolic.prove.engine import prove
@@ -23,8 +25,6 @@ from quorate.checkers.specs.symbolic.prove.ranking import (
     RankingProof,
 )
 from quorate.checkers.specs.symbolic.prove.theory import LogicTransitionSystem
-from quorate.cli.catalog.registry import from_manifest, manifests
-from quorate.cli.running.instances import build
 from quorate.language import instantiate
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.ir.text.parser import parse_ir

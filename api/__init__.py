@@ -1,0 +1,61 @@
+"""Quorate as a library: one function for each command that gives a verdict.
+
+A function takes the command's options as keywords and returns its result. It prints nothing and
+never exits. Only the names in `__all__` are public, and each is loaded when it is first used.
+"""
+
+from __future__ import annotations
+
+from importlib import import_module
+from typing import TYPE_CHECKING
+
+from .. import moved  # noqa: F401 - keeps old import paths working
+from ..support.version import VERSION as __version__  # noqa: N811
+
+if TYPE_CHECKING:
+    from ..checkers.errors import SpecProblem
+    from ..language.base.diagnostics import SpecErrors
+    from ..support.errors import UsageError
+    from ..support.limits import LimitReached
+    from ..support.results import Status
+    from .functions.check import check
+    from .progress import Progress
+    from .results import Counterexample, Result
+    from .running.results import CheckReport
+
+__all__ = [
+    "check",
+    "Result",
+    "Status",
+    "Counterexample",
+    "Progress",
+    "CheckReport",
+    "UsageError",
+    "SpecErrors",
+    "SpecProblem",
+    "LimitReached",
+    "__version__",
+]
+
+_HOMES = {
+    "check": ".functions.check",
+    "Result": ".results",
+    "Status": "..support.results",
+    "Counterexample": ".results",
+    "Progress": ".progress",
+    "CheckReport": ".running.results",
+    "UsageError": "..support.errors",
+    "SpecErrors": "..language.base.diagnostics",
+    "SpecProblem": "..checkers.errors",
+    "LimitReached": "..support.limits",
+}
+
+if not TYPE_CHECKING:  # A type checker would accept any misspelled name.
+
+    def __getattr__(name: str) -> object:
+        if name not in _HOMES:
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        return getattr(import_module(_HOMES[name], __name__), name)
+
+    def __dir__() -> list[str]:
+        return __all__

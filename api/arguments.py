@@ -1,0 +1,105 @@
+"""Checks the arguments of a function, and puts them into the form that a command's have."""
+
+from __future__ import annotations
+
+import math
+import os
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from enum import Enum
+from pathlib import Path
+
+from ..harness.adapter import Adapter
+from ..language.spec import Spec
+from ..support.errors import UsageError
+from ..support.suggestions import brief
+from .catalog.objects import hold
+from .catalog.registry import Model, find
+
+PathLike = str | os.PathLike[str]
+SpecLike = type[Spec] | PathLike
+"""A spec's class, its file, or any other MODEL of the command line."""
+AdapterLike = Adapter | Callable[[], object] | str
+"""An adapter, its class, a function that returns one, or a name that `--against` takes."""
+Parameters = Mapping[str, int | str | Enum] | Sequence[str]
+"""Values by name, or the texts `NAME=VALUE` that `--set` takes."""
+
+MOST_WORKERS = 64
+LARGEST_SEED = (1 << 31) - 1
+
+
+def model_name(spec: SpecLike) -> str:
+    """The name by which `find` has a spec during this call. Raises UsageError."""
+    if isinstance(spec, str | os.PathLike):
+        return os.fspath(spec)
+    if isinstance(spec, Spec):
+        name = type(spec).__name__
+        raise UsageError(f"give the class {name} and its parameters, not an instance of it")
+    if not (isinstance(spec, type) and issubclass(spec, Spec)) or spec is Spec:
+        raise refusal("spec", spec, "a class that extends Spec, its file, or a model's name")
+    return hold(spec)
+
+
+def model_of(spec: SpecLike) -> Model:
+    """The model of a class, a path or a name. Raises UsageError, SpecErrors."""
+    return find(model_name(spec))
+
+
+def code_name(code: object) -> str:
+    """The name of an adapter, a log map or a function during this call."""
+    return os.fspath(code) if isinstance(code, str | os.PathLike) else hold(code)
+
+
+def assignments_of(parameters: Parameters | None) -> list[str]:
+    """Parameters as the texts `NAME=VALUE`. Raises UsageError."""
+    if not isinstance(parameters, Mapping):
+        return list(names_of("parameters", parameters))
+    return [
+        f"{name}={value.name if isinstance(value, Enum) else value}"
+        for name, value in parameters.items()
+    ]
+
+
+def names_of(option: str, names: Iterable[str] | None) -> tuple[str, ...]:
+    """The names that an option lists. A single string is one name. Raises UsageError."""
+    if names is None:
+        return ()
+    if isinstance(names, str):
+        return (names,)
+    listed = tuple(names) if isinstance(names, Iterable) else (names,)
+    # The keys of `{"forgetful": False}` would switch that flaw on.
+    if isinstance(names, Mapping) or not all(isinstance(name, str) for name in listed):
+        raise refusal(option, names, "a list of strings")
+    return listed
+
+
+def path_of(option: str, place: PathLike) -> Path:
+    """The path that an option names. Raises UsageError."""
+    text = os.fspath(place) if isinstance(place, str | os.PathLike) else ""
+    if not text.strip() or "\0" in text:  # Path("") would be the current folder
+        raise refusal(option, place, "the path of a file or folder")
+    return Path(text)
+
+
+def optional_path(option: str, place: PathLike | None) -> Path | None:
+    """The path that an option names, if it is given. Raises UsageError."""
+    return None if place is None else path_of(option, place)
+
+
+def require_whole(least: int = 1, most: float = math.inf, /, **options: object) -> None:
+    """Raise UsageError for an option that is neither None nor a whole number in a range."""
+    for option, value in options.items():
+        if value is not None and not (type(value) is int and least <= value <= most):
+            allowed = f"{least} to {most}" if most < math.inf else f"a whole number from {least}"
+            raise refusal(option, value, allowed)
+
+
+def require_seconds(**options: object) -> None:
+    """Raise UsageError for an option that is neither None nor a time above 0."""
+    for option, value in options.items():
+        if value is not None and not (isinstance(value, int | float) and 0 < value < math.inf):
+            raise refusal(option, value, "a number of seconds above 0")
+
+
+def refusal(option: str, value: object, allowed: str) -> UsageError:
+    """The error for a value that an option does not take."""
+    return UsageError(f"{option} is {brief(repr(value))}; allowed: {allowed}")

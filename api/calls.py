@@ -1,0 +1,117 @@
+"""Makes a function of `quorate.api` a good guest in its caller's process."""
+
+from __future__ import annotations
+
+import functools
+import logging
+import os
+import sys
+import threading
+import traceback
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from typing import ParamSpec, TypeVar
+
+from ..language.base.stack import on_large_stack
+from ..support.errors import UsageError
+from .catalog.objects import holding_objects
+from .observer import Observer, is_observed, notify, observed_by
+from .progress import CallbackObserver
+
+P = ParamSpec("P")
+R = TypeVar("R")
+
+_LOG = logging.getLogger("quorate")
+_turn = threading.RLock()
+"""Calls take turns, since the engines use the process's imports, solver and compiler."""
+
+
+def api_function(function: Callable[P, R]) -> Callable[P, R]:
+    """Decorate a function so that it runs as a `library_call`, with its keyword `progress`."""
+
+    @functools.wraps(function)
+    def call(*args: P.args, **kwargs: P.kwargs) -> R:
+        with library_call(kwargs.get("progress")):
+            return on_large_stack(function, *args, **kwargs)
+
+    return call
+
+
+@contextmanager
+def library_call(progress: object = None) -> Iterator[None]:
+    """Run a block in its turn, without the caller's event loop, and let nothing in it exit."""
+    with _turn, _reporting_to(progress), _outside_event_loop(), holding_objects():
+        try:
+            yield
+        except SystemExit as error:
+            frame = traceback.extract_tb(error.__traceback__)[-1]
+            place = f"{frame.filename}:{frame.lineno}"
+            raise UsageError(f"sys.exit({error.code!r}) was called at {place}") from error
+
+
+@contextmanager
+def _reporting_to(progress: object) -> Iterator[None]:
+    """Choose the observer. Without a callback, that of a command or an outer call stays."""
+    if progress is None and is_observed():
+        yield
+        return
+    if progress is None:
+        with observed_by(Observer()), _logging_as_notes():
+            yield
+        return
+    if not callable(progress):
+        raise UsageError(f"progress is {progress!r}; allowed: a function of one argument")
+    observer = CallbackObserver(progress)
+    try:
+        with observed_by(observer), _logging_as_notes():
+            yield
+    finally:
+        if observer.error is not None:
+            raise observer.error from None
+
+
+@contextmanager
+def _logging_as_notes() -> Iterator[None]:
+    """Turn what the engines log into notes, since Python would print their warnings."""
+
+    def take(record: logging.LogRecord) -> bool:
+        notify(record.getMessage())
+        return False
+
+    level = _LOG.level
+    _LOG.setLevel(logging.INFO)
+    _LOG.addFilter(take)
+    try:
+        yield
+    finally:
+        _LOG.removeFilter(take)
+        _LOG.setLevel(level)
+
+
+@contextmanager
+def _outside_event_loop() -> Iterator[None]:
+    """Hide a running event loop, so that others can run. It waits for this call in any case."""
+    asyncio = sys.modules.get("asyncio")
+    loop = asyncio and asyncio._get_running_loop()
+    if asyncio is None or loop is None:
+        yield
+        return
+    task = asyncio.current_task(loop)
+    if task is not None:
+        asyncio._leave_task(loop, task)
+    asyncio._set_running_loop(None)
+    try:
+        yield
+    finally:
+        asyncio._set_running_loop(loop)
+        if task is not None:
+            asyncio._enter_task(loop, task)
+
+
+def _forked() -> None:
+    """Give a fork its own lock: it may not have the thread whose turn it is."""
+    global _turn
+    _turn = threading.RLock()
+
+
+os.register_at_fork(after_in_child=_forked)

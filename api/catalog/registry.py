@@ -1,0 +1,608 @@
+"""Finds models and their instances, properties, flaws and implementations.
+
+Built-in models are the manifests in `models/*`. A user's spec is named by file or module, and a
+manifest beside it adds instances and implementations.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import difflib
+import functools
+import inspect
+import sys
+import typing
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from enum import Enum
+from pathlib import Path
+from types import FunctionType, ModuleType
+from typing import Any
+
+from ...harness.adapter import Adapter, Control
+from ...harness.log_map import LogMap
+from ...harness.user_errors import error_line
+from ...language.base.diagnostics import SpecErrors
+from ...language.declare.declarations import ParameterDeclaration, given_name, mark_of, subject_of
+from ...language.declare.flaws import manifest_beside, with_flaws
+from ...language.declare.members import node_class_of
+from ...language.declare.temporal import refined_claims
+from ...language.implicit_parameters import with_parameters
+from ...language.instance import require_annotations
+from ...language.ir.nodes import PropertyKind
+from ...language.schema.shape import flaws_of, parameter_attributes
+from ...language.spec import Spec
+from ...support.errors import UsageError
+from ...support.installation import ROOT
+from ...support.suggestions import unknown
+from ...traces.trace import Setting
+from ..observer import (
+    notify,
+)
+from . import loading
+from .built_in import CODE_PACKAGES, is_built_in, manifests_in
+from .manifest import (
+    DEADLOCK,
+    MANIFEST,
+    InstanceEntry,
+    Manifest,
+    ManifestError,
+    describes_a_model,
+    load,
+)
+from .objects import held, module_of, name_of
+from .packages import installed
+from .projects import project_of
+from .remote import RemoteAdapter
+
+_WITNESSES = (PropertyKind.SOMETIMES.value, PropertyKind.SOMETIMES_STEP.value)
+
+
+@dataclass(frozen=True)
+class Parameter:
+    """A parameter of a spec as the command line sees it.
+
+    `kind` is `nodes` (given by size), `int`, `bool`, or the names that an enumeration allows.
+    """
+
+    name: str
+    kind: str | tuple[str, ...]
+    type: Any
+    default: Any
+    at_least: int | None = None
+    at_most: int | None = None
+
+
+@dataclass(frozen=True)
+class PropertyInfo:
+    """A property: its kind (`always`, `sometimes`, ..., `refinement`) and what it says."""
+
+    name: str
+    kind: str
+    text: str
+
+
+@dataclass(frozen=True)
+class Model:
+    """A spec and what is known of it. `name` is as the user wrote it."""
+
+    name: str
+    spec: type[Spec]
+    manifest: Manifest | None
+    outside: Mapping[str, Callable[..., Any]]
+    """Properties that live outside the spec class, by name."""
+
+    def __reduce__(self) -> tuple[Callable[[str], Model], tuple[str]]:
+        """Pickle the name alone: the process that gets it loads the spec from its own files."""
+        return find, (self.name,)
+
+    @functools.cached_property
+    def parameters(self) -> dict[str, Parameter]:
+        """The parameters, flaws left out."""
+        flaws = flaws_of(self.spec)
+        found = parameter_attributes(self.spec)
+        return {a.name: _parameter(a) for a in found if a.name not in flaws}
+
+    def settable(self, name: str) -> Parameter | None:
+        """The parameter that an attribute becomes when it is given a value. Raises UsageError."""
+        found = parameter_attributes(with_parameters(self.spec, [name]))
+        return next((_parameter(one) for one in found if one.name == name), None)
+
+    @property
+    def flawed(self) -> type[Spec]:
+        """The spec combined with the classes of flaws that stand beside it."""
+        return with_flaws(self.spec)
+
+    @functools.cached_property
+    def flaws(self) -> dict[str, str]:
+        """The flaws, each with what it does wrong."""
+        return flaws_of(self.spec)
+
+    @functools.cached_property
+    def properties(self) -> dict[str, PropertyInfo]:
+        """Every property that a check may be asked for, `deadlock` left out."""
+        found = {}
+        for owner in reversed(self.spec.__mro__):
+            for name, function in vars(owner).items():
+                if (info := _property(name, function)) is not None:
+                    found[name] = info
+        for name, function in {**self.outside, **refined_claims(self.spec)}.items():
+            info = _property(name, function)
+            if info is None:
+                raise ManifestError(f"{name}: {function!r} is not decorated as a property")
+            found[name] = info
+        return found
+
+    def definition(self, name: str) -> Callable[..., Any]:
+        """The function that defines a property."""
+        if name in self.outside:
+            return self.outside[name]
+        mapped = refined_claims(self.spec).get(name)
+        found: Callable[..., Any] = inspect.unwrap(mapped) if mapped else getattr(self.spec, name)
+        return found
+
+    @property
+    def usual(self) -> tuple[str, ...] | None:
+        """The properties checked by default; None means all.
+
+        `settle` also drops the witnesses if parameters or flaws differ from an instance's.
+        """
+        if self.manifest is None:
+            return None
+        return tuple(name for name in self.properties if name not in self.manifest.asked_for)
+
+    @property
+    def inductive(self) -> tuple[str, ...]:
+        """The invariants that the manifest says are inductive together; none without one."""
+        return self.manifest.inductive if self.manifest else ()
+
+    @functools.cached_property
+    def unclaimed(self) -> tuple[str, ...]:
+        """Properties of base specs that this model's manifest leaves out."""
+        return tuple(name for name in _inherited(self.spec) if name not in self.properties)
+
+    def is_witness(self, name: str) -> bool:
+        """Return True for a reachability property."""
+        found = self.properties.get(name)
+        return found is not None and found.kind in _WITNESSES
+
+    @property
+    def instances(self) -> tuple[InstanceEntry, ...]:
+        """The instances of the manifest; none without one."""
+        return self.manifest.instances if self.manifest else ()
+
+    def instance(self, name: str) -> InstanceEntry:
+        """The instance of that name; UsageError where there is none."""
+        if self.nearest is None:
+            raise UsageError(f"{self.name} has no instances: there is no {MANIFEST} beside it")
+        return self.nearest.instance(name)
+
+    @functools.cached_property
+    def nearest(self) -> Manifest | None:
+        """The model's manifest, or else that of the nearest spec that it extends."""
+        if self.manifest is not None:
+            return self.manifest
+        for base in self.spec.__mro__[1:]:
+            module = sys.modules.get(base.__module__)
+            if module and issubclass(base, Spec) and (found := _manifest_of(base, module)):
+                theirs = _described(found.name, base, found)
+                instances = tuple(self._inherit(one, theirs) for one in found.instances)
+                logs = tuple(one for one in found.logs if not one.model)  # another spec's verdict
+                return dataclasses.replace(found, instances=instances, logs=logs)
+        return None
+
+    def _inherit(self, entry: InstanceEntry, base: Model) -> InstanceEntry:
+        """An instance of a base, with this spec's further claims and without recorded results."""
+        names = entry.properties or base.usual or ()
+        kept = [
+            name
+            for name in names
+            if (name in self.properties or name not in base.properties)
+            and (name == entry.violates or not base.is_witness(name))
+        ]
+        added = [name for name in self.properties if name not in base.properties]
+        return InstanceEntry(
+            entry.name,
+            {n: value for n, value in entry.parameters.items() if n in self.parameters},
+            entry.flaws,
+            (*kept, *added) or None,
+            symmetry=None if added else entry.symmetry,  # a further claim may rule it out
+            fast=entry.fast,
+            implementation=entry.implementation,
+        )
+
+    def adapter_module(self, name: str) -> ModuleType:
+        """The module that has an implementation's adapter."""
+        if (adapter := held(name)) is not None:
+            return module_of(adapter)
+        return self._place("implementation", name, self.adapters, "adapter")[0]
+
+    @property
+    def adapters(self) -> dict[str, str]:
+        """The `module:name` of each implementation's adapter."""
+        return {e.name: e.adapter for e in self.nearest.implementations} if self.nearest else {}
+
+    def only_implementation(self) -> str:
+        """The implementation that is meant where none is named. Raises UsageError."""
+        if len(self.adapters) == 1:
+            return next(iter(self.adapters))
+        if self.adapters:
+            names = ", ".join(self.adapters)
+            raise UsageError(f"{self.name} has several implementations, for --against: {names}")
+        raise UsageError(
+            f"{self.name} lists no implementation: name an adapter with --against FILE.py:NAME, "
+            f"or under [[implementations]] in a {MANIFEST}"
+        )
+
+    def adapter(self, name: str) -> Adapter:
+        """The adapter for an implementation: a name of the manifest, or `module:name`.
+
+        `NAME@VERSION` is a version from the package index, which runs in a process of its own.
+        """
+        if "@" in name and ":" not in name:
+            name, _, version = name.partition("@")
+            if name not in self.packages:
+                raise unknown(f"implementation of {self.name} with versions", name, self.packages)
+            return _of_version(self.name, name, self.packages[name], version)
+        try:
+            adapter = self._named("implementation", name, self.adapters, "adapter")
+        except UsageError as error:
+            if name not in self.packages:
+                raise
+            raise UsageError(f"{error}\n  `{name}@VERSION` installs one to replay on") from None
+        try:
+            made = adapter() if isinstance(adapter, type | FunctionType) else adapter
+        except Exception as error:  # noqa: BLE001 - the user's code raises anything
+            raise UsageError(f"{name}: {error_line(error)}") from None
+        if not callable(getattr(made, "start", None)) or not hasattr(made, "control"):
+            raise UsageError(f"{name}: an adapter has `control` and `start(parameters, flaws)`")
+        if not isinstance(made.control, Control):
+            allowed = ", ".join(map(str, Control))
+            raise UsageError(f"{name}: `control` is {made.control!r}; allowed: {allowed}")
+        return typing.cast(Adapter, made)
+
+    def log_map(self, name: str) -> tuple[LogMap, Mapping[str, Setting]]:
+        """Load a log map and the parameters that go with it.
+
+        `name` is one of the manifest's, or `module:name`.
+        """
+        logs = {e.name: e for e in self.nearest.logs} if self.nearest else {}
+        found = self._named("log", name, {n: e.map for n, e in logs.items()}, "log map")
+        if not isinstance(found, LogMap):
+            raise UsageError(f"{name}: is not a LogMap (quorate.harness.LogMap)")
+        return found, logs[name].parameters if name in logs else {}
+
+    def _named(self, family: str, name: str, entries: Mapping[str, str], what: str) -> Any:
+        """Load the object for a manifest name or `module:name`."""
+        if (given := held(name)) is not None:
+            return given
+        return loading.member(*self._place(family, name, entries, what), what)
+
+    def _place(
+        self, family: str, name: str, entries: Mapping[str, str], what: str
+    ) -> tuple[ModuleType, str]:
+        """Return that object's module and attribute name."""
+        if self.nearest is not None and name in entries:
+            place, attribute = loading.split(entries[name])
+            place = _beside(self.nearest, place, *CODE_PACKAGES)
+        elif ":" in name:
+            place, attribute = loading.split(name)
+        else:
+            hint = f"{what} of your own: `path/to/file.py:name`, `package.module:name`"
+            for lift in self.manifest.lifts if self.manifest and what == "adapter" else ():
+                hint += f"\n  for replay only: {lift.name}, the code of the model {lift.model}"
+            raise unknown(f"{family} of {self.name}", name, entries, hint)
+        return loading.load_module(place), attribute
+
+    @property
+    def packages(self) -> dict[str, str]:
+        """The implementations that have versions, and what they are called in the package index."""
+        entries = self.nearest.implementations if self.nearest else ()
+        return {entry.name: entry.package for entry in entries if entry.package}
+
+
+@functools.lru_cache(maxsize=2)
+def _of_version(model: str, implementation: str, package: str, version: str) -> Adapter:
+    """Share one process among all replays on a version; it ends when evicted from the cache."""
+    return RemoteAdapter(model, implementation, installed(package, version))
+
+
+def manifests(folder: Path = ROOT / "models") -> dict[str, Manifest]:
+    """The suite's own models by name, in order. Raises ManifestError."""
+    found: dict[str, Manifest] = {}
+    for path in manifests_in(folder, "*"):
+        manifest = load(path)
+        if manifest.name in found:
+            raise ManifestError(f"{path}: {found[manifest.name].path} has the same name")
+        found[manifest.name] = manifest
+    return dict(sorted(found.items()))
+
+
+def manifest_of(name: str) -> Manifest | None:
+    """Find a built-in model by name, parsing only the manifests that mention it."""
+    for path in manifests_in(ROOT / "models", "*"):
+        text = path.read_text(encoding="utf-8", errors="replace")
+        if (f'"{name}"' in text or f"'{name}'" in text) and load(path).name == name:
+            return load(path)
+    return None
+
+
+def registered() -> tuple[dict[str, Manifest], list[str]]:
+    """Return the named models, the project's first, and the errors in the project's manifests.
+
+    A project model whose name clashes with a built-in one is listed under its file.
+    """
+    known, project = manifests(), project_of(Path())
+    own = {n: m for n, m in project.manifests.items() if not is_built_in(m.path)}
+    named = {(spec_place(m) if n in known else n): m for n, m in own.items()}
+    return named | known, project.problems
+
+
+def find(text: str, folder: Path = Path()) -> Model:
+    """The model that a user means: a name of this suite or of a manifest of the project, `file.py`,
+    `file.py:Class` or `package.module:Class`. The project is the one of the folder.
+
+    Raises UsageError where there is none, SpecErrors where the file is not Python.
+    """
+    if isinstance(spec := held(text), type):
+        require_annotations(spec)
+        return _of_module(text, spec, module_of(spec))
+    if text.lower().endswith(".tla"):
+        raise UsageError(
+            f"{text}: Quorate does not read TLA+, since its specs are Python classes\n"
+            "  help: docs/from-tla.md shows how to write each idiom of TLA+ in Python"
+        )
+    if ":" in text:
+        return _from_code(text)
+    if text.endswith(".py"):
+        return _from_code(f"{text}:{_only_spec(text)}")
+    known, project = manifest_of(text), project_of(folder)
+    own = project.manifests.get(text)
+    if known is not None:
+        if own is not None and not is_built_in(own.path):
+            theirs = f"{own.path} is of {spec_place(own)}"
+            notify(f"note: {text} is the model that comes with Quorate; {theirs}")
+        return from_manifest(known)
+    if own is not None:
+        return dataclasses.replace(from_manifest(own), name=text)
+    hint = "a spec of your own: `path/to/file.py` or `package.module:Class`"
+    error = unknown("model", text, [*project.manifests, *manifests()], hint)
+    told = str(error).partition("\n  allowed")[0] if project.problems else str(error)
+    raise UsageError("\n".join([*project.problems, told]))  # one of them may be its manifest
+
+
+def _only_spec(file: str) -> str:
+    """The name of the one spec that a file defines; imported specs do not count."""
+    module = loading.load_module(file)
+    names = loading.members(module, Spec)
+    own = [name for name in names if getattr(module, name).__module__ == module.__name__]
+    if len(own) != 1:
+        there = ", ".join(f"{file}:{name}" for name in own) or "there is none in it"
+        advice = f"write `{file}:Class`\n  specs: {there}"
+        raise UsageError(f"{file}: expected exactly one spec; {advice}")
+    return own[0]
+
+
+def from_manifest(manifest: Manifest) -> Model:
+    """The model that a manifest describes, under the name by which `find` has it: `file.py:Class`
+    for one that is not the suite's.
+    """
+    place, name = loading.split(spec_place(manifest))
+    spec = _spec_class(loading.load_module(place), name)
+    known = manifest.name if is_built_in(manifest.path) else f"{place}:{name}"
+    return _described(known, spec, manifest)
+
+
+def spec_place(manifest: Manifest) -> str:
+    """The spec of a manifest, as `file.py:Class` or `package.module:Class`."""
+    place, name = loading.split(manifest.spec)
+    return f"{_beside(manifest, place, 'models')}:{name}"
+
+
+def extended(model: Model) -> list[Manifest]:
+    """The manifests of the suite's models whose specs this one extends, the nearest first."""
+    bases = [one for one in model.spec.__mro__[1:] if one.__module__.startswith("quorate.models.")]
+    return [found for one in bases if (found := _manifest_of(one, sys.modules[one.__module__]))]
+
+
+def inherited_files(model: Model) -> frozenset[str]:
+    """The files of base specs that have their own manifest, and of everything those extend."""
+    own = inspect.getsourcefile(model.spec)
+    found = set()
+    for base in model.spec.__mro__[1:-1]:
+        file = inspect.getsourcefile(base)
+        if file and file != own and manifest_beside(file).is_file():
+            found |= {inspect.getsourcefile(one) for one in base.__mro__[:-1]}
+    return frozenset(file for file in found if file and file != own)
+
+
+def owners(model: Model, has: Callable[[Model], bool]) -> list[str]:
+    """The registered models for which `has` is true, but `model`; names like its own come first.
+
+    For hints: a model that cannot be loaded is passed over.
+    """
+    found = []
+    for manifest in manifests().values():
+        with contextlib.suppress(UsageError, SpecErrors):
+            other = from_manifest(manifest)
+            if other.spec is not model.spec and has(other):
+                found.append(other.name)
+    alike = difflib.get_close_matches(model.name, found, n=len(found) or 1, cutoff=0.5)
+    return [*alike, *(name for name in found if name not in alike)]
+
+
+def _described(name: str, spec: type[Spec], manifest: Manifest) -> Model:
+    """Combine a spec and its manifest, checking that every name in the manifest exists."""
+    _known_flaws(manifest, spec)
+    # A manifest that lists none, or only its own promises, has those of the specs that it extends.
+    whole = [place for place in manifest.invariants if ":" not in place]
+    lists = manifest.properties or whole or manifest.without
+    outside = {**({} if lists else _inherited(spec)), **_outside(manifest)}
+    model = Model(name, spec, manifest, outside)
+    for key, names in (("asked_for", manifest.asked_for), ("inductive", manifest.inductive)):
+        for named in names:
+            if named not in model.properties:
+                error = unknown(f"property of {name}", named, model.properties)
+                raise ManifestError(f"{manifest.path}: [model] {key}: {error}")
+    for named in manifest.inductive:
+        kind = model.properties[named].kind
+        if kind != "always":
+            problem = f"{named} ({kind}) is not an invariant"
+            raise ManifestError(f"{manifest.path}: [model] inductive: {problem}")
+    return model
+
+
+def _from_code(text: str) -> Model:
+    place, name = loading.split(text)
+    module = loading.load_module(place)
+    return _of_module(text, _spec_class(module, name), module)
+
+
+def from_class(spec: type[Spec]) -> Model:
+    """The model of a spec class that is there already, with the manifest beside its file."""
+    return _of_module(name_of(spec), spec, module_of(spec))
+
+
+def _of_module(text: str, spec: type[Spec], module: ModuleType) -> Model:
+    manifest = _manifest_of(spec, module)
+    if manifest is not None:
+        return _described(text, spec, manifest)
+    # Without a manifest, the property functions that the spec's module defines or imports.
+    return Model(text, spec, None, {**_inherited(spec), **_properties_in(module)})
+
+
+def _properties_in(module: ModuleType) -> dict[str, Callable[..., Any]]:
+    """Find the property functions that a module defines or imports."""
+    return {
+        (given_name(value) if value.__module__ == module.__name__ else None) or key: value
+        for key, value in vars(module).items()
+        if isinstance(value, FunctionType) and _property(key, value) is not None
+    }
+
+
+def _manifest_of(spec: type[Spec], module: ModuleType) -> Manifest | None:
+    """The manifest beside the module of a spec, if it is about this spec."""
+    file = getattr(module, "__file__", None)
+    if file is None:
+        return None
+    beside = manifest_beside(file)
+    if not (beside.is_file() and describes_a_model(beside)):
+        return None
+    manifest = load(beside)
+    return manifest if loading.split(manifest.spec)[1] == spec.__name__ else None
+
+
+def _inherited(spec: type[Spec]) -> dict[str, Callable[..., Any]]:
+    """Collect the external properties of base specs, except witnesses and `asked_for` ones."""
+    found: dict[str, Callable[..., Any]] = {}
+    for base in reversed(spec.__mro__[1:]):
+        module = sys.modules.get(base.__module__)
+        if module is None or not issubclass(base, Spec):
+            continue
+        manifest = _manifest_of(base, module)
+        if manifest is not None:
+            model = _described(base.__qualname__, base, manifest)
+            usual = [name for name in model.usual or () if not model.is_witness(name)]
+            found |= {name: model.outside[name] for name in usual if name in model.outside}
+    return {name: one for name, one in found.items() if getattr(spec, name, one) is one}
+
+
+def _spec_class(module: Any, name: str) -> type[Spec]:
+    found = loading.member(module, name, "spec", Spec)
+    if not (isinstance(found, type) and issubclass(found, Spec)) or found is Spec:
+        raise UsageError(f"{name} in {module.__file__} is not a spec: a class that extends Spec")
+    require_annotations(found)
+    return found
+
+
+def _known_flaws(manifest: Manifest, spec: type[Spec]) -> None:
+    if manifest.flawed:
+        file = Path(inspect.getfile(spec))
+        if manifest_beside(file).resolve() != manifest.path.resolve():
+            raise ManifestError(
+                f"{manifest.path}: [model] flawed takes effect only in the manifest beside the "
+                f"spec: move it to {file.with_suffix('.manifest.toml')}"
+            )
+    declared = flaws_of(spec)
+    for key, names in (("flaws", manifest.flaws), ("no_code", manifest.no_code)):
+        for name in names:
+            if name not in declared:
+                error = unknown(f"flaw of {spec.__name__}", name, declared)
+                raise ManifestError(f"{manifest.path}: [{key}]: {error}")
+
+
+def _outside(manifest: Manifest) -> dict[str, Callable[..., Any]]:
+    """Collect the properties of the modules `invariants`, and those listed one by one."""
+    where = f"{manifest.path}: [model]"
+    every: dict[str, Callable[..., Any]] = {}
+    for place in manifest.invariants:
+        source, subject = place.rsplit(":", 1) if ":" in place else (place, "")
+        module = loading.load_module(_beside(manifest, source, "invariants"))
+        functions = [one for one in vars(module).items() if _property(*one) is not None]
+        functions = [one for one in functions if not subject or _is_about(one[1], subject)]
+        if not functions:
+            raise ManifestError(f"{where} invariants: {place!r} has no properties")
+        for key, function in functions:
+            name = given_name(function) or key
+            if every.setdefault(name, function) is not function:
+                raise ManifestError(f"{where} invariants: two properties are called {name!r}")
+    found = dict(every)
+    for word in manifest.without:
+        if not (named := {n for n, one in every.items() if word == n or _is_about(one, word)}):
+            hint = "" if every else "`without` lists exceptions to the modules in `invariants`"
+            raise ManifestError(f"{where} without: {unknown('property', word, every, hint)}")
+        found = {name: one for name, one in found.items() if name not in named}
+    for entry in manifest.properties:
+        place, name = loading.split(entry.target)
+        module = loading.load_module(_beside(manifest, place, "invariants"))
+        found[entry.name] = loading.member(module, name, "property")
+    return found
+
+
+def _is_about(function: Callable[..., Any], word: str) -> bool:
+    """True if the word is the name of a property's subject, or another name in its module."""
+    kind = getattr(sys.modules.get(function.__module__), word, None)
+    return subject_of(function) in (word, isinstance(kind, type) and kind.__name__)
+
+
+def _beside(manifest: Manifest, place: str, *packages: str) -> str:
+    """Resolve a module of a manifest: a file beside it; for built-in ones, in `packages` first."""
+    file = manifest.path.parent / f"{place.replace('.', '/')}.py"
+    if not is_built_in(manifest.path):
+        return str(file) if file.is_file() else place
+    top = place.partition(".")[0]
+    package = next((one for one in packages if (ROOT / one / top).is_dir()), packages[0])
+    shared = ROOT / package / f"{place.replace('.', '/')}.py"
+    if file.is_file() and not shared.is_file():
+        return f"quorate.models.{manifest.path.resolve().parent.name}.{place}"
+    return f"quorate.{package}.{place}"
+
+
+def _parameter(attribute: Any) -> Parameter:
+    kind: str | tuple[str, ...]
+    annotation = attribute.annotation
+    if typing.get_origin(annotation) is typing.Annotated:
+        annotation = typing.get_args(annotation)[0]
+    if node_class_of(attribute.annotation) is not None:
+        kind = "nodes"
+    elif isinstance(annotation, type) and issubclass(annotation, Enum):
+        kind = tuple(member.name.lower() for member in annotation)
+    else:
+        kind = "bool" if annotation is bool else "int"
+    if not isinstance(attribute.value, ParameterDeclaration):
+        return Parameter(attribute.name, kind, annotation, None)
+    value = attribute.value
+    return Parameter(attribute.name, kind, annotation, value.default, value.at_least, value.at_most)
+
+
+def _property(name: str, function: Any) -> PropertyInfo | None:
+    mark = mark_of(function)
+    if mark is None or mark.role not in ("property", "refinement"):
+        return None
+    kind = mark.kind.value if isinstance(mark.kind, PropertyKind) else "refinement"
+    text = " ".join((function.__doc__ or "").split("\n\n")[0].split())
+    return PropertyInfo(name, kind, text.removeprefix(f"{name}: "))
+
+
+__all__ = ["DEADLOCK", "Model", "Parameter", "PropertyInfo", "find", "from_manifest", "manifests"]

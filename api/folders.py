@@ -1,0 +1,51 @@
+"""Checks before the work starts that its files can be written."""
+
+from __future__ import annotations
+
+import contextlib
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+from ..support.errors import UsageError
+from .observer import notify
+
+DEFAULT_TRACE_DIR = Path("quorate-traces")
+
+
+class UnwritablePath(UsageError):
+    """A location that cannot be written. Fatal only if it is the command's sole output."""
+
+
+@contextlib.contextmanager
+def as_warnings(of: type[UsageError] | tuple[()] = UnwritablePath) -> Iterator[None]:
+    """Turn errors of the given type into warnings."""
+    try:
+        yield
+    except of as error:
+        notify(f"warning: {error}")
+
+
+def require_trace_dir(folder: Path | None) -> None:
+    """Validate `--trace-dir` before the work starts. An unwritable folder only gets a warning."""
+    if folder is not None:
+        with as_warnings():
+            require_writable(folder, f"--trace-dir {folder}", create=True)
+
+
+def require_writable(folder: Path, what: str, *, create: bool = False) -> None:
+    """Raise UsageError for a path that is not a folder, UnwritablePath for one that takes no files.
+
+    With `create`, the nearest existing parent is tested.
+    """
+    there = folder.absolute()
+    while create and not there.exists():
+        there = there.parent
+    if not there.is_dir():
+        problem = "is not a folder" if there.exists() else "does not exist"
+        raise UsageError(f"{what}: {there} {problem}")
+    try:
+        with tempfile.NamedTemporaryFile(dir=there, prefix=".quorate-"):
+            pass
+    except OSError as error:
+        raise UnwritablePath(f"{what}: cannot write in {there}: {error.strerror}") from None

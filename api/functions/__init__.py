@@ -1,0 +1,1 @@
+"""The functions of `quorate.api`: one module for each command that gives a verdict."""

@@ -1,0 +1,130 @@
+"""The function behind `quorate check`."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Iterator
+from typing import Literal
+
+from ...reports.json_objects import Json
+from .. import arguments
+from ..arguments import AdapterLike, Parameters, PathLike, SpecLike
+from ..calls import api_function
+from ..catalog.layers import layer_implementation, select_layer
+from ..folders import require_trace_dir
+from ..progress import ProgressCallback
+from ..results import Counterexample, Result
+from ..running.check import run
+from ..running.check_verdict import check_result
+from ..running.confirming import confirm_seconds
+from ..running.engines import EXPLORE, CheckLimits, require_options
+from ..running.results import CheckReport, instance_of
+from ..running.saving import say_unsaved
+from ..spec_errors import SpecErrorEntry, failures_of
+
+MOST_ACTORS = 1024
+LARGEST_K = 100
+
+
+class CheckedSpec(Result[CheckReport]):
+    """The result of `check`."""
+
+    def _document(self) -> Json:
+        return self.evidence.document()
+
+    def _spec_errors(self) -> Iterable[SpecErrorEntry]:
+        return failures_of(self.evidence.result)
+
+    def _counterexamples(self) -> Iterator[Counterexample]:
+        report = self.evidence
+        for violation in (*report.result.violations, *report.result.unproved):
+            if violation.trace is not None:
+                path = report.saved.get(violation.property)
+                instance = instance_of(report.model, report.instance, violation.trace)
+                yield Counterexample(violation.trace, path, report.model, instance)
+
+
+@api_function
+def check(
+    spec: SpecLike,
+    parameters: Parameters | None = None,
+    *,
+    instance: str | None = None,
+    flaws: Iterable[str] | None = None,
+    properties: Iterable[str] | None = None,
+    engine: str = EXPLORE,
+    workers: int | None = None,
+    cluster: str | None = None,
+    actors: int | None = None,
+    max_memory: int | None = None,
+    checkpoint: PathLike | None = None,
+    checkpoint_every: float | None = None,
+    resume: PathLike | None = None,
+    symmetry: bool | None = None,
+    partial_order: bool | None = None,
+    max_states: int | None = None,
+    max_depth: int | None = None,
+    time_limit: float | None = None,
+    k: int | None = None,
+    runs: int | None = None,
+    seed: int | None = None,
+    seeds: int | None = None,
+    against: AdapterLike | None = None,
+    operator: bool = False,
+    confirm: float | Literal["all", "none"] | None = None,
+    trace_dir: PathLike | None = None,
+    propose_bounds: bool = True,
+    progress: ProgressCallback | None = None,
+) -> Result[CheckReport]:
+    """Check the properties of a spec on a bounded instance, as `quorate check` does.
+
+    `max_memory` is in bytes. Without `propose_bounds`, a complete search saves the pass over its
+    states that finds the bounds of plain variables.
+    """
+    arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
+    arguments.require_whole(1, MOST_ACTORS, actors=actors)
+    arguments.require_whole(1, LARGEST_K, k=k)
+    arguments.require_whole(0, seed=seed)
+    arguments.require_whole(max_states=max_states, max_depth=max_depth, max_memory=max_memory)
+    arguments.require_whole(runs=runs, seeds=seeds)
+    arguments.require_seconds(time_limit=time_limit, checkpoint_every=checkpoint_every)
+    named = arguments.model_of(spec)
+    model, settings = select_layer(
+        named,
+        instance,
+        arguments.assignments_of(parameters),
+        arguments.names_of("flaws", flaws),
+        arguments.names_of("properties", properties),
+        symmetry=symmetry,
+        shown=True,
+    )
+    settings = settings.with_partial_order(partial_order)
+    if against is not None:
+        against = layer_implementation(arguments.code_name(against), named, model)
+    limits = CheckLimits(
+        workers=workers or 1,
+        all_cores=workers is None,
+        cluster=cluster,
+        actors=actors,
+        memory_bytes=max_memory,
+        checkpoint=arguments.optional_path("checkpoint", checkpoint),
+        checkpoint_every=checkpoint_every,
+        resume=arguments.optional_path("resume", resume),
+        max_states=max_states,
+        max_depth=max_depth,
+        time_limit=time_limit,
+        k=k,
+        runs=runs,
+        seed=seed,
+        seeds=seeds,
+        against=against,
+        operator=operator,
+        confirm=None if confirm is None else confirm_seconds(confirm),
+        proposals_up_to=math.inf if propose_bounds else 0,
+    )
+    require_options(engine, settings, limits)
+    folder = arguments.optional_path("trace_dir", trace_dir)
+    require_trace_dir(folder)
+    report = run(model, settings, engine=engine, limits=limits, trace_dir=folder, quiet=False)
+    say_unsaved(report.unsaved, folder)
+    return CheckedSpec.of(check_result(report))

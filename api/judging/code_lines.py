@@ -1,0 +1,56 @@
+"""Finds the functions of an implementation that each step of a counterexample calls."""
+
+from __future__ import annotations
+
+from types import ModuleType
+from typing import TYPE_CHECKING
+
+from ...checkers.code.places.locating import entered
+from ...language.instance import Instance
+from ...support.omissions import SourceLine
+from ...traces.display.events import infer_event
+from ...traces.trace import Trace
+from ..catalog.locations import relative
+from ..catalog.registry import Model
+from ..observer import (
+    running_user_code,
+)
+from ..running.causes import DivergenceCause, locator_of
+
+if TYPE_CHECKING:
+    from ...checkers.code.interleaving import Interleaving
+
+_MOST = 12
+"""Maximum functions per step, to keep reports readable."""
+
+StepLines = tuple[tuple[SourceLine, ...], ...]
+"""Lines of code for each step of a trace."""
+
+
+def code_lines(model: Model, implementation: str, instance: Instance, trace: Trace) -> StepLines:
+    """List the functions called in each step, in order. Empty if the code cannot be loaded."""
+    locator = locator_of(model, implementation, instance, trace.meta.flaws)
+    with running_user_code():
+        steps = locator.traced(trace).visits if locator else ()
+    return lines_in(DivergenceCause(steps=tuple(map(entered, steps))))
+
+
+def lines_in(cause: DivergenceCause) -> StepLines:
+    """The functions of each step, as places."""
+    return tuple(tuple(SourceLine(x.file, x.line) for x in step[:_MOST]) for step in cause.steps)
+
+
+def raced_lines(race: Interleaving, trace: Trace, adapter: ModuleType) -> StepLines:
+    """List for each step the lines at which its client ran, while the steps overlapped.
+
+    Those of the module `adapter` count only if there are no others.
+    """
+    rows = [one for one in (race.failure.rows if race.failure else ()) if one.who]
+    rows = [one for one in rows if one.file != adapter.__file__] or rows
+    start = trace.meta.overlap.start if trace.meta.overlap else 0
+    found: list[tuple[SourceLine, ...]] = [()] * start
+    for label in trace.labels[start:]:
+        own = [one for one in rows if infer_event(label).target in one.who] or rows
+        lines = dict.fromkeys(SourceLine(relative(x.file), x.line, x.text) for x in own)
+        found.append(tuple(lines)[-_MOST:])
+    return tuple(found)

@@ -1,0 +1,393 @@
+"""Judges one implementation: conformance with its spec, and replay of counterexamples."""
+
+from __future__ import annotations
+
+import hashlib
+import time
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from ...checkers.code.stages import CampaignCounts, CampaignStage
+from ...checkers.errors import SpecProblem
+from ...checkers.result import Verdict
+from ...harness.adapter import Control
+from ...harness.judgement import CodeGrade, ReplayVerdict, has_mistake, judge_replay, of_correct
+from ...harness.outside import stall_doubts
+from ...harness.replay import ReplayResult
+from ...language.base.diagnostics import SpecErrors
+from ...language.instance import Instance
+from ...language.ir.capacity import CapacityLimitReached
+from ...reports.judged import CiVerdict, JobResult
+from ...reports.summaries import ConformanceSummary, FlawVerdict, ReplayPair
+from ...support.errors import UsageError
+from ...support.omissions import OmissionKind, SourceLine, sentences
+from ...support.plurals import counted
+from ...support.results import Status
+from ...support.stalls import WorkerStalled
+from ...traces.display.glossary import roles_of
+from ...traces.itf.document import ItfDocument
+from ...traces.trace import Outcome, Trace
+from ..cache.verdicts import code_key, read_entry, source_digest, write_entry
+from ..catalog.locations import actions, entry_in
+from ..catalog.manifest import ImplementationEntry, InstanceEntry, Manifest
+from ..catalog.named_code import replay_command
+from ..catalog.registry import Model, from_manifest
+from ..catalog.settings import resolve_settings
+from ..observer import (
+    running_user_code,
+)
+from ..running import conform, replay
+from ..running.campaign_verdict import decisive, differs, further_details, summary
+from ..running.causes import cause_of
+from ..running.confirming import budget
+from ..running.engines import EXPLORE, CheckLimits
+from ..running.instances import CORRECT
+from ..running.lifts import lift_of
+from ..running.saving import in_memory
+from ..spec_errors import entries_of
+from .code_lines import lines_in, raced_lines
+
+REPLAY = "replay"
+_DEFAULTS = InstanceEntry("defaults", {})
+"""The instance of a manifest that lists none."""
+
+
+class TypedJobResult(JobResult):
+    """A result that reads its counterexamples with their spec, to draw them as `check` does."""
+
+    def decoded(self, document: ItfDocument) -> Trace:
+        """Load the spec into this process. Without it, the values have no types."""
+        with (
+            suppress(Exception),
+            running_user_code(),
+        ):  # Another spec may have a module of its name.
+            return replay.load(document, anywhere=True).trace
+        return super().decoded(document)
+
+
+@dataclass(frozen=True)
+class ConformanceJob:
+    """An implementation to run a campaign on, or to replay `trace` on.
+
+    A campaign chooses its instances, and `entry` only names it until then. `stages`, `seed` and
+    `cores` are its options.
+    """
+
+    manifest: Manifest
+    entry: InstanceEntry
+    code: ImplementationEntry
+    trace: Path | ItfDocument | None = None
+    stages: tuple[CampaignStage, ...] | None = None
+    seed: int = 0
+    cores: int = 1
+
+    @property
+    def engine(self) -> str:
+        """The kind of test: `conform` or `replay`."""
+        return conform.ENGINE if self.trace is None else REPLAY
+
+    @property
+    def name(self) -> str:
+        """Display name: model, instance and implementation."""
+        return f"{self.manifest.name}/{self.entry.name}: {self.code.name}"
+
+    def failed(self, problem: str, place: SourceLine | None = None) -> JobResult:
+        """The result for a case that could not be run."""
+        return _judged(self, problem=problem, place=place)
+
+    def unanswered(self, reason: str) -> JobResult:
+        """The result for a case that hit a limit."""
+        return _judged(self, verdict=Verdict.INCONCLUSIVE, reason=reason)
+
+    def blocked(self, stall: WorkerStalled) -> JobResult:
+        """The result for a case whose process was killed in a call that did not return."""
+        return replace(self.unanswered(str(stall)), doubts_without_evidence=stall_doubts(stall))
+
+
+def code_cases(
+    manifests: Sequence[Manifest], judged: Sequence[JobResult], *, slow: bool = False
+) -> list[ConformanceJob]:
+    """List each implementation's conformance case, and a replay case per counterexample."""
+    found = []
+    for manifest in manifests:
+        own = [one for one in judged if one.model == manifest.name and one.engine == EXPLORE]
+        for code in manifest.implementations:
+            if code.fast or slow:
+                entry = manifest.driven_on(code) if manifest.instances else _DEFAULTS
+                found.append(ConformanceJob(manifest, entry, code))
+                found += _tried(manifest, code, own)
+        for lift in manifest.lifts:
+            tried = _tried(manifest, ImplementationEntry(lift.name), own)
+            found += [case for case in tried if case.entry.implementation == lift.name]
+    return found
+
+
+def _tried(
+    manifest: Manifest, code: ImplementationEntry, judged: Iterable[JobResult]
+) -> Iterator[ConformanceJob]:
+    """Yield replay cases for instances that have flaws or an expectation for this code."""
+    for one in judged:
+        entry = manifest.instance(one.instance)
+        trace = one.counterexamples.get(entry.violates or "")
+        wanted = entry.flaws or _said(entry, code) or entry.name in code.mistakes
+        if trace is not None and entry.expected == "violated" and wanted:
+            yield ConformanceJob(manifest, entry, code, trace)
+
+
+def _said(entry: InstanceEntry, code: ImplementationEntry) -> str | None:
+    """The outcome that the manifest expects of a counterexample on this implementation."""
+    return entry.replay if entry.implementation == code.name else None
+
+
+def judge_code(
+    case: ConformanceJob, limits: CheckLimits, trace_dir: Path, *, cache: bool = False
+) -> JobResult:
+    """Judge an implementation; errors are returned in `problem`.
+
+    With `cache`, the result is stored for `recalled_code`.
+    """
+    try:
+        model = from_manifest(case.manifest)
+        source = _source(model, case.code.name) if cache else None
+        if case.trace is None:
+            found = _driven(case, model, limits, trace_dir)
+        else:
+            found = _replayed(case, model, case.trace)
+        if source is not None and source == _source(model, case.code.name):
+            _keep(_key(case, model, limits, source), found)
+    except (UsageError, SpecErrors, SpecProblem) as error:
+        return replace(case.failed(str(error)), spec_errors=entries_of(error))
+    except CapacityLimitReached as limit:
+        return case.unanswered(str(limit))
+    return found
+
+
+# -- earlier runs ---------------------------------------------------------------------------------
+
+
+def recalled_code(jobs: Sequence[ConformanceJob], limits: CheckLimits) -> list[JobResult | None]:
+    """Return the cached results that are still valid for one manifest's implementations."""
+    try:
+        model = from_manifest(jobs[0].manifest)
+        sources = {name: _source(model, name) for name in {job.code.name for job in jobs}}
+    except (UsageError, SpecErrors, SpecProblem):
+        return [None] * len(jobs)  # reported when they are judged
+    return [_recalled(job, model, limits, sources[job.code.name]) for job in jobs]
+
+
+def _source(model: Model, name: str) -> str | None:
+    """The `code_key` of an implementation, or of a lift with both its specs."""
+    lift = lift_of(model, name)
+    if lift is None:
+        return code_key(model, name)
+    abstract = source_digest(model)
+    return abstract and code_key(lift.target, lift.implementation, abstract, lift.entry)
+
+
+def _recalled(
+    case: ConformanceJob, model: Model, limits: CheckLimits, source: str | None
+) -> JobResult | None:
+    entry = None if source is None else read_entry(_key(case, model, limits, source), JobResult)
+    if entry is None:
+        return None
+    known = {name: getattr(entry, name) for name in ("evidence", "verdict", "reason", "readings")}
+    return replace(
+        _judged(case, **known, cached=True), instance=entry.instance, listed_as=entry.listed_as
+    )
+
+
+def _keep(key: str, judged: JobResult) -> None:
+    """Cache an expected result of in-process code.
+
+    External programs are not cached: the imported files do not determine their behaviour. Nor is a
+    campaign that was cut short, since the next one may get further.
+    """
+    control = None
+    if isinstance(judged.evidence, ConformanceSummary):
+        result = judged.evidence.result
+        control = None if result.is_cut_short else result.control
+    elif isinstance(judged.evidence, ReplayPair):
+        control = judged.evidence.with_flaws.control
+    if judged.ci_verdict is CiVerdict.EXPECTED and not judged.counterexamples and control in _HERE:
+        write_entry(key, judged)
+
+
+_HERE = Control.IN_PROCESS, Control.SCHEDULED
+
+
+def _key(case: ConformanceJob, model: Model, limits: CheckLimits, source: str) -> str:
+    """The cache key: code, instances or counterexample, expectations, options and limits."""
+    entry, code = case.entry, case.code
+    trace = case.trace.read_text(encoding="utf-8") if isinstance(case.trace, Path) else ""
+    known = code.expected, code.mistakes.get(entry.name), _said(entry, code)
+    given = sorted(entry.parameters.items()), sorted(code.parameters.items())
+    far = limits.max_states, limits.time_limit, budget()
+    listed = case.manifest.instances, code.instance, case.stages, case.seed
+    campaign = None if case.trace else (*listed, CampaignCounts.configured())
+    facts = case.engine, model.name, entry.name, given, far, str(case.trace), trace, known
+    return hashlib.sha256(repr((source, facts, campaign)).encode()).hexdigest()
+
+
+# -- the campaign ---------------------------------------------------------------------------------
+
+
+def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: Path) -> JobResult:
+    if not case.manifest.instances:
+        needed = (name for name, one in model.parameters.items() if one.default is None)
+        if unset := [name for name in needed if name not in case.code.parameters]:
+            reason = f"no instance gives a value to {', '.join(unset)}"
+            return _judged(case, is_untested=True, reason=reason)
+    asked = conform.ConformRequest(
+        case.code.name,
+        workers=None,
+        max_states=limits.max_states,
+        time_limit=limits.time_limit,
+        seed=case.seed,
+        stages=case.stages,
+        listed=True,
+        cores=case.cores,
+    )
+    report, unsaved = conform.run(model, resolve_settings(model), asked, trace_dir, quiet=True)
+    listed_as = case.entry.name
+    case = replace(case, entry=report.about.settings.entry or case.entry)
+    result = report.result
+    verdict, doubts = result.agreement, (one for one in report.omissions if one.is_doubt)
+    if verdict.status is Status.USAGE:
+        return case.failed(summary(report))
+    reason = "; ".join(result.reasons or sentences(doubts))
+    found = _judged(case, evidence=report.summary(), verdict=verdict, reason=reason)
+    found = replace(found, listed_as=listed_as)
+    if verdict.status is Status.INCONCLUSIVE:
+        if CampaignStage.TRANSITIONS not in result.stages and not result.groups:
+            return found
+        wanted = counted(result.wanted, "step was tried", "steps were tried")
+        reasons = [*result.reasons, *(group.first.reason for group in result.groups)]
+        is_blocked = any(one.kind is OmissionKind.BLOCKED_CALL for one in result.left_out)
+        if not (result.groups or is_blocked):  # else the code keeps steps from being judged
+            reasons.append("a smaller `instance` under [[implementations]] may help")
+        return replace(found, reason=f"{result.covered:,} of {wanted}: {'; '.join(reasons)}")
+    if verdict.status is Status.HOLDS:
+        told = f"{case.code.name} conforms, but its manifest says that it diverges"
+        stale = (f"{told} ({case.code.because})",) * (case.code.expected == "diverges")
+        return replace(found, surprises=stale)
+    group, instance = decisive(result), report.instance
+    assert group is not None
+    saved, is_known = report.saved[result.groups.index(group)], case.code.expected == "diverges"
+    found = replace(
+        found,
+        surprises=() if is_known else tuple(differs(report)),
+        details=() if is_known else tuple(further_details(report)),
+        traces={} if saved is None else {case.code.name: saved},
+        unsaved=unsaved,
+        roles=roles_of(model.spec),
+        in_memory={case.code.name: in_memory(group.trace, instance)} if saved is None else {},
+    )
+    found = _with_lines(found, model, case, instance, group.trace)
+    if group.race is None:
+        return found
+    code = raced_lines(group.race, group.trace, model.adapter_module(case.code.name))
+    return replace(found, code={case.code.name: code})
+
+
+# -- tried on the counterexamples of flaws --------------------------------------------------------
+
+
+def _replayed(case: ConformanceJob, model: Model, trace: Path | ItfDocument) -> JobResult:
+    began = time.perf_counter()
+    loaded = replay.load(trace, anywhere=True)  # the manifest names the code
+    name, about = case.code.name, loaded.trace.meta
+    flawed = replay.run(loaded, name)
+    correct = replay.run(loaded, f"{name}{CORRECT}") if about.flaws else flawed
+    readings = [of_correct(about, correct, accepted=replay.accepted(loaded))]
+    readings += [judge_replay(about, flawed, correct)] if about.flaws else []
+    broken = [one.reason for one in (correct, flawed) if one.outcome is Outcome.ADAPTER_ERROR]
+    if broken:
+        return case.failed(broken[0])
+    surprises = tuple(dict.fromkeys(_surprises(case, readings, flawed, correct)))
+    undecided = [one.text for one in readings if one.mark is CodeGrade.OPEN]
+    wrong = any(one.mark is CodeGrade.BAD for one in readings)  # expected or not
+    parts = correct.finding is not None and correct.finding.only_differs
+    verdict = FlawVerdict.MISTAKEN if wrong else FlawVerdict.CORRECT
+    verdict, reason = FlawVerdict.DIFFERS if parts else verdict, ""
+    if undecided and not surprises and _said(case.entry, case.code) != "inconclusive":
+        verdict, reason = FlawVerdict.INCONCLUSIVE, undecided[0]
+    pair = ReplayPair(
+        command=replay_command(trace, about.model, name) if isinstance(trace, Path) else "",
+        seconds=time.perf_counter() - began,
+        with_flaws=replay.summarise(loaded, flawed, name),
+        without_flaws=replay.summarise(loaded, correct, f"{name}{CORRECT}"),
+        fails_without_flaws=correct.allowed and not parts,
+    )
+    found = _judged(
+        case,
+        evidence=pair,
+        verdict=verdict,
+        reason=reason,
+        surprises=surprises,
+        traces={name: trace} if surprises and isinstance(trace, Path) else {},
+        in_memory={name: trace} if surprises and isinstance(trace, ItfDocument) else {},
+        readings=tuple(readings),
+        roles=about.roles,
+    )
+    if not surprises:
+        return found
+    return _with_lines(found, model, case, loaded.instance, loaded.trace)
+
+
+def _surprises(
+    case: ConformanceJob,
+    readings: Sequence[ReplayVerdict],
+    flawed: ReplayResult,
+    correct: ReplayResult,
+) -> Iterator[str]:
+    """Yield the replay outcomes that the manifest does not expect."""
+    said, known = _said(case.entry, case.code), case.code.mistakes.get(case.entry.name)
+    follows = correct.outcome is Outcome.REPRODUCED or has_mistake(correct)
+    if known is not None and not follows and readings[0].mark is CodeGrade.GOOD:
+        yield f"{case.code.name} no longer has this mistake, but its manifest lists it: {known}"
+    if (known is None or not follows) and readings[0].mark is CodeGrade.BAD:
+        yield readings[0].text
+    if said is not None and flawed.outcome.value != said:
+        yield f"expected {said} with the flaw, got {flawed.outcome.value}: {flawed.reason}"
+    elif said is None and not follows and readings[-1].mark is CodeGrade.BAD:
+        yield readings[-1].text
+
+
+# -- both -----------------------------------------------------------------------------------------
+
+
+def _with_lines(
+    judged: JobResult, model: Model, case: ConformanceJob, instance: Instance, trace: Trace
+) -> JobResult:
+    """Attach the run's source lines, those to look at first, and the claims that break."""
+    cause = cause_of(model, case.code.name, instance, trace)
+    return replace(
+        judged,
+        actions=actions(model),
+        code={case.code.name: lines_in(cause)},
+        place=cause.line.source_line if cause.line else None,
+        lines=cause.lines,
+        breaks={one.name: one.assumed for one in cause.broken},
+    )
+
+
+def _judged(case: ConformanceJob, **found: Any) -> JobResult:
+    manifest, code = case.manifest, case.code
+    known: Mapping[str, Any] = {"claims": (), **found}
+    wrong = case.entry.name in code.mistakes if case.trace else code.expected == "diverges"
+    family = "lifts" if manifest.lift(code.name) else "implementations"
+    return JobResult(
+        model=manifest.name,
+        title=manifest.title,
+        source=manifest.source,
+        instance=case.entry.name,
+        engine=case.engine,
+        expected="wrong" if wrong else "right",
+        violates=None,
+        implementation=code.name,
+        described=entry_in(manifest.path, family, code.name),
+        **known,
+    )

@@ -1,0 +1,247 @@
+"""Judges many instances in parallel, within budgets.
+
+Each gets its own process, which isolates compiled code, user modules, peak memory and crashes. Two
+specs may, for example, import different files under the same name.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import math
+import re
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from itertools import zip_longest
+from pathlib import Path
+
+from ...reports.judged import JobResult
+from ...support.errors import UsageError
+from ...support.limits import Deadline, Limit, LimitReached
+from ...support.plurals import counted
+from ...support.processes import FinishedTask, ProcessDied, ProcessPool
+from ...support.stalls import WorkerStalled
+from ...support.system import machine_memory
+from ..cache.verdicts import engine_version
+from ..catalog.loading import is_file, split
+from ..catalog.registry import spec_place
+from ..folders import DEFAULT_TRACE_DIR
+from ..running.engines import CheckLimits
+from .implementations import ConformanceJob, judge_code, recalled_code
+from .specs import SpecCheckJob, judge, recalled
+from .transfer import Texts, read_all, saved_here, write_all
+
+_SHARE = 0.6
+"""Fraction of the machine's memory for all searches together."""
+_PATIENCE = 30.0
+"""Extra seconds for translating, compiling and confirming counterexamples."""
+
+
+AnyCase = SpecCheckJob | ConformanceJob
+_TRIED = 8
+"""Replays per process; kept small so that a large model's are spread over workers."""
+
+
+@dataclass(frozen=True)
+class CiLimits:
+    """Limits for judging; None means no limit. Cases that exceed one are inconclusive.
+
+    `total` is in seconds, for everything; `seconds`, `max_states` and `max_depth` are for the
+    search of each instance.
+    """
+
+    total: float | None = None
+    seconds: float | None = None
+    max_states: int | None = None
+    max_depth: int | None = None
+
+
+def judge_all(
+    cases: Iterable[AnyCase],
+    *,
+    budget: CiLimits | None = None,
+    workers: int = 1,
+    trace_dir: Path = DEFAULT_TRACE_DIR,
+    cache: bool = True,
+    cluster: ProcessPool | None = None,
+) -> Iterator[JobResult]:
+    """Judge the cases, `workers` at a time or on a cluster, and yield each result when it is ready.
+
+    With `cache`, cached verdicts come first. Errors are part of the results; only an interrupt is
+    raised, and it stops all workers.
+    """
+    waiting = list(cases)
+    run = _JobScheduler(budget or CiLimits(), workers, _folders(waiting, trace_dir), cluster)
+    if cache:
+        groups, waiting = _by_manifest(waiting), []
+        # The version is cached here, so that it describes the code that the workers inherit.
+        for group in run.all(_recalled, groups, engine_version):
+            for case, judged in zip_longest(group.task, group.value or ()):
+                if judged is None:
+                    waiting.append(case)
+                else:
+                    yield judged
+    prepare = functools.partial(_prepare, code=any(isinstance(x, ConformanceJob) for x in waiting))
+    for group in run.all(functools.partial(_judged, cache=cache), _together(waiting), prepare):
+        for case, judged in zip_longest(group.task, group.value or ()):
+            yield judged or run.without_answer(case, group.error)
+
+
+def _folders(cases: Iterable[AnyCase], trace_dir: Path) -> dict[Path, Path]:
+    """Choose a trace folder for each manifest.
+
+    File names derive from the spec's file and class. If two clash, as `old/lock.py:Lock` and
+    `new/lock.py:Lock` do, the second gets a subfolder.
+    """
+    found: dict[Path, Path] = {}
+    called: set[tuple[str, str]] = set()
+    for manifest in {case.manifest.path: case.manifest for case in cases}.values():
+        found[manifest.path] = trace_dir
+        with contextlib.suppress(UsageError):  # reported when the case is judged
+            place, name = split(spec_place(manifest))
+            key = Path(place).stem if is_file(place) else place, name
+            if key in called:
+                found[manifest.path] = trace_dir / re.sub(r"[^\w=-]+", "-", manifest.name)
+            called.add(key)
+    return found
+
+
+@functools.cache
+def _prepare(*, code: bool) -> None:
+    """Load the explorer once, and what tests of `code` need, so that forked workers inherit it."""
+    from ...checkers.specs.explorer import check  # noqa: F401
+    from ...checkers.specs.explorer.jit.cache import say_if_closed
+    from ...checkers.specs.explorer.jit.kernel_code import load_kernels
+    from ...traces import itf  # noqa: F401
+
+    if code:
+        import numpy.ma  # noqa: F401 - `numpy.unique` imports it
+
+        from ...checkers.code.conformance import campaign  # noqa: F401
+        from ...checkers.code.places import unreached  # noqa: F401
+        from ..running import small_instances  # noqa: F401
+    say_if_closed()
+    load_kernels(False)
+    load_kernels(True)
+
+
+def _by_manifest(cases: Iterable[AnyCase]) -> list[tuple[AnyCase, ...]]:
+    """Group cases by manifest: loading a model costs more than the cache lookups."""
+    found: dict[Path, list[AnyCase]] = {}
+    for case in cases:
+        found.setdefault(case.manifest.path, []).append(case)
+    return [tuple(group) for group in found.values()]
+
+
+def _together(cases: Iterable[AnyCase]) -> Iterator[tuple[AnyCase, ...]]:
+    """Give each case its own process, but batch replays: loading the code costs more than one."""
+    tried: dict[tuple[Path, str], list[AnyCase]] = {}
+    for case in cases:
+        if isinstance(case, ConformanceJob) and case.trace is not None:
+            tried.setdefault((case.manifest.path, case.code.name), []).append(case)
+        else:
+            yield (case,)
+    for group in tried.values():
+        yield from (tuple(group[at : at + _TRIED]) for at in range(0, len(group), _TRIED))
+
+
+_Group = tuple[AnyCase, ...]
+_Answers = Sequence[JobResult | None]
+
+
+def _judged(cases: _Group, limits: CheckLimits, trace_dir: Path, *, cache: bool) -> _Answers:
+    return [
+        judge_code(case, limits, trace_dir, cache=cache)
+        if isinstance(case, ConformanceJob)
+        else judge(case, limits, trace_dir, cache=cache)
+        for case in cases
+    ]
+
+
+def _recalled(cases: _Group, limits: CheckLimits, trace_dir: Path) -> _Answers:
+    specs = [case for case in cases if isinstance(case, SpecCheckJob)]
+    if specs:
+        return recalled(specs, limits, trace_dir)
+    return recalled_code([case for case in cases if isinstance(case, ConformanceJob)], limits)
+
+
+_Work = Callable[[_Group, CheckLimits, Path], _Answers]
+
+
+@dataclass(frozen=True)
+class _JobBatch:
+    """A group of cases with its trace folder, and the traces that a remote worker needs."""
+
+    cases: _Group
+    trace_dir: Path
+    traces: Texts | None
+
+
+def _opened(work: _Work, limits: CheckLimits, parcel: _JobBatch) -> tuple[_Answers, Texts]:
+    """Do the work in a worker. A remote one returns the traces that it has saved."""
+    if parcel.traces is None:
+        return work(parcel.cases, limits, parcel.trace_dir), {}
+    write_all(parcel.traces)
+    answers = work(parcel.cases, limits, parcel.trace_dir)
+    return answers, read_all(path for one in answers if one for path in one.traces.values())
+
+
+class _JobScheduler:
+    """Divides a budget among the workers."""
+
+    def __init__(
+        self,
+        budget: CiLimits,
+        workers: int,
+        folders: Mapping[Path, Path],
+        cluster: ProcessPool | None = None,
+    ) -> None:
+        self._budget, self._folders = budget, folders
+        each = math.inf if budget.seconds is None else 2 * budget.seconds + _PATIENCE
+        self._pool = replace(
+            cluster or ProcessPool(workers),
+            capture=True,
+            time_limit=lambda parcel: each * len(parcel.cases),
+            deadline=Deadline(budget.total),
+        )
+        self._limits = CheckLimits(
+            max_states=budget.max_states,
+            max_depth=budget.max_depth,
+            time_limit=budget.seconds,
+            memory_bytes=self._pool.memory or int(machine_memory() * _SHARE / workers),
+        )
+
+    def all(
+        self, work: _Work, groups: Iterable[_Group], prepare: Callable[[], object]
+    ) -> Iterator[FinishedTask[_Group, _Answers]]:
+        """Apply `work` to each group in its own process."""
+        opened = functools.partial(_opened, work, self._limits)
+        run = replace(self._pool, prepare=prepare).run(opened, map(self._parcel, groups))
+        with contextlib.closing(run):
+            for one in run:
+                answers, texts = one.value or ((), {})
+                kept = [judged and saved_here(judged, texts) for judged in answers]
+                yield FinishedTask(one.number, one.task.cases, kept, one.error)
+
+    def _parcel(self, cases: _Group) -> _JobBatch:
+        traces = (case.trace for case in cases if isinstance(case, ConformanceJob))
+        files = (trace for trace in traces if isinstance(trace, Path))
+        texts = None if self._pool.shares_files else read_all(files)
+        return _JobBatch(cases, self._folders[cases[0].manifest.path], texts)
+
+    def without_answer(self, case: AnyCase, error: Exception | None) -> JobResult:
+        """Report a case whose worker failed."""
+        total, seconds = self._budget.total, self._budget.seconds or 0
+        match error:
+            case WorkerStalled() if isinstance(case, ConformanceJob):
+                return case.blocked(error)
+            case LimitReached(limit=Limit.TIME) if self._pool.deadline.is_over:
+                return case.unanswered(f"the {total} seconds of the whole run were over")
+            case LimitReached(limit=Limit.TIME):
+                return case.unanswered(f"no answer within {counted(seconds, 'second')}")
+            case MemoryError():
+                return case.unanswered("out of memory")
+            case ProcessDied(last_line=line):
+                ended = f"the process that judged it ended ({error})"
+                return case.failed(f"{ended}: {line}" if line else ended)
+        return case.failed(f"internal error: {type(error).__name__}: {error}")

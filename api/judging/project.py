@@ -1,0 +1,168 @@
+"""Judges all instances and implementations of a project, within its limits."""
+
+from __future__ import annotations
+
+import os
+import re
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from ...checkers.code.stages import stages_named
+from ...checkers.result import INTERRUPTED
+from ...reports.doubts import with_doubts_closed
+from ...reports.judged import JobResult
+from ...reports.summaries import FlawVerdict
+from ...support.errors import UsageError
+from ...support.plurals import counted
+from ...support.processes import ProcessPool
+from ...support.suggestions import brief
+from ...support.system import usable_cores
+from ..catalog.configuration import CiConfiguration
+from ..catalog.manifest import Manifest
+from ..folders import DEFAULT_TRACE_DIR, as_warnings, require_writable
+from ..observer import (
+    notify,
+    progress_meter,
+)
+from ..running.conform import ENGINE
+from ..running.saving import say_unsaved
+from .implementations import REPLAY, ConformanceJob, code_cases
+from .parallel import AnyCase, CiLimits, judge_all
+from .specs import SpecCheckJob
+
+_MOST = 100_000
+"""Default state limit for a conformance graph; larger ones take too long to drive."""
+
+
+@dataclass(frozen=True)
+class CiShard:
+    """A shard of the instances: the `number`-th of `of`."""
+
+    number: int = 1
+    of: int = 1
+
+    @classmethod
+    def named(cls, text: str) -> CiShard:
+        """Parse `K/N`. Raises UsageError."""
+        found = re.fullmatch(r"([0-9]{1,6})/([0-9]{1,6})", text)
+        if found is None or not 1 <= int(found[1]) <= int(found[2]):
+            raise UsageError(f"--part {brief(text)}: write K/N, the K-th of N parts (1/4 to 4/4)")
+        return cls(int(found[1]), int(found[2]))
+
+
+def judge_cases(
+    cases: Sequence[SpecCheckJob],
+    configuration: CiConfiguration,
+    *,
+    cache: bool = True,
+    quiet: bool = False,
+    cluster: ProcessPool | None = None,
+) -> list[JobResult]:
+    """Judge the cases and return them in order. An interrupt leaves the rest inconclusive.
+
+    Raises UsageError if the configured trace folder cannot be a folder.
+    """
+    traces = Path(configuration.trace_dir)
+    if traces != DEFAULT_TRACE_DIR:
+        with as_warnings():
+            require_writable(traces, f"[tool.quorate] trace_dir = {str(traces)!r}", create=True)
+    total, seconds = configuration.total_time or None, configuration.time_limit or None
+    budget = CiLimits(total, seconds, configuration.max_states)
+    found = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
+    return with_doubts_closed(found)
+
+
+def judge_implementations(
+    manifests: Sequence[Manifest],
+    judged: Sequence[JobResult],
+    configuration: CiConfiguration,
+    *,
+    cache: bool = True,
+    quiet: bool = False,
+    part: CiShard = CiShard(),
+    began: float | None = None,
+    cluster: ProcessPool | None = None,
+) -> list[JobResult]:
+    """Test each implementation for conformance and replay the counterexamples in `judged` on it.
+
+    `began` is the start of the whole run, for `total_time`. A failure or divergence is reported
+    once per implementation, not once per counterexample.
+    """
+    cases = code_cases(manifests, judged, slow=configuration.slow)
+    driven = [case for case in cases if case.trace is None]
+    elsewhere = [case for case in driven if case not in driven[part.number - 1 :: part.of]]
+    stages = None if configuration.stages is None else stages_named(configuration.stages)
+    cores = (configuration.workers or usable_cores()) // max(len(driven) - len(elsewhere), 1)
+    cores = max(cores, 1) if cluster is None else 1
+    cases = [
+        replace(case, stages=stages, seed=configuration.seed, cores=cores)
+        for case in cases
+        if case not in elsewhere
+    ]
+    total: float | None = configuration.total_time or None
+    if total is not None and began is not None:
+        total = max(0.0, began + total - time.perf_counter())
+    budget = CiLimits(total, configuration.code_time or None, configuration.max_states or _MOST)
+    if any(one.reason == INTERRUPTED for one in judged):
+        return [case.unanswered(INTERRUPTED) for case in cases]
+    found: dict[tuple[str, str, str], JobResult] = {}
+    answers = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
+    differ = {(a.model, a.implementation) for a in answers if a.diverges and not a.readings}
+    for one in answers:
+        if one.verdict is FlawVerdict.DIFFERS and (one.model, one.implementation) in differ:
+            continue
+        about = "" if one.problem else f"{one.engine} {one.instance}"
+        found.setdefault((one.model, one.implementation, about), one)
+    return list(found.values())
+
+
+def _judged(
+    cases: Sequence[AnyCase],
+    configuration: CiConfiguration,
+    budget: CiLimits,
+    *,
+    cache: bool,
+    quiet: bool,
+    cluster: ProcessPool | None,
+) -> list[JobResult]:
+    found: dict[tuple[str, ...], JobResult] = {}
+    with progress_meter(quiet=quiet) as progress:
+        try:
+            progress.say(_progress(cases, found))
+            for one in judge_all(
+                cases,
+                budget=budget,
+                workers=configuration.workers or os.cpu_count() or 1,
+                trace_dir=Path(configuration.trace_dir),
+                cache=cache,
+                cluster=cluster,
+            ):
+                found[_key(one.model, one.instance, one.engine, one.implementation)] = one
+                progress.say(_progress(cases, found))
+        except KeyboardInterrupt:
+            notify("interrupted: inconclusive")
+    for problem in dict.fromkeys(one.unsaved for one in found.values()):
+        say_unsaved(problem, Path(configuration.trace_dir))
+    return [found.get(_key_of(case)) or case.unanswered(INTERRUPTED) for case in cases]
+
+
+def _progress(cases: Sequence[AnyCase], found: Mapping[tuple[str, ...], JobResult]) -> str:
+    """Name the oldest case that is running. Replays run last."""
+    left = (one for one in cases if _key_of(one) not in found)
+    now = min(left, key=lambda one: one.engine == REPLAY, default=None)
+    if isinstance(now, ConformanceJob):
+        return f"testing {now.code.name} against {now.manifest.name}"
+    done = f"{len(found):,} of {counted(len(cases), 'instance')} done"
+    return f"checking {now.name}, {done}" if now else "collecting the results"
+
+
+def _key(model: str, instance: str, engine: str, code: str) -> tuple[str, ...]:
+    """Identify a case. The instance of a campaign is known only from its result."""
+    return model, "" if engine == ENGINE else instance, engine, code
+
+
+def _key_of(case: AnyCase) -> tuple[str, ...]:
+    code = case.code.name if isinstance(case, ConformanceJob) else ""
+    return _key(case.manifest.name, case.entry.name, case.engine, code)

@@ -1,0 +1,245 @@
+"""Judges one instance of a manifest, for reports and pipelines."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from ...checkers.errors import SpecProblem
+from ...checkers.result import Verdict
+from ...checkers.specs.explorer.compiled import restricted_to
+from ...checkers.specs.explorer.queries.structure import SpecDigests, spec_digests
+from ...checkers.specs.second_opinion.aliasing import may_differ
+from ...language.base.diagnostics import SpecErrors
+from ...language.instance import Instance
+from ...reports.judged import JobResult, PropertySource
+from ...reports.summaries import CheckSummary, RunInputs
+from ...support.errors import UsageError
+from ...support.omissions import SourceLine
+from ...traces.display.glossary import roles_of
+from ...traces.itf.document import ItfDocument
+from ..cache.verdicts import (
+    CachedVerdict,
+    VerdictCacheQuery,
+    cached_digests,
+    cached_verdict,
+    source_digest,
+    store_digests,
+    store_verdict,
+)
+from ..catalog.expectations import unmet_expectations
+from ..catalog.locations import actions, entry_in, place_of, relative
+from ..catalog.manifest import DEADLOCK, InstanceEntry, Manifest
+from ..catalog.registry import Model, from_manifest
+from ..catalog.settings import CheckSettings, resolve_settings
+from ..running.check import run
+from ..running.engines import EXPLORE, CheckLimits
+from ..running.instances import build, runnable
+from ..running.results import CheckReport
+from ..running.saving import in_memory
+from ..spec_errors import entries_of, failures_of
+
+
+@dataclass(frozen=True)
+class SpecCheckJob:
+    """An instance and the engine to check it with."""
+
+    manifest: Manifest
+    entry: InstanceEntry
+    engine: str = EXPLORE
+
+    @property
+    def name(self) -> str:
+        """Display name: model and instance."""
+        return f"{self.manifest.name}/{self.entry.name}"
+
+    def failed(self, problem: str, place: SourceLine | None = None) -> JobResult:
+        """The result for a case that could not be run."""
+        return _judged(self, problem=problem, place=place)
+
+    def unanswered(self, reason: str) -> JobResult:
+        """The result for a case that hit a limit."""
+        entry = self.entry
+        inputs = RunInputs(self.manifest.name, entry.name, entry.parameters, entry.flaws)
+        check = CheckSummary.unanswered(inputs, self.engine, reason)
+        return _judged(self, evidence=check, verdict=Verdict.INCONCLUSIVE, reason=reason)
+
+
+def cases_of(manifests: Iterable[Manifest], *, slow: bool = False) -> list[SpecCheckJob]:
+    """All instances of manifests; those that are not `fast` only with `slow`."""
+    return [
+        SpecCheckJob(m, entry) for m in manifests for entry in m.instances if entry.fast or slow
+    ]
+
+
+def unreadable(path: Path, problem: str) -> JobResult:
+    """The result that represents an unusable manifest."""
+    return JobResult(
+        model=str(path),
+        title="",
+        source="",
+        instance="",
+        engine=EXPLORE,
+        expected="",
+        violates=None,
+        claims=(),
+        problem=problem,
+        described=SourceLine(relative(str(path.absolute())), 1),
+    )
+
+
+def judge(
+    case: SpecCheckJob, limits: CheckLimits, trace_dir: Path, *, cache: bool = True
+) -> JobResult:
+    """Check an instance as its manifest defines it; errors are returned in `problem`.
+
+    With `cache`, an earlier verdict for an equivalent spec is reused.
+    """
+    try:
+        question = _question(case, limits)
+        model, settings = question.model, question.settings
+        source = source_digest(model) if cache else None
+        make = runnable if case.engine == EXPLORE else build
+        instance = make(model, settings.parameters, settings.flaws)
+        means = None
+        if cache and case.engine == EXPLORE and (means := _meaning(instance, settings, source)):
+            store_digests(question, means, source)
+            known = cached_verdict(question, means, trace_dir)
+            if known is not None:
+                return _told(case, question, known)
+        report = run(
+            model,
+            settings,
+            engine=case.engine,
+            limits=limits,
+            trace_dir=trace_dir,
+            quiet=True,
+            instance=instance,
+        )
+    except SpecErrors as error:
+        span = error.diagnostics[0].span
+        place = None if span is None else SourceLine(relative(span.file), span.line)
+        return replace(case.failed(str(error), place), spec_errors=entries_of(error))
+    except (UsageError, SpecProblem) as error:
+        return replace(case.failed(str(error)), spec_errors=entries_of(error))
+    limited = report.result.verdict is Verdict.INCONCLUSIVE
+    found = () if limited else tuple(unmet_expectations(case.entry, report.result))
+    # A busy machine may be their obstacle.
+    opinions = report.result.second_opinion, report.result.coroutines
+    if means and not (
+        limited or found or report.unsaved or any(o and o.obstacle for o in opinions)
+    ):
+        store_verdict(question, means, report)
+    told = _told(case, question, CachedVerdict(report.summary(), report.saved), found)
+    told = replace(told, unsaved=report.unsaved, in_memory=_not_saved(report))
+    if not found:
+        return told
+    return replace(told, code=_code(case, model, report), spec_errors=failures_of(report.result))
+
+
+def _meaning(instance: Instance, settings: CheckSettings, source: str | None) -> SpecDigests | None:
+    """The key of a verdict. Where equal IR may hide a copy or a `finally`, the source counts."""
+    if not instance.compiled:
+        return None
+    means = spec_digests(restricted_to(instance.ir, settings.properties))
+    if not (may_differ(instance) or instance.processes):
+        return means
+    return None if source is None else replace(means, structure=f"{means.structure} {source}")
+
+
+def _not_saved(report: CheckReport) -> dict[str, ItfDocument]:
+    """The unsaved counterexamples by property, so that they can still be replayed."""
+    found = {}
+    for one in (*report.result.unproved, *report.result.violations):
+        if one.trace is not None and one.property not in report.saved:
+            instance = report.instance
+            if instance.compiled:
+                instance = build(report.model, one.trace.meta.parameters, report.settings.flaws)
+            found[one.property] = in_memory(one.trace, instance)
+    return found
+
+
+def _code(
+    case: SpecCheckJob, model: Model, report: CheckReport
+) -> dict[str, tuple[tuple[SourceLine, ...], ...]]:
+    """The lines of code that counterexamples run through, by property, if there is code."""
+    names = [case.entry.implementation, *(one.name for one in case.manifest.implementations)]
+    name = next((name for name in names if name), None)
+    traces = {v.property: v.trace for v in report.result.violations if v.trace and name}
+    if name is None or not traces:
+        return {}
+    from .code_lines import code_lines
+
+    return {p: code_lines(model, name, report.instance, trace) for p, trace in traces.items()}
+
+
+def recalled(
+    cases: Sequence[SpecCheckJob], limits: CheckLimits, trace_dir: Path
+) -> list[JobResult | None]:
+    """Return cached results for one manifest's instances if its sources are unchanged."""
+    try:
+        questions = [_question(case, limits) for case in cases]
+        source = source_digest(questions[0].model)
+    except (UsageError, SpecErrors, SpecProblem):
+        return [None] * len(cases)  # reported when the cases are judged
+    found: list[JobResult | None] = []
+    for case, question in zip(cases, questions, strict=True):
+        means = cached_digests(question, source) if case.engine == EXPLORE else None
+        known = None if means is None else cached_verdict(question, means, trace_dir)
+        found.append(None if known is None else _told(case, question, known))
+    return found
+
+
+def _question(case: SpecCheckJob, limits: CheckLimits) -> VerdictCacheQuery:
+    model = from_manifest(case.manifest)
+    settings = resolve_settings(model, instance=case.entry.name)
+    return VerdictCacheQuery(model, settings, case.entry, limits)
+
+
+def _told(
+    case: SpecCheckJob,
+    question: VerdictCacheQuery,
+    known: CachedVerdict,
+    surprises: tuple[str, ...] = (),
+) -> JobResult:
+    return _judged(
+        case,
+        claims=claims(question.model, question.settings),
+        actions=actions(question.model),
+        roles=roles_of(question.model.spec),
+        evidence=known.check,
+        verdict=known.check.result.verdict,
+        reason=known.check.result.reason,
+        surprises=surprises,
+        traces=dict(known.traces),
+        cached=known.earlier,
+    )
+
+
+def _judged(case: SpecCheckJob, **found: Any) -> JobResult:
+    manifest, entry = case.manifest, case.entry
+    return JobResult(
+        model=manifest.name,
+        title=manifest.title,
+        source=manifest.source,
+        instance=entry.name,
+        engine=case.engine,
+        expected=entry.expected,
+        violates=entry.violates,
+        described=entry_in(manifest.path, "instances", entry.name),
+        **{"claims": (), **found},
+    )
+
+
+def claims(model: Model, settings: CheckSettings) -> tuple[PropertySource, ...]:
+    """The properties that a check is about, as their authors wrote them."""
+    names = settings.properties if settings.properties is not None else tuple(model.properties)
+    found = []
+    for name in names:
+        info, place = model.properties[name], place_of(model.definition(name).__code__)
+        found.append(PropertySource(name, info.kind, info.text, place.file, place.line))
+    if settings.deadlock:
+        found.append(PropertySource(DEADLOCK, DEADLOCK, "Some step is always possible.", "", 0))
+    return tuple(found)

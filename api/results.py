@@ -1,0 +1,89 @@
+"""The result that every function of `quorate.api` returns, and that its command shows."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from functools import cached_property
+from pathlib import Path
+from typing import Any, Self
+
+from ..language.instance import Instance
+from ..support.escaping import plain
+from ..support.omissions import doubt_lines, omission_keys
+from ..support.results import CommandResult, Evidence, Status
+from ..traces.trace import Trace
+from .calls import library_call
+from .catalog.registry import Model
+from .observer import current_observer
+from .spec_errors import SpecErrorEntry, distinct_errors
+
+
+@dataclass(frozen=True)
+class Counterexample:
+    """A `trace` that a result rests on, and the `path` of its file if it is saved."""
+
+    trace: Trace = field(repr=False)
+    path: Path | None
+    model: Model = field(repr=False)
+    instance: Instance = field(repr=False)
+
+
+@dataclass(frozen=True, repr=False, eq=False)
+class Result(CommandResult[Evidence]):
+    """The result of a function. It is true if its `status` is `Status.HOLDS`.
+
+    `status` is the command's exit status, and `outcome` and `reason` are its first line. `doubts`
+    could turn the outcome, `evidence` is what the engines found, and `notes` are the notes and
+    warnings that the command prints on stderr.
+    """
+
+    notes: tuple[str, ...] = ()
+
+    @classmethod
+    def of(cls, verdict: CommandResult[Evidence]) -> Self:
+        """A verdict with the notes of the call that has reached it."""
+        return cls(
+            status=verdict.status,
+            outcome=verdict.outcome,
+            reason=verdict.reason,
+            evidence=verdict.evidence,
+            covered=verdict.covered,
+            omissions=verdict.omissions,
+            notes=tuple(current_observer().notes),
+        )
+
+    @cached_property
+    def counterexamples(self) -> tuple[Counterexample, ...]:
+        """The traces that show a violation or a divergence."""
+        with library_call():
+            return tuple(self._counterexamples())
+
+    def document(self) -> dict[str, Any]:
+        """The object that the command writes for `--json`."""
+        with library_call():
+            document = dict(self._document())
+        if errors := distinct_errors(self._spec_errors()):
+            document["spec_errors"] = errors
+        return document | omission_keys(self.omissions)
+
+    def __bool__(self) -> bool:
+        return self.status is Status.HOLDS
+
+    def __str__(self) -> str:
+        verdict = f"{self.outcome}: {self.reason}" if self.reason else self.outcome
+        return plain("\n".join([verdict, *doubt_lines(self.omissions), *self.notes]))
+
+    def __repr__(self) -> str:
+        return f"<Result {self}>"
+
+    # Each function has a subclass, which reads these from its evidence.
+
+    def _document(self) -> dict[str, Any]:
+        return {"status": int(self.status)}
+
+    def _spec_errors(self) -> Iterable[SpecErrorEntry]:
+        return ()
+
+    def _counterexamples(self) -> Iterable[Counterexample]:
+        return ()

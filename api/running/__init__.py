@@ -1,0 +1,1 @@
+"""Runs one check, campaign or replay, words its verdict and saves its traces."""

@@ -1,0 +1,168 @@
+"""Puts the verdict of a campaign into words: where the code differs, and how."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import asdict
+from typing import TYPE_CHECKING
+
+from ...checkers.code.stages import CampaignStage
+from ...reports.json_objects import Json
+from ...support.plurals import counted
+from ...support.results import CommandResult, Status
+from ...traces.display.contrasts import contrast
+from ...traces.formatting import step_text
+from ...traces.trace import KeyedSteps, Outcome
+from ..catalog.settings import assignments
+from .causes import DivergenceCause
+from .conform import ConformanceReport
+
+if TYPE_CHECKING:
+    from ...checkers.code.conformance import Conformance, DivergenceGroup
+    from ...checkers.code.conformance.result import Divergence
+    from ...harness.replay import ReplayResult
+
+_TABLE = "the table shows only the lines where a task waits or ends"
+
+
+_COVERED = {"edges": "transitions", "actions": "actions", "paths": "pairs of transitions"}
+
+
+def conformance_result(report: ConformanceReport) -> CommandResult[ConformanceReport]:
+    """The result of `quorate conform`."""
+    verdict, covered = report.result.agreement, coverage_line(report)
+    reason = summary(report)
+    return CommandResult(verdict.status, verdict.value, reason, report, covered, report.omissions)
+
+
+def conformance_document(report: ConformanceReport) -> Json:
+    """The JSON object of `quorate conform`, with the cause of the decisive divergence."""
+    group = decisive(report.result)
+    if group is None:
+        return {**report.document(), "places": [], "claims": None}
+    cause = report.cause(group)
+    diverges = report.result.agreement.status is Status.VIOLATED
+    claims = cause.claims.document() if diverges else None
+    return {**report.document(), "places": [asdict(line) for line in cause.lines], "claims": claims}
+
+
+def decisive(result: Conformance) -> DivergenceGroup | None:
+    """The first divergence among those that the verdict rests on."""
+    wanted = {Status.USAGE: 0, Status.VIOLATED: 1}.get(result.agreement.status, 2)
+
+    def rank(group: DivergenceGroup) -> tuple[bool, bool]:
+        kind = {Outcome.ADAPTER_ERROR: 0, Outcome.INCONCLUSIVE: 2}.get(group.first.outcome, 1)
+        return kind != wanted, group.first.is_untried
+
+    return min(result.groups, key=rank, default=None)
+
+
+def summary(report: ConformanceReport) -> str:
+    """Explain the verdict in one line."""
+    result, name = report.result, report.asked.against
+    group = decisive(result)
+    if group is None or result.agreement.status is Status.INCONCLUSIVE:
+        undecided = [f"{counted(len(result.divergences), 'step')} undecided"] * bool(group)
+        reasons = "; ".join([*result.reasons, *undecided])
+        return reasons or f"{name} agreed with the spec after every step: {result.tried}"
+    if result.agreement.status is Status.USAGE:
+        return group.first.reason
+    raised = " ".join(assignments(report.raised))
+    return (
+        f"{name} {divergence_words(group, result)}"
+        + f", in a larger instance with {raised}" * bool(raised)
+    )
+
+
+def divergence_words(group: DivergenceGroup, result: Conformance) -> str:
+    """The words for a divergence, after the name of the code."""
+    first = group.first
+    if group.race is not None:
+        return f"{result.fault_inside_steps}: {first.reason}"
+    if first.label is None:
+        return "differs from the spec at the start"
+    step = f"step {len(group.trace.labels) + first.beyond}, {step_text(first.label)}"
+    if (keys := group.trace.meta.keys) is not None:
+        step = f"step {len(keys.steps)}, {step_text(first.label)} for key {keys.steps[-1][0]}"
+    if first.outcome in (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE):
+        return f"could not be judged at {step}{', which the spec forbids' * first.beyond}"
+    if first.outcome is Outcome.RAISED:
+        return f"raises an exception at {step}"
+    if first.beyond:
+        return f"takes a step that the spec forbids: {step}"
+    if first.outcome is Outcome.STEP_REFUSED:
+        return f"refuses a step that the spec allows: {step}"
+    return f"differs from the spec at {step}"
+
+
+def cause_in(report: ConformanceReport, group: DivergenceGroup) -> Iterator[str]:
+    """Run the code up to a divergence again, and name the broken claims and the lines."""
+    return cause_lines(report.cause(group))
+
+
+def value_lines(group: DivergenceGroup, said: str, *, brief: bool = False) -> Iterator[str]:
+    """The differences of a divergence, with its reason unless that has been `said`."""
+    return difference_lines(group.first, said=group.first.reason in said, brief=brief)
+
+
+def difference_lines(
+    end: Divergence | ReplayResult, *, said: bool, brief: bool, spec: str = "the spec"
+) -> Iterator[str]:
+    """The fields in which the code differs, and a reason if it says more than they do."""
+    parts = end.reason_parts if end.reason_parts and end.reason_parts.only_states else None
+    if end.reason and not (said or parts):
+        yield end.reason
+    yield from contrast(end.differences, spec, "the code")
+    if parts and parts.running and not said:
+        yield "some work was still running, which -v names" if brief else parts.running
+
+
+def cause_lines(cause: DivergenceCause) -> Iterator[str]:
+    """The verdict on the claims in the code's state, and the lines of code."""
+    yield from cause.claims.lines()
+    for line in cause.lines:
+        yield from line.described()
+
+
+def differs(report: ConformanceReport) -> Iterator[str]:
+    """Describe the decisive divergence from the spec, with its values."""
+    if (first := decisive(report.result)) is not None:
+        yield summary(report)
+        yield from value_lines(first, summary(report))
+
+
+def further_details(report: ConformanceReport) -> Iterator[str]:
+    """The rest, after the lines of code: a timeline, and a line for each other divergence."""
+    first = decisive(report.result)
+    if first is not None:
+        yield from filter(None, timeline_lines(first))
+    others = (one for one in report.result.groups if one is not first)
+    yield from dict.fromkeys(f"it also {divergence_words(one, report.result)}" for one in others)
+
+
+def keyed_steps(keys: KeyedSteps | None) -> Iterator[str]:
+    """The steps of a run with several keys, if it is one."""
+    if keys is not None and keys.steps:
+        yield from ("", "the steps, and the key for which each was taken")
+        for number, (key, label) in enumerate(keys.steps, 1):
+            yield f"{number:3}  key {key}: {step_text(label)}"
+
+
+def timeline_lines(group: DivergenceGroup) -> Iterator[str]:
+    """The delays and the table of a race or a crash, with a line that says how to read it."""
+    yield from keyed_steps(group.trace.meta.keys)
+    if group.race is not None and (failure := group.race.failure) is not None:
+        legend = _TABLE + "; >> marks a delay or a fault" * bool(failure.told)
+        for line in group.race.timeline(said=group.first.reason):
+            yield from [line] if line else ["", legend]
+
+
+def coverage_line(report: ConformanceReport) -> str:
+    """The part of the spec's graph on which the code agreed."""
+    result = report.result
+    what, states = _COVERED[result.cover.value], counted(result.states, "state")
+    if CampaignStage.TRANSITIONS not in result.stages:
+        edges = counted(result.edges, "transition")
+        return f"the spec has {edges} between {states}; {report.seconds:.1f} s"
+    told = f"the code agreed on {result.covered:,} of the spec's {result.wanted:,} {what}"
+    return f"{told}, between {states}; {report.seconds:.1f} s"

@@ -1,0 +1,71 @@
+"""Puts the verdict of a check into words."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from ...checkers.result import (
+    Verdict,
+)
+from ...support.plurals import counted
+from ...support.results import CommandResult
+from ...traces.trace import Trace
+from ..catalog.expectations import unmet_expectations
+from .results import CheckReport
+
+
+def check_result(report: CheckReport) -> CommandResult[CheckReport]:
+    """The result of `quorate check`: the verdict, with all that it must not be read without."""
+    result = report.result
+    word, reason = result.verdict.value, result.reason
+    if result.verdict is Verdict.HOLDS and not result.properties:
+        word = result.covered
+    elif result.verdict is Verdict.HOLDS:
+        felt = sum(map(bool, result.left_out.values()))
+        reason = result.covered + f", within {counted(felt, 'bound')}" * bool(felt)
+    elif result.verdict is Verdict.VIOLATED:
+        reason = ", ".join(dict.fromkeys(v.property for v in result.violations))
+        if len(result.violations) == 1 and (trace := result.violations[0].trace):
+            reason += f" {when(trace)}"
+        reason += ", as the manifest expects" * _expected(report)
+    reason += "".join(f"\nnot as the manifest says: {one}" for one in _surprises(report))
+    status = result.verdict.status
+    return CommandResult(status, word, reason, report, result.covered, report.omissions)
+
+
+def when(trace: Trace) -> str:
+    """The place at which a counterexample fails, to follow the name of its property."""
+    if trace.stops:
+        return f"by a run that stops {after_steps(len(trace.labels))}"
+    if trace.is_lasso:
+        return f"by a run that {trace.ending}"
+    return (
+        f"at step {len(trace)}" if trace.meta.trap is not None else after_steps(len(trace.labels))
+    )
+
+
+def after_steps(steps: int) -> str:
+    """The words for a place in a run."""
+    return f"after {counted(steps, 'step')}" if steps else "at the start"
+
+
+def _expected(report: CheckReport) -> bool:
+    """Return True if the manifest expects this violation."""
+    entry = report.settings.entry
+    if entry is None or not report.settings.unchanged or _surprises(report):
+        return False
+    return entry.violates in {v.property for v in report.result.violations}
+
+
+def _surprises(report: CheckReport) -> list[str]:
+    """List differences from the manifest, if the instance was checked unmodified."""
+    settings, entry = report.settings, report.settings.entry
+    if entry is None or not settings.unchanged or settings.symmetry is not entry.symmetry:
+        return []
+    if report.model.manifest is None:  # the instance is a base's, whose results need not hold
+        return []
+    if report.result.verdict is Verdict.INCONCLUSIVE:  # the limit is reported instead
+        return []
+    if settings.partial_order is not entry.partial_order:
+        entry = replace(entry, distinct=None, generated=None, depth=None)
+    return unmet_expectations(entry, report.result)

@@ -1,0 +1,416 @@
+"""Runs the campaign of an implementation, and saves the traces of its divergences."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Mapping, Sequence
+from contextlib import AbstractContextManager, nullcontext, suppress
+from dataclasses import dataclass, field, replace
+from functools import cached_property, partial
+from pathlib import Path
+from types import ModuleType
+from typing import TYPE_CHECKING
+
+from ...checkers.code.stages import CampaignStage
+from ...checkers.result import SecondOpinion
+from ...checkers.specs.string_coverage import untried_in
+from ...harness.adapter import Adapter, Control, KeyedAdapter
+from ...reports.json_objects import Json, conformance_json
+from ...reports.summaries import ConformanceSummary, DivergenceSummary
+from ...support.errors import UsageError
+from ...support.limits import Deadline
+from ...support.omissions import Omission, OmissionKind, as_limits
+from ...support.results import Status
+from ...support.suggestions import unknown
+from ...support.system import usable_cores
+from ...traces.formatting import step_text
+from ...traces.trace import Outcome, Setting
+from ..catalog.layers import layer_implementation, select_layer
+from ..catalog.locations import located
+from ..catalog.named_code import replay_command
+from ..catalog.registry import Model
+from ..catalog.remote import RemoteAdapter
+from ..catalog.settings import CheckSettings, instance_options, integer_ranges, stored
+from ..folders import DEFAULT_TRACE_DIR
+from ..observer import (
+    ProgressMeter,
+    progress_meter,
+    running_user_code,
+)
+from .causes import DivergenceCause, cause_of
+from .code_claims import claims_at_end
+from .coroutines import past_finally
+from .instances import CORRECT, build, implementation, runnable, under_python
+from .results import inputs_of, sign
+from .saving import file_name, save
+from .second_opinion import remarks_on
+
+if TYPE_CHECKING:
+    from ...checkers.code.conformance import Conformance, DivergenceGroup
+    from ...checkers.code.conformance.campaign import CampaignResult, InstanceFamily
+    from ...checkers.code.interleaving import Interleaving
+    from ...language.instance import Instance
+    from .small_instances import ChosenInstance
+
+ENGINE = "conform"
+EDGES = "edges"
+"""The default of `--cover`."""
+SECONDS, STATES = 60.0, 100_000
+"""Default limits if no instance is named, as in `quorate ci`."""
+STEP_LIMIT = 10.0
+"""Timeout in seconds for an adapter call, and for a session to become quiet."""
+_CORES = 8  # workers by default; more would spend their time on starting
+_UNREACHED = OmissionKind.UNDRIVEN_ACTION, OmissionKind.UNREFUSED_ACTION
+
+
+@dataclass(frozen=True)
+class ConformRequest:
+    """The options of a campaign."""
+
+    against: str
+    cover: str | None = None
+    beyond: bool = False
+    workers: int | None = 1
+    """None stands for `cores` if the adapter is scheduled. Others may share a port or a file."""
+    max_states: int | None = None
+    time_limit: float | None = None
+    by_itself: bool = False
+    """True if the instance was chosen automatically; default limits then apply."""
+    schedules: int | None = None
+    seed: int = 0
+    stages: tuple[CampaignStage, ...] | None = None
+    listed: bool = False
+    """True if the instances are chosen among those of the manifest."""
+    cores: int | None = None
+
+    @property
+    def selected(self) -> tuple[CampaignStage, ...]:
+        """The stages to run. One instance that was asked for means no larger ones."""
+        is_open = self.listed and self.cover is None
+        usual = (one for one in CampaignStage if is_open or one is not CampaignStage.LARGER)
+        return self.stages or tuple(usual)
+
+    @property
+    def limits(self) -> tuple[int | None, float | None]:
+        """The effective limits in states and seconds."""
+        given = self.max_states, self.time_limit
+        return (STATES, SECONDS) if self.by_itself and given == (None, None) else given
+
+
+@dataclass(frozen=True)
+class ConformanceReport:
+    """A finished campaign. `saved` has the path of each group's trace, or None.
+
+    `settings`, `parameters` and `instance` are those of the divergences, if there are any. `chosen`
+    has all small instances, `about` the nearest of them, and `seconds` the whole campaign's time.
+    """
+
+    model: Model
+    settings: CheckSettings
+    asked: ConformRequest
+    parameters: Mapping[str, Setting]
+    result: Conformance
+    saved: tuple[Path | None, ...]
+    command: str
+    instance: Instance
+    opinion: SecondOpinion
+    """The word of CPython on the compiled spec."""
+    chosen: Sequence[ChosenInstance]
+    about: ChosenInstance
+    seconds: float
+    _causes: dict[int, DivergenceCause] = field(default_factory=dict, init=False, compare=False)
+
+    @property
+    def raised(self) -> dict[str, Setting]:
+        """The parameters in which the instance of a divergence differs from a small one."""
+        small = stored(self.about.explored.graph.instance.parameters)
+        return {name: one for name, one in self.parameters.items() if one != small.get(name)}
+
+    @cached_property
+    def omissions(self) -> tuple[Omission, ...]:
+        """The limits and doubts. None can turn a divergence, but for those about the spec."""
+        untried = (each for one in self.chosen for each in untried_in(one.explored.graph.instance))
+        own = (*self.result.omissions(beyond=self.asked.beyond), *untried)
+        if self.result.agreement.status in (Status.VIOLATED, Status.USAGE):
+            own = as_limits(own)
+        elif self.result.reasons:  # the limit explains what was not reached
+            own = tuple(replace(o, is_doubt=o.is_doubt and o.kind not in _UNREACHED) for o in own)
+        doubts = (each for one in self.chosen for each in one.opinion.doubts())
+        return located(self.model, dict.fromkeys((*doubts, *own)))
+
+    def cause(self, group: DivergenceGroup) -> DivergenceCause:
+        """The lines and the broken claims of a divergence. The first call runs the code again."""
+        number = self.result.groups.index(group)
+        # The code has no line to blame for the adapter's error, nor for a step that did not end.
+        is_of_code = group.first.outcome not in (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR)
+        if is_of_code and number not in self._causes:
+            self._causes[number] = DivergenceCause()
+            about = self.model, self.asked.against, self.instance
+            with suppress(KeyboardInterrupt):  # The verdict is known.
+                cause = cause_of(*about, group.trace, self.settings.flaws)
+                if group.shown is not None and not cause.claims.has_state:
+                    claims = claims_at_end(self.model, self.instance, group.trace, group.shown)
+                    cause = replace(cause, broken=claims.broken, claims=claims)
+                self._causes[number] = cause
+        return self._causes.get(number, DivergenceCause())
+
+    def summary(self) -> ConformanceSummary:
+        """The test without its traces."""
+        result, overlaps = self.result, self.result.overlaps
+        overlaps = overlaps and replace(overlaps, search=_portable(overlaps.search))
+        race = result.groups[0].race if result.groups else None
+        return ConformanceSummary(
+            inputs_of(self.model, self.settings, self.parameters, self.command),
+            self.asked.against,
+            result.agreement,
+            replace(result, divergences=(), groups=(), overlaps=overlaps),
+            self.omissions,
+            len(result.divergences),
+            tuple(map(self._group, range(len(result.groups)))),
+            (*remarks_on(self.instance, self.opinion), *self.opinion.lines()[1:]),
+            self.seconds,
+            _portable(race) if race is not None and race.failure and race.failure.rows else None,
+        )
+
+    def document(self) -> Json:
+        """The JSON object of the test."""
+        return conformance_json(self.summary())
+
+    def _group(self, number: int) -> DivergenceSummary:
+        group, path = self.result.groups[number], self.saved[number]
+        first = group.first
+        return DivergenceSummary(
+            action=first.label.action if first.label else None,
+            outcome=first.outcome,
+            beyond=first.beyond,
+            fields=first.fields,
+            count=group.count,
+            step=step_text(first.label) if first.label else None,
+            reason=first.reason,
+            diff=first.diff,
+            length=len(group.trace),
+            trace=None if path is None else str(path),
+            replay=self.replayed(number),
+            happened=first.reason_parts.happened if first.reason_parts else first.reason,
+        )
+
+    def replayed(self, number: int) -> str | None:
+        """The command that shows a group's divergence again."""
+        path = self.saved[number]
+        if path is None:
+            return None
+        return replay_command(path, self.model.name, self.asked.against)
+
+
+def _portable(search: Interleaving) -> Interleaving:
+    """A search without the values of the user's classes, which another process cannot import."""
+    failure, obstacle = search.failure, search.obstacle
+    if failure is not None and failure.ending is not None:
+        failure = replace(failure, ending=replace(failure.ending, data=None))
+    obstacle = obstacle and replace(obstacle, data=None)
+    return replace(search, failure=failure, obstacle=obstacle, first=None)
+
+
+def resolved(
+    named: Model,
+    asked: ConformRequest,
+    instance: str | None,
+    set_: Sequence[str],
+    flaws: Sequence[str],
+) -> tuple[Model, CheckSettings, ConformRequest]:
+    """Settle the options of the command or the fixture. Raises UsageError."""
+    model, settings = select_layer(named, instance, set_, flaws)
+    listed = model is named and not (instance or set_)  # a layer's flaw needs its option on
+    against = layer_implementation(asked.against, named, model)
+    return model, settings, replace(asked, against=against, listed=listed)
+
+
+def run(
+    model: Model,
+    settings: CheckSettings,
+    asked: ConformRequest,
+    trace_dir: Path | None,
+    *,
+    quiet: bool,
+) -> tuple[ConformanceReport, str]:
+    """Run a campaign. Return the report, and the reason if traces were not saved."""
+    clock = Deadline()
+    with progress_meter(quiet=quiet) as progress:
+        chosen, found = past_finally(
+            model, settings, lambda one: _campaign(one, settings, asked, progress)
+        )
+    result, instance = found.conformance, found.instance
+    about = next(one for one in chosen if one.explored is found.about)
+    command = _command(model, settings, asked, about, result)
+    settings, parameters = about.settings, stored(instance.parameters)
+    if parameters != stored(found.about.graph.instance.parameters):
+        settings = replace(settings, parameters=parameters, entry=None)
+    groups = tuple(
+        replace(one, trace=sign(one.trace, model, settings, parameters, command))
+        for one in result.groups
+    )
+    names = {
+        str(number): file_name(model, settings, parameters, _named(group, result), ENGINE)
+        for number, group in enumerate(groups)
+    }
+    traces = {str(number): group.trace for number, group in enumerate(groups)}
+    saved, problem = save(traces, names, lambda _: instance, trace_dir or DEFAULT_TRACE_DIR)
+    places = tuple(saved.get(str(number)) for number in range(len(groups)))
+    inputs = model, settings, asked, parameters, replace(result, groups=groups), places, command
+    return ConformanceReport(
+        *inputs, instance, about.opinion, chosen, about, clock.elapsed
+    ), problem
+
+
+def _campaign(
+    model: Model, settings: CheckSettings, asked: ConformRequest, progress: ProgressMeter
+) -> tuple[list[ChosenInstance], CampaignResult]:
+    from ...checkers.code.conformance import CoverageGoal
+    from ...checkers.code.conformance.campaign import run_campaign
+    from ...checkers.code.conformance.engine import ConformanceOptions
+    from ...checkers.code.places.unreached import FunctionRecorder, recording_functions
+    from .small_instances import InstanceChooser
+
+    kinds = [one.value for one in CoverageGoal]
+    if asked.cover not in (None, *kinds):
+        raise unknown("coverage goal", str(asked.cover), kinds)
+    adapter, flaws = implementation(model, asked.against, settings.flaws)
+    chooser = InstanceChooser(model, *asked.limits)
+    progress.say("exploring")
+    if asked.listed and model.manifest:
+        chosen = chooser.listed(asked.against, settings.flaws, single=asked.cover is not None)
+    else:
+        chosen = [chooser.given(settings)]
+    instances = [one.explored for one in chosen]
+    for at, one in enumerate(chosen if asked.beyond else ()):
+        roomy = _larger(model, one.settings, one.explored.graph.instance)
+        instances[at] = replace(one.explored, roomy=roomy)
+        chosen[at] = replace(one, explored=instances[at])
+    cover, workers = CoverageGoal(asked.cover or EDGES), _workers(asked, adapter)
+    max_states, time_limit = asked.limits
+    options = ConformanceOptions(
+        cover=cover,
+        flaws=flaws,
+        beyond=asked.beyond,
+        larger=None,
+        workers=workers,
+        max_states=max_states,
+        time_limit=time_limit,
+        step_limit=STEP_LIMIT,
+        progress=progress.say,
+        schedules=asked.schedules,
+        seed=asked.seed,
+        stages=asked.selected,
+        are_stages_named=bool(asked.stages),
+    )
+    recording: AbstractContextManager[FunctionRecorder] = nullcontext(FunctionRecorder())
+    family = _family(model, chosen)
+    module = None
+    if not isinstance(adapter, RemoteAdapter):
+        module = model.adapter_module(asked.against.removesuffix(CORRECT))
+        recording = recording_functions(module, adapter, model.spec)
+        family = replace(family, threshold=partial(_threshold, module))
+    with running_user_code(), recording as recorder:
+        found = run_campaign(instances, adapter, options, family)
+    result = found.conformance
+    unselected = (one.value for one in CampaignStage if asked.stages and one not in asked.stages)
+    left_out = *chooser.omissions.values(), *OmissionKind.UNSELECTED_STAGE.each(unselected)
+    if module and CampaignStage.LARGER in result.stages and not isinstance(adapter, KeyedAdapter):
+        left_out = *left_out, *_second_key(module)
+    never_ran = () if result.divergences or result.reasons else recorder.never_ran()
+    result = replace(result, left_out=(*left_out, *result.left_out), never_ran=never_ran)
+    return chosen, replace(found, conformance=result)
+
+
+def _threshold(adapter: ModuleType) -> int:
+    from ...checkers.code.conformance.larger.thresholds import threshold_of
+    from ...checkers.code.mutation.trials import implementation_modules
+
+    return threshold_of(implementation_modules(adapter))
+
+
+def _second_key(adapter: ModuleType) -> list[Omission]:
+    """The limit of an adapter that seems to follow one of many keys."""
+    from ...checkers.code.conformance.larger.keys.constants import followed_key
+
+    key = followed_key(adapter)
+    return [OmissionKind.ONE_KEY.of(f"`{key}`")] if key else []
+
+
+def _family(model: Model, chosen: Sequence[ChosenInstance]) -> InstanceFamily:
+    """The spec in any size. It must keep the claims that all small instances make."""
+    from ...checkers.code.conformance.campaign import InstanceFamily
+
+    small, flaws = [one.explored.graph.instance for one in chosen], chosen[0].settings.flaws
+    built = runnable if all(one.compiled for one in small) else under_python
+
+    def make(parameters: Mapping[str, Setting]) -> Instance:
+        known = (one for one in small if stored(one.parameters) == parameters)
+        return next(known, None) or built(model, parameters, flaws)
+
+    claimed = [one.settings.properties for one in chosen if one.settings.properties is not None]
+    kept = [name for name in model.properties if all(name in one for one in claimed)]
+    return InstanceFamily(model.name, make, () if flaws else kept if claimed else None)
+
+
+def _workers(asked: ConformRequest, adapter: Adapter) -> int:
+    is_scheduled = adapter.control is Control.SCHEDULED
+    return asked.workers or (min(asked.cores or usable_cores(), _CORES) if is_scheduled else 1)
+
+
+def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instance | None:
+    """Build the instance with the largest bounds that are valid together.
+
+    A declared size stays: a step that overfills it is one that the code must refuse.
+    """
+    from ...language.bound_parameters import bound_names
+
+    make = build if instance.compiled else under_python
+    names = bound_names(model.spec)
+    far = {n: high for n, (_, high) in integer_ranges(model).items() if names.cuts_steps(n)}
+    with suppress(UsageError):
+        return make(model, {**settings.parameters, **far}, settings.flaws)
+    found, chosen = None, dict(settings.parameters)
+    for name, high in far.items():
+        with suppress(UsageError):
+            found = make(model, {**chosen, name: high}, settings.flaws)
+            chosen[name] = high
+    return found
+
+
+def _named(group: DivergenceGroup, result: Conformance) -> str:
+    """The part of a file name that identifies a group of divergences."""
+    first = group.first
+    how = "beyond" if first.beyond else first.outcome.value
+    inside = "crash" if result.failed_stage is CampaignStage.CRASHES else "overlap"
+    what = how if group.race is None else inside
+    if group.trace.meta.keys is not None:
+        what = f"keys.{what}"
+    action = first.label.action if first.label else "start"
+    return ".".join([action, what, *first.fields]).replace("_", "-")
+
+
+def _command(
+    model: Model,
+    settings: CheckSettings,
+    asked: ConformRequest,
+    about: ChosenInstance,
+    result: Conformance,
+) -> str:
+    """The command that repeats the result.
+
+    A transition fails in its instance alone. What later stages try depends on all instances.
+    """
+    is_whole = asked.listed and result.failed_stage is not CampaignStage.TRANSITIONS
+    options = instance_options(about.settings, stored(about.explored.graph.instance.parameters))
+    flaws = [word for flaw in settings.given.flaws for word in ("--flaw", flaw)]
+    words = ["quorate", "conform", model.name, *(flaws if is_whole else options)]
+    words += ["--against", asked.against]
+    words += ["--cover", asked.cover] if asked.cover and (is_whole or asked.cover != EDGES) else []
+    words += ["--stages", ",".join(one.value for one in asked.stages)] if asked.stages else []
+    words += ["--beyond"] if asked.beyond else []
+    words += ["--max-states", str(asked.max_states)] if asked.max_states else []
+    words += ["--time-limit", f"{asked.time_limit:g}"] if asked.time_limit else []
+    words += ["--schedules", str(asked.schedules)] if asked.schedules else []
+    words += ["--seed", str(asked.seed)] if asked.seed else []
+    return shlex.join(words)

@@ -1,0 +1,362 @@
+"""Starts the engines of `quorate check`, and validates the options of each."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import closing
+from dataclasses import dataclass, replace
+from functools import partial
+from pathlib import Path
+from typing import NamedTuple
+
+from ...checkers.result import PYTHON, CheckResult, SymmetryObstacle
+from ...language.instance import Instance
+from ...language.ir.nodes import PropertyKind, TrapKind
+from ...support.errors import UsageError
+from ...support.suggestions import unknown
+from ..catalog.manifest import DEADLOCK
+from ..catalog.registry import Model
+from ..catalog.settings import CheckSettings
+from ..observer import (
+    ProgressMeter,
+    doing,
+    notify,
+    progress_meter,
+    running_user_code,
+)
+from .advice import SpeedupAdvisor
+from .instances import build, implementation
+
+EXPLORE, PROVE, INFER = "explore", "prove", "infer"
+
+
+@dataclass(frozen=True)
+class CheckLimits:
+    """The budget of a check; None means no limit.
+
+    `k` is for k-induction. `runs`, `seed`, `seeds` (their number) and `against` (an
+    implementation) are for random runs.
+    `memory_bytes` limits the explorer's data and defaults to a share of the machine's memory.
+    `confirm` has the seconds of the second opinion; see `second_opinion.budget`.
+    `cluster` is the address of a Ray cluster; see `connection.joined`. With `all_cores` the
+    explorer chooses its workers. The other fields are parameters of `explore`.
+    """
+
+    workers: int = 1
+    max_states: int | None = None
+    max_depth: int | None = None
+    time_limit: float | None = None
+    k: int | None = None
+    runs: int | None = None
+    seed: int | None = None
+    against: str | None = None
+    memory_bytes: int | None = None
+    confirm: float | None = None
+    cluster: str | None = None
+    seeds: int | None = None
+    all_cores: bool = False
+    actors: int | None = None
+    checkpoint: Path | None = None
+    checkpoint_every: float | None = None
+    resume: Path | None = None
+    shortest_runs: float = 0
+    proposals_up_to: float = 1 << 20  # which take a tenth of a second
+    operator: bool = False
+
+    def given(self, *names: str) -> dict[str, object]:
+        """The values of those of these fields that are set, by the names of their options."""
+        values = {f"--{name.replace('_', '-')}": getattr(self, name) for name in names}
+        return {option: value for option, value in values.items() if value is not None}
+
+
+OF_SEARCH = "max_states", "max_depth", "time_limit", "k", "runs", "seed", "seeds", "against"
+"""The limits on which a verdict depends."""
+OF_STORES = "actors", "checkpoint", "checkpoint_every", "resume"
+"""The limits that only the native explorer's stores can follow."""
+
+
+def require_options(engine: str, settings: CheckSettings, limits: CheckLimits) -> None:
+    """Raise UsageError for an unknown engine, or an option that the engine does not accept."""
+    if engine not in ENGINES:
+        raise unknown("engine", engine, ENGINES)
+    accepted = _ENGINES[engine].options.split()
+    asked = settings.given
+    switches = {"--symmetry": asked.symmetry, "--partial-order": asked.partial_order}
+    given = [
+        *["--workers"] * (limits.workers > 1),
+        *(option for option, value in switches.items() if value is not None),
+        *limits.given(*OF_SEARCH, "cluster"),
+        *["--max-memory"] * (limits.memory_bytes is not None),
+        *limits.given(*OF_STORES),
+        *["--operator"] * limits.operator,
+    ]
+    for option in given:
+        if option not in accepted:
+            shown = f"--no-{option[2:]}" if switches.get(option) is False else option
+            there = ", ".join(accepted)
+            raise UsageError(f"--engine {engine} has no {shown}; it has: {there}")
+    if engine not in (EXPLORE, PYTHON) and DEADLOCK in settings.given.properties:
+        raise UsageError(f"--engine {engine} does not look for deadlocks: --engine {EXPLORE} does")
+
+
+def answer(
+    engine: str,
+    model: Model,
+    instance: Instance,
+    settings: CheckSettings,
+    limits: CheckLimits,
+    *,
+    quiet: bool,
+) -> CheckResult:
+    """Run an engine. Raises UsageError, SpecErrors."""
+    with progress_meter(quiet=quiet) as progress:
+        return _ENGINES[engine].start(_EngineInputs(model, instance, settings, limits, progress))
+
+
+@dataclass(frozen=True)
+class _EngineInputs:
+    """The inputs of an engine."""
+
+    model: Model
+    instance: Instance
+    settings: CheckSettings
+    limits: CheckLimits
+    progress: ProgressMeter
+
+    @property
+    def named(self) -> tuple[str, ...]:
+        """The properties that the command names, without `assertions`: those are always checked."""
+        return tuple(n for n in self.settings.given.properties if n in self.model.properties)
+
+    @property
+    def watched(self) -> TrapKind | None:
+        """The trap of the instance's unsafe stores, which other builds of it need too."""
+        return self.instance.shape.watched if self.instance.shape else None
+
+
+_Engine = Callable[[_EngineInputs], CheckResult]
+
+
+def _explore(job: _EngineInputs) -> CheckResult:
+    from ...checkers.specs.explorer import explore
+
+    advice = SpeedupAdvisor(job.model, job.instance, job.settings)
+    stage = ("joining the cluster and " if job.limits.cluster else "") + "compiling the spec"
+    with doing(stage), closing(advice):
+        return explore(
+            job.instance,
+            properties=job.settings.properties,
+            symmetry=job.settings.symmetry,
+            partial_order=job.settings.partial_order,
+            workers=None if job.limits.all_cores else job.limits.workers,
+            max_states=job.limits.max_states,
+            max_depth=job.limits.max_depth,
+            time_limit=job.limits.time_limit,
+            max_memory=job.limits.memory_bytes,
+            deadlock=job.settings.deadlock,
+            checkpoint=job.limits.checkpoint,
+            checkpoint_every=job.limits.checkpoint_every,
+            resume=job.limits.resume,
+            cluster=job.limits.cluster,
+            actors=job.limits.actors,
+            shortest_runs=job.limits.shortest_runs,
+            proposals_up_to=job.limits.proposals_up_to,
+            progress=lambda figures: job.progress.show(figures, advice),
+        )
+
+
+def _python(job: _EngineInputs) -> CheckResult:
+    from ...checkers.specs.cpython.search import PythonSearchLimits as Budget
+    from ...checkers.specs.second_opinion.verdict import under_python
+
+    limits, settings = job.limits, job.settings
+    result = under_python(
+        job.instance,
+        properties=settings.properties,
+        limits=Budget(limits.max_states, limits.max_depth, limits.time_limit, limits.memory_bytes),
+        deadlock=settings.deadlock,
+        progress=job.progress.say,
+        announce=job.progress.tell,
+    )
+    why = "the spec runs under CPython"
+    return replace(
+        result,
+        symmetry_obstacles=(SymmetryObstacle(why),) if settings.symmetry else (),
+        unskipped=why if settings.partial_order else "",
+    )
+
+
+def _stateful(job: _EngineInputs) -> CheckResult:
+    return _for_each_seed(job, _guided)
+
+
+def _guided(job: _EngineInputs) -> CheckResult:
+    from ...checkers.specs.stateful.findings import ImplementationUnderTest
+    from ...checkers.specs.stateful.search import RandomSearchLimits, search
+
+    limits, against = job.limits, None
+    if limits.against is not None:
+        adapter, flaws = implementation(job.model, limits.against, job.settings.flaws)
+        against = ImplementationUnderTest(adapter, flaws)
+    budget = RandomSearchLimits(limits.runs, limits.max_depth, limits.time_limit, limits.seed or 0)
+    with running_user_code():
+        return search(
+            job.instance,
+            properties=job.settings.properties,
+            named=job.named,
+            budget=budget,
+            against=against,
+            progress=job.progress.say,
+        )
+
+
+def _simulate(job: _EngineInputs) -> CheckResult:
+    """Simulate the implementation if one is named, otherwise the spec."""
+    limits = job.limits
+    if limits.against is None:
+        if limits.operator:
+            raise UsageError("--operator: an operator runs an implementation, so give --against")
+        return _for_each_seed(job, _walk)
+    from .pools import pool_for_check
+    from .simulate import SimulationRunner
+
+    pooled = pool_for_check(job.model, limits.against, limits.cluster, limits.workers)
+    with pooled as pool, running_user_code():
+        about = job.model, job.settings, job.instance, limits.against
+        return SimulationRunner(*about, limits.operator).check(
+            seed=limits.seed or 0,
+            count=limits.seeds,
+            events=limits.max_depth,
+            time_limit=limits.time_limit,
+            pool=pool,
+            progress=job.progress.say,
+        )
+
+
+def _walk(job: _EngineInputs) -> CheckResult:
+    from ...checkers.code.simulation import walk
+
+    return walk(
+        job.instance,
+        properties=job.settings.properties,
+        seed=job.limits.seed or 0,
+        max_depth=job.limits.max_depth,
+        time_limit=job.limits.time_limit,
+    )
+
+
+def _for_each_seed(job: _EngineInputs, search: _Engine) -> CheckResult:
+    """Run a random search once for each seed. A search is sequential: its runs depend on others."""
+    limits = job.limits
+    if limits.seeds is None and limits.cluster is None:
+        if limits.workers > 1:
+            simulation = "parallel simulation needs --against or --seeds"
+            raise UsageError(f"--workers: {simulation if search is _walk else 'give --seeds too'}")
+        return search(job)
+    from ...support.processes import ProcessPool
+    from .pools import pool_for_check
+    from .searches import MultiSeedSearch
+
+    if limits.seeds is None:
+        notify(
+            "note: one seed keeps one core of the cluster busy; --seeds N searches with N of them"
+        )
+    first = limits.seed or 0
+    searches = MultiSeedSearch(
+        range(first, first + (limits.seeds or 1)),
+        partial(_with_seed, search, job.model, job.settings, limits, job.watched),
+        lambda seed, seconds: search(
+            replace(job, limits=replace(limits, seed=seed, time_limit=seconds))
+        ),
+        wanted=None if limits.against else job.settings.properties or job.model.properties,
+    )
+    with pool_for_check(job.model, limits.against, limits.cluster, limits.workers) as pool:
+        return searches.run(pool or ProcessPool(), job.progress.say)
+
+
+def _with_seed(
+    search: _Engine,
+    model: Model,
+    settings: CheckSettings,
+    limits: CheckLimits,
+    watched: TrapKind | None,
+    seed: int,
+) -> CheckResult:
+    instance = build(model, settings.parameters, settings.flaws).watched(watched)
+    limits = replace(limits, seed=seed)
+    with progress_meter(quiet=True) as progress:
+        return search(_EngineInputs(model, instance, settings, limits, progress))
+
+
+def _bmc(job: _EngineInputs) -> CheckResult:
+    from ...checkers.specs.symbolic.bmc import search
+
+    return search(
+        job.instance,
+        properties=job.settings.properties,
+        named=job.named,
+        max_depth=job.limits.max_depth,
+        time_limit=job.limits.time_limit,
+        progress=job.progress.say,
+    )
+
+
+def _induction(job: _EngineInputs) -> CheckResult:
+    from ...checkers.specs.symbolic.induction import prove
+
+    named = job.named
+    return prove(
+        job.instance,
+        properties=named or job.model.inductive or job.settings.properties,
+        named=named,
+        k=job.limits.k or 1,
+        time_limit=job.limits.time_limit,
+        progress=job.progress.say,
+    )
+
+
+def _prove(job: _EngineInputs) -> CheckResult:
+    """The prover compares instances of several sizes to find the terms that depend on a size."""
+    from ...checkers.specs.assertions import asserts
+    from ...checkers.specs.symbolic.prove.engine import prove
+
+    model, settings = job.model, job.settings
+    invariants = [p.name for p in job.instance.ir.properties if p.kind is PropertyKind.ALWAYS]
+    claims = {p.name: p for p in job.instance.ir.properties if p.kind.of_runs}
+    names = job.named or tuple(name for name, claim in claims.items() if claim.ranking)
+    if all(name in claims for name in names):  # their proofs use the invariants
+        names = (*(model.inductive or invariants), *names)
+    if not names and not asserts(job.instance.ir):
+        names = tuple(claims)  # for the advice to give them a ranking
+    return prove(
+        job.instance,
+        lambda sizes: build(model, {**settings.parameters, **sizes}, settings.flaws).watched(
+            job.watched
+        ),
+        properties=names,
+        time_limit=job.limits.time_limit,
+        progress=job.progress.say,
+        announce=job.progress.tell,
+    )
+
+
+class _EngineEntry(NamedTuple):
+    """An engine's entry point and the options that it accepts."""
+
+    start: _Engine
+    options: str
+
+
+_SEEDS = "--seed --seeds --workers --cluster"
+_SEARCH = "--max-states --max-depth --time-limit --max-memory"
+_STORES = "--checkpoint --checkpoint-every --resume --cluster --actors"
+_ENGINES = {
+    EXPLORE: _EngineEntry(_explore, f"--workers --symmetry --partial-order {_SEARCH} {_STORES}"),
+    PYTHON: _EngineEntry(_python, _SEARCH),
+    "simulate": _EngineEntry(_simulate, f"--against {_SEEDS} --max-depth --time-limit --operator"),
+    "stateful": _EngineEntry(_stateful, f"--runs --max-depth --time-limit {_SEEDS} --against"),
+    "bmc": _EngineEntry(_bmc, "--max-depth --time-limit"),
+    "induction": _EngineEntry(_induction, "--k --time-limit"),
+    PROVE: _EngineEntry(_prove, "--time-limit"),
+}
+ENGINES = tuple(_ENGINES)

@@ -1,0 +1,92 @@
+"""Builds the inputs of an engine: an instance of a spec, and an implementation's adapter."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ...harness.adapter import Adapter
+from ...language.base.diagnostics import SpecErrors
+from ...language.cpython_fallback import NotCompiled, under_cpython
+from ...language.instance import Instance, instantiate
+from ...support.errors import UsageError
+from ...traces.trace import Setting, stored
+from ..catalog.registry import Model
+from ..catalog.settings import typed_parameters
+from ..observer import (
+    doing,
+)
+
+CORRECT = "/correct"
+"""Suffix of an implementation's name that switches all its flaws off."""
+
+
+def build(
+    model: Model,
+    parameters: Mapping[str, Setting],
+    flaws: tuple[str, ...],
+    *,
+    followed: bool = False,
+) -> Instance:
+    """Translate a model with fixed parameters. Raises UsageError, SpecErrors.
+
+    Set `followed` if the steps will come from a log instead of being enumerated.
+    """
+    with doing("translating the spec"):
+        try:
+            given = _given(model, parameters)
+            return instantiate(model.spec, given, flaws, model.outside, followed=followed)
+        except SpecErrors as errors:
+            under_python(model, parameters, flaws, refused=errors)
+            raise NotCompiled(list(errors.diagnostics)) from None
+
+
+def runnable(model: Model, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Instance:
+    """A translated model or, if the compiler refuses it, one that runs under CPython."""
+    try:
+        return build(model, parameters, flaws)
+    except NotCompiled as errors:
+        return under_python(model, parameters, flaws, refused=errors)
+
+
+def under_python(
+    model: Model,
+    parameters: Mapping[str, Setting],
+    flaws: tuple[str, ...],
+    *,
+    refused: SpecErrors | None = None,
+) -> Instance:
+    """A model that runs under CPython. `refused` are the compiler's errors, if it has some."""
+    given = _given(model, parameters)
+    return under_cpython(model.spec, given, flaws, model.outside, refused=refused)
+
+
+def _given(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Any]:
+    given = typed_parameters(model, parameters)
+    if missing := [n for n, p in model.parameters.items() if p.default is None and n not in given]:
+        what = "values for its parameters" if len(missing) > 1 else "a value for its parameter"
+        options = " ".join(f"--set {name}=..." for name in missing)
+        needed = f"{model.spec.__name__} needs {what} {', '.join(missing)}"
+        raise UsageError(f"{needed}: {options}, or `parameters` in a manifest")
+    return given
+
+
+def without_flaws(model: Model, flawed: Instance) -> Instance:
+    """The same instance with no flaw switched on, and with as much room."""
+    return with_flaws(model, flawed, ())
+
+
+def with_flaws(model: Model, instance: Instance, flaws: tuple[str, ...]) -> Instance:
+    """The same instance with these flaws switched on, and with as much capacity."""
+    make = build if instance.compiled else under_python
+    other = make(model, stored(instance.parameters), flaws)
+    other.grow_like(instance)
+    return other
+
+
+def implementation(
+    model: Model, against: str, flaws: tuple[str, ...]
+) -> tuple[Adapter, tuple[str, ...]]:
+    """Return the adapter for `--against` and the flaws to switch on in it. Raises UsageError."""
+    name = against.removesuffix(CORRECT)
+    return model.adapter(name), flaws if name == against else ()

@@ -1,0 +1,82 @@
+"""Chooses the pool for `--workers` or `--cluster`, and the folders that its workers need."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import sys
+from collections.abc import Iterable, Iterator, Sequence
+from pathlib import Path
+
+from ...support.errors import UsageError
+from ...support.processes import ProcessPool
+from ...support.ray.connection import connect
+from ...support.ray.file_transfer import is_quorate_file
+from ...support.ray.pool import pool_on
+from ..catalog.loading import project_root
+from ..catalog.manifest import Manifest
+from ..catalog.registry import Model
+from ..observer import (
+    doing,
+)
+from .instances import CORRECT
+
+
+def require_one_of(cluster: str | None, *, workers_given: bool) -> None:
+    """Raise UsageError if both options are given."""
+    if cluster is not None and workers_given:
+        raise UsageError("--workers is for this machine, and --cluster uses all cores: give one")
+
+
+@contextlib.contextmanager
+def pool_for_check(
+    model: Model, against: str | None, cluster: str | None, workers: int
+) -> Iterator[ProcessPool | None]:
+    """The pool for a model's seeds; None if they run in this process. Raises UsageError."""
+    if cluster is None:
+        yield ProcessPool(workers) if workers > 1 else None
+        return
+    require_one_of(cluster, workers_given=workers > 1)
+    modules = [sys.modules.get(one.__module__) for one in model.spec.__mro__]
+    if against is not None:
+        name = against.removesuffix(CORRECT)
+        modules.append(model.adapter_module(name if ":" in name else name.partition("@")[0]))
+    files = [Path(file) for one in modules if (file := getattr(one, "__file__", None))]
+    with _pool(cluster, [*files, *([model.nearest.path] if model.nearest else [])]) as pool:
+        yield pool
+
+
+@contextlib.contextmanager
+def pool_for_manifests(
+    manifests: Sequence[Manifest], cluster: str | None
+) -> Iterator[ProcessPool | None]:
+    """The pool for the instances of manifests; None without a cluster. Raises UsageError."""
+    if cluster is None:
+        yield None
+        return
+    own = [one.path for one in manifests if not is_quorate_file(Path(os.path.abspath(one.path)))]
+    # A manifest may name modules of the current folder.
+    with _pool(cluster, [*own, Path("_")] if own else []) as pool:
+        yield pool
+
+
+@contextlib.contextmanager
+def _pool(address: str, files: Iterable[Path]) -> Iterator[ProcessPool]:
+    with contextlib.ExitStack() as stack:
+        with doing("joining the cluster"):
+            cluster = stack.enter_context(connect(address))
+            pool = stack.enter_context(pool_on(cluster, list(dict.fromkeys(_projects(files)))))
+        yield pool
+
+
+def _projects(files: Iterable[Path]) -> Iterator[Path]:
+    """The project of each file that is not installed, with links followed and not."""
+    standard = Path(os.__file__).parent
+    for file in files:
+        for folder in (Path(os.path.abspath(file)).parent, file.resolve().parent):
+            is_installed = "site-packages" in folder.parts or folder.is_relative_to(standard)
+            if is_installed or is_quorate_file(folder):
+                continue
+            while (folder / "__init__.py").exists() and folder != folder.parent:
+                folder = folder.parent
+            yield project_root(folder)

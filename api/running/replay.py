@@ -1,0 +1,279 @@
+"""Loads a trace and replays it on its spec, then on an implementation."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+
+from ...checkers.code.lifting.engine import TraceLifter
+from ...harness.adapter import Adapter, Control
+from ...harness.flaws import STUCK, FlawTester
+from ...harness.judgement import ReplayVerdict, judge_replay, of_correct
+from ...harness.replay import IMPLEMENTATION, ReplayResult, replay
+from ...language.instance import Instance
+from ...language.retries import with_capacity
+from ...reports.summaries import ReplaySummary
+from ...support.errors import UsageError
+from ...support.results import Status
+from ...traces import itf
+from ...traces.claims.lifted import LiftedTrace
+from ...traces.display.glossary import roles_of
+from ...traces.formatting import step_text
+from ...traces.itf.document import ItfDocument, read_document
+from ...traces.itf.retaking import needs_retaking, retaken
+from ...traces.trace import Outcome, Trace, TraceError
+from ..catalog.locations import located
+from ..catalog.named_code import model_reference
+from ..catalog.registry import Model, find
+from ..observer import (
+    running_user_code,
+)
+from .coroutines import model_of_trace
+from .instances import CORRECT, implementation, runnable, under_python, with_flaws
+from .lifts import RefiningImplementation, lift_of
+from .saving import SUFFIX
+from .second_opinion import doubts_along
+
+
+@dataclass(frozen=True)
+class LoadedTrace:
+    """A trace with the model and the instance that it belongs to."""
+
+    path: Path
+    model: Model
+    instance: Instance
+    trace: Trace
+    searched: dict[str, tuple[TraceLifter, LiftedTrace | str]] = field(
+        default_factory=dict, init=False, repr=False, compare=False
+    )
+    """Searches by the name of their lift: one serves the code with and without the flaws."""
+    designs: dict[frozenset[str], Instance] = field(
+        default_factory=dict, init=False, repr=False, compare=False
+    )
+    detours: dict[str, Trace | None] = field(
+        default_factory=dict, init=False, repr=False, compare=False
+    )
+
+    def design(self, flaws: frozenset[str]) -> Instance:
+        """The trace's instance with these flaws."""
+        if flaws == frozenset(self.trace.meta.flaws):
+            return self.instance
+        if flaws not in self.designs:
+            self.designs[flaws] = with_flaws(self.model, self.instance, tuple(sorted(flaws)))
+        return self.designs[flaws]
+
+
+def load(
+    path: Path | ItfDocument, model: str | None = None, *, anywhere: bool = False
+) -> LoadedTrace:
+    """Read a trace and build its instance; `model` overrides the model that it names.
+
+    Code named only by the trace must belong to this project or to Quorate, unless `anywhere` is
+    set. Raises UsageError (TraceError), SpecErrors.
+    """
+    document = path if isinstance(path, ItfDocument) else read_document(path)
+    path = Path(document.path)
+    header = document.required_header()
+    try:
+        known = _own(header.model, path, anywhere) if model is None else find(model)
+    except TraceError:
+        raise
+    except UsageError as error:
+        raise TraceError(f"{path}: {error}") from None
+    for flaw in header.flaws:
+        if flaw not in known.flaws:
+            raise TraceError(f"{path}: {known.name} has no flaw {flaw!r} (any more)")
+    make = under_python if itf.is_untyped(document) else runnable
+    known = model_of_trace(known, header) if make is under_python else known
+    try:
+        instance = make(known, header.parameters, header.flaws)
+    except UsageError as error:
+        raise TraceError(f"{path}: {error}") from None
+    trace = decoded(document, instance)
+    trace = replace(trace, meta=replace(trace.meta, roles=roles_of(known.spec)))
+    return LoadedTrace(path, known, instance, trace)
+
+
+def _own(model: str, path: Path, anywhere: bool) -> Model:
+    code = model_reference(model, path)
+    if not (anywhere or code.is_own):
+        raise TraceError(
+            f"{path}: it names code outside this project, which runs only where the command "
+            f"names it, too: --model {shlex.quote(code.model)}"
+        )
+    return code.load()
+
+
+def run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) -> ReplayResult:
+    """Replay on the spec and, where one is named, on an implementation. Raises UsageError.
+
+    The result has a `finding` on the trace's flaws if they are switched off in the code. Set
+    `as_it_is` to get one for code that is given the flaws, but has no switches for them.
+    """
+    if against is not None and (lift := lift_of(loaded.model, against)):
+        return _lifted(loaded, lift, against.removeprefix(lift.entry.name))
+    result = with_capacity(loaded.instance, lambda: _run(loaded, against, as_it_is=as_it_is))
+    if against is not None:
+        return result
+    doubts = doubts_along(loaded.model, loaded.instance, loaded.trace)
+    return replace(result, omissions=(*result.omissions, *doubts))
+
+
+def _lifted(loaded: LoadedTrace, lift: RefiningImplementation, suffix: str) -> ReplayResult:
+    """Replay a trace on its spec, and a run that follows it on the code of a refining spec."""
+    ended = with_capacity(loaded.instance, lambda: _run(loaded, None))
+    if ended.outcome is not Outcome.REPRODUCED:
+        return ended
+    if lift.entry.name not in loaded.searched:
+        with running_user_code():
+            loaded.searched[lift.entry.name] = lift.search(loaded.trace, loaded.instance)
+    lifting, found = loaded.searched[lift.entry.name]
+    if isinstance(found, str):
+        return ReplayResult(Outcome.INCONCLUSIVE, IMPLEMENTATION, 0, None, found, ended.expected, 0)
+    concrete = LoadedTrace(loaded.path, lift.target, lifting.chain.concrete, found.run)
+    result = lifting.judged(run(concrete, lift.implementation + suffix))
+    return replace(result, expected=ended.expected, lifted=found)
+
+
+def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) -> ReplayResult:
+    adapter, flaws = None, loaded.trace.meta.flaws
+    if against is not None:
+        adapter, flaws = implementation(loaded.model, against, flaws)
+    with running_user_code():
+        if adapter is not None and loaded.trace.meta.overlap is not None:
+            return _overlapped(loaded, adapter, flaws)
+        if adapter is not None and loaded.trace.meta.keys is not None:
+            return _with_keys(loaded, adapter, flaws)
+        instance = loaded.instance
+        spec, ir, universe = instance.reference(), instance.ir, instance.universe
+        result = replay(loaded.trace, spec, adapter, ir=ir, universe=universe, flaws=flaws)
+        if adapter is None or result.on != IMPLEMENTATION:
+            return result
+        about = loaded.trace.meta
+        if not about.flaws:
+            return result
+        tester = FlawTester(loaded.design, adapter, flaws, loaded.detours)
+        if as_it_is or not flaws:
+            return tester.judged(loaded.trace, result)
+        # Code without a switch for the flaws follows a run that gets stuck, too.
+        if about.property_kind in STUCK and result.outcome is Outcome.REPRODUCED:
+            further = tester.judged(loaded.trace, result)
+            return further if further.outcome is Outcome.NOT_REPRODUCED else result
+        return result
+
+
+def _with_keys(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
+    """Take the saved steps of several keys, if the spec still has the trace."""
+    from ...checkers.code.conformance.larger.keys.search import replayed
+
+    ended = _run(loaded, None)
+    if ended.outcome is not Outcome.REPRODUCED:
+        return ended
+    return replayed(loaded.trace, loaded.instance, adapter, flaws)
+
+
+def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
+    """Run steps that overlapped under their saved schedule, if the spec still has the trace."""
+    from ...checkers.code.conformance.overlap import tester_of
+
+    ended = _run(loaded, None)
+    if ended.outcome is not Outcome.REPRODUCED:
+        return ended
+    if adapter.control is not Control.SCHEDULED:
+        raise UsageError(f"{loaded.path}: its steps overlap, which needs `Control.SCHEDULED`")
+    try:
+        found, group = tester_of(loaded.trace, loaded.instance, adapter, flaws).repeated(
+            loaded.trace
+        )
+    except ValueError as error:
+        raise TraceError(f"{loaded.path}: #meta, overlap, schedule: {error}") from None
+    ended = replace(ended, on=IMPLEMENTATION, control=adapter.control, notes=found.notes)
+    if found.obstacle is not None:
+        return replace(ended, outcome=Outcome.INCONCLUSIVE, reason=found.obstacle.text)
+    if group is None:
+        fault = loaded.trace.meta.overlap and loaded.trace.meta.overlap.fault
+        what = "the interrupted step now gives" if fault else "the overlapping steps now give"
+        return replace(ended, reason=f"{what} a result that the spec allows")
+    first, notes = group.first, tuple(filter(None, found.timeline(said=group.first.reason)))
+    ended = replace(ended, outcome=first.outcome, differences=first.differences)
+    return replace(ended, reason=first.reason, notes=notes, stopped_in=group.shown)
+
+
+def read(loaded: LoadedTrace, result: ReplayResult, against: str | None) -> ReplayVerdict | None:
+    """Interpret a replay as a verdict on the code; None if the code was not reached.
+
+    A second replay without flaws distinguishes a switched-on flaw from a real bug.
+    """
+    about = loaded.trace.meta
+    if against is None or result.on != IMPLEMENTATION:
+        return None
+    if about.flaws and not against.endswith(CORRECT):
+        return judge_replay(about, result, run(loaded, f"{against}{CORRECT}"))
+    return of_correct(about, result, accepted=accepted(loaded))
+
+
+def accepted(loaded: LoadedTrace) -> bool:
+    """Return True if the manifest expects this violation in the design without flaws."""
+    about, manifest = loaded.trace.meta, loaded.model.manifest
+    entries = manifest.instances if manifest else ()
+    known = [one.violates for one in entries if one.name == about.instance and not one.flaws]
+    return bool(about.property) and not about.flaws and about.property in known
+
+
+def status_of(result: ReplayResult) -> Status:
+    """The exit status of one replay: 0 as the trace expects, 1 diverged, 3 not decided."""
+    if result.as_expected:
+        return Status.HOLDS
+    special = {Outcome.INCONCLUSIVE: Status.INCONCLUSIVE, Outcome.ADAPTER_ERROR: Status.USAGE}
+    return special.get(result.outcome, Status.VIOLATED)
+
+
+def summarise(loaded: LoadedTrace, result: ReplayResult, against: str | None) -> ReplaySummary:
+    """One replay, without values of the spec."""
+    meta = loaded.trace.meta
+    return ReplaySummary(
+        trace=str(loaded.path),
+        model=meta.model,
+        parameters=meta.parameters,
+        flaws=meta.flaws,
+        property=meta.property,
+        length=len(loaded.trace),
+        loop=loaded.trace.loop,
+        against=against,
+        outcome=result.outcome,
+        expected=result.expected,
+        as_expected=result.as_expected,
+        on=result.on,
+        step=result.step,
+        label=None if result.label is None else step_text(result.label),
+        reason=result.reason,
+        steps=result.steps,
+        diff=result.diff,
+        why_not=() if result.why_not is None else tuple(result.why_not.lines()),
+        control=result.control,
+        notes=result.notes,
+        lifted=result.lifted.document() if result.lifted else None,
+        omissions=located(loaded.model, result.omissions),
+        evidence=result.finding.evidence if result.finding else None,
+    )
+
+
+def files_of(given: Iterable[Path]) -> Iterator[Path]:
+    """Expand folders to the traces in them. Raises UsageError for a folder without traces."""
+    for path in given:
+        if not path.is_dir():
+            yield path
+            continue
+        found = sorted(path.rglob(f"*{SUFFIX}"))
+        if not found:
+            raise UsageError(f"{path}: no traces (*{SUFFIX}) in this folder")
+        yield from found
+
+
+def decoded(document: ItfDocument, instance: Instance) -> Trace:
+    """The trace of a document, for which the instance gets enough capacity."""
+    if needs_retaking(document, instance):
+        return with_capacity(instance, lambda: retaken(document, instance))
+    return with_capacity(instance, lambda: itf.decode(document, instance.ir, instance.universe))

@@ -1,0 +1,254 @@
+"""Finishes an engine's result: signs and saves its traces, and lists what was not checked."""
+
+from __future__ import annotations
+
+import dataclasses
+import math
+import platform
+import shlex
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+
+from ...checkers.result import PYTHON, CheckResult, SecondOpinion, Verdict, Violation
+from ...language.declare.temporal import left_out_of
+from ...language.instance import Instance
+from ...language.ir.nodes import PropertyKind
+from ...language.progress import progress_assumptions
+from ...reports.json_objects import Json, check_json
+from ...reports.summaries import CheckSummary, RunInputs, ViolationSummary
+from ...support.omissions import Omission, OmissionKind, as_limits
+from ...support.version import VERSION
+from ...traces.claims.explanation import explain_violation
+from ...traces.display.glossary import roles_of
+from ...traces.trace import Setting, Trace
+from ..catalog.locations import located
+from ..catalog.registry import Model
+from ..catalog.settings import CheckSettings, assignments, instance_options, stored
+from ..folders import DEFAULT_TRACE_DIR
+from .engines import EXPLORE, INFER, OF_SEARCH, CheckLimits
+from .instances import build
+from .saving import file_name, save
+
+
+@dataclass(frozen=True)
+class CheckReport:
+    """A finished check, with what is needed to print it and to run it again."""
+
+    model: Model
+    settings: CheckSettings
+    limits: CheckLimits
+    parameters: Mapping[str, Setting]
+    instance: Instance
+    result: CheckResult
+    engine: str
+    saved: Mapping[str, Path]
+    """Path of each property's counterexample."""
+    command: str
+    omissions: tuple[Omission, ...]
+    unsaved: str = ""
+    """The reason if some counterexamples could not be saved."""
+
+    def summary(self) -> CheckSummary:
+        """The check without its traces."""
+        result = self.result
+        inputs = inputs_of(self.model, self.settings, self.parameters, self.command)
+        return CheckSummary(
+            dataclasses.replace(inputs, workers=self.limits.workers),
+            dataclasses.replace(result, violations=(), unproved=(), witness_traces={}),
+            self.omissions,
+            tuple(map(self._summarised, result.violations)),
+            tuple(map(self._summarised, result.unproved)),
+        )
+
+    def _summarised(self, violation: Violation) -> ViolationSummary:
+        why = violation.trace and explain_violation(violation.trace, self.instance)
+        lines = tuple(why.lines()) if why else ()
+        return ViolationSummary.of(violation, self.saved, lines)
+
+    def document(self) -> Json:
+        """The JSON object of the check."""
+        return check_json(self.summary())
+
+
+def inputs_of(
+    model: Model, settings: CheckSettings, parameters: Mapping[str, Setting], command: str
+) -> RunInputs:
+    """The inputs of a run, as its summary has them."""
+    instance = settings.entry.name if settings.entry else None
+    return RunInputs(model.name, instance, parameters, settings.flaws, command=command)
+
+
+def finished(
+    model: Model,
+    settings: CheckSettings,
+    limits: CheckLimits,
+    instance: Instance,
+    result: CheckResult,
+    *,
+    engine: str,
+    command: str,
+    trace_dir: Path | None,
+) -> CheckReport:
+    """Sign and save the traces of a result, and return its report."""
+    parameters = stored(instance.parameters)
+
+    def signed(violation: Violation) -> Violation:
+        if violation.trace is None:
+            return violation
+        own = violation.trace.meta.parameters
+        trace = sign(violation.trace, model, settings, own, command)
+        if own != parameters:  # the prover may find a counterexample in another size
+            meta = dataclasses.replace(trace.meta, instance="")
+            trace = dataclasses.replace(trace, meta=meta)
+        return dataclasses.replace(violation, trace=trace)
+
+    result = dataclasses.replace(
+        result,
+        violations=tuple(map(signed, result.violations)),
+        unproved=tuple(map(signed, result.unproved)),
+        would_help=(*_inference(model, settings, instance, result, engine), *result.would_help),
+        fair_runs={**result.fair_runs, **{v.property: True for v in _lassos(result)}},
+        progress_assumptions={
+            item.name: progress_assumptions(instance.ir, item)
+            for item in instance.ir.properties
+            if item.kind.of_runs and item.name in result.properties
+        },
+    )
+    traces = {v.property: v.trace for v in (*result.unproved, *result.violations) if v.trace}
+    names = {
+        name: file_name(model, settings, trace.meta.parameters, name, engine)
+        for name, trace in traces.items()
+    }
+    folder = trace_dir or DEFAULT_TRACE_DIR
+    saved, unsaved = save(traces, names, partial(instance_of, model, instance), folder)
+    omissions = omissions_of(model, settings, parameters, result)
+    about = model, settings, limits, parameters, instance
+    return CheckReport(*about, result, engine, saved, command, omissions, unsaved)
+
+
+def instance_of(model: Model, checked: Instance, trace: Trace) -> Instance:
+    """The instance of a counterexample. The prover may find one in another size."""
+    if trace.meta.parameters == stored(checked.parameters):
+        return checked
+    return build(model, trace.meta.parameters, trace.meta.flaws)
+
+
+def _inference(
+    model: Model, settings: CheckSettings, instance: Instance, result: CheckResult, engine: str
+) -> list[str]:
+    """The command that looks for the missing invariants, if a step shows that some are."""
+    kinds = {item.name: item.kind for item in instance.ir.properties}
+    goals = [name for name in result.properties if kinds.get(name) is PropertyKind.ALWAYS]
+    is_shown = any(one.trace and one.property in goals for one in result.unproved)
+    if not is_shown or result.violations or engine == INFER or settings.given.flaws:
+        return []
+    words = ["quorate", INFER, model.name, *instance_options(settings, settings.parameters)]
+    return [shlex.join([*words, *(word for name in goals for word in ("--property", name))])]
+
+
+def _lassos(result: CheckResult) -> list[Violation]:
+    return [one for one in result.violations if one.trace is not None and one.trace.is_lasso]
+
+
+def sign(
+    trace: Trace,
+    model: Model,
+    settings: CheckSettings,
+    parameters: Mapping[str, Setting],
+    command: str,
+) -> Trace:
+    """Record a trace's origin in its metadata: model, instance, command and versions."""
+    versions = {**trace.meta.versions, "quorate": VERSION, "python": platform.python_version()}
+    meta = dataclasses.replace(
+        trace.meta,
+        model=model.name,
+        instance=settings.entry.name if settings.entry else "",
+        parameters=parameters,
+        flaws=settings.flaws,
+        command=command,
+        versions=versions,
+        roles=roles_of(model.spec),
+    )
+    return dataclasses.replace(trace, meta=meta)
+
+
+def command_line(
+    model: Model,
+    settings: CheckSettings,
+    parameters: Mapping[str, Setting],
+    limits: CheckLimits,
+    engine: str = EXPLORE,
+) -> str:
+    """The command that repeats this check."""
+    entry, given = settings.entry, settings.given
+    words = ["quorate", "check", model.name, *instance_options(settings, parameters)]
+    for name in given.properties or settings.lent_properties:
+        words += ["--property", name]
+    if engine != EXPLORE:
+        words += ["--engine", engine]
+    elif settings.symmetry is not None and not (entry and settings.symmetry is entry.symmetry):
+        words.append("--symmetry" if settings.symmetry else "--no-symmetry")
+    if given.partial_order is not None:
+        words.append("--partial-order" if given.partial_order else "--no-partial-order")
+    for option, value in limits.given(*OF_SEARCH).items():
+        words += [option, str(value)]
+    words += ["--operator"] * limits.operator
+    if (seconds := limits.confirm) is not None:
+        words += ["--confirm", {math.inf: "all", 0: "none"}.get(seconds, str(seconds))]
+    return shlex.join(words)
+
+
+def left_out_by_refinements(model: Model, result: CheckResult) -> list[str]:
+    """For each refinement that was checked, what it does not cover of its abstract spec."""
+    kinds = {name: one.kind for name, one in model.properties.items()}
+    checked = (name for name in result.properties if kinds.get(name) == "refinement")
+    return [told for name in checked if (told := left_out_of(model.spec, name))]
+
+
+def omissions_of(
+    model: Model, settings: CheckSettings, parameters: Mapping[str, Setting], result: CheckResult
+) -> tuple[Omission, ...]:
+    """List everything the check does not cover, according to the engine and the settings."""
+    found = [*result.omissions, *_limits(model, settings, parameters, result), *_doubts(result)]
+    opinion = result.second_opinion or SecondOpinion()
+    unconfirmed = opinion.doubts()
+    if any(one.trace for one in result.violations):  # only CPython could turn a counterexample
+        found = [*as_limits(found)]
+        if opinion.states and not opinion.obstacle:
+            unconfirmed = [*as_limits(unconfirmed)]
+    return located(model, (*unconfirmed, *found))
+
+
+def _limits(
+    model: Model, settings: CheckSettings, parameters: Mapping[str, Setting], result: CheckResult
+) -> Iterator[Omission]:
+    yield from OmissionKind.OUT_OF_SCOPE.each(left_out_by_refinements(model, result))
+    if result.not_compiled:
+        yield OmissionKind.NOT_COMPILED.of(result.not_compiled)
+    if bound := {n: value for n, value in parameters.items() if n not in result.any_value}:
+        yield OmissionKind.OTHER_PARAMETERS.of(", ".join(assignments(bound)))
+    drawn = result.events is not None or result.reach is not None  # these add their own
+    if result.verdict is Verdict.INCONCLUSIVE and not (result.obligations or drawn):
+        if not result.is_open_for(result.assumed):
+            yield OmissionKind.STOPPED.of("states not reached yet", result.reason)
+    elif result.engine in (EXPLORE, PYTHON) and _lassos(result):
+        pass  # lassos are looked for after a complete search
+    elif not result.any_value and any(violation.trace for violation in result.violations):
+        beyond = f"states beyond depth {result.depth}"
+        yield OmissionKind.OUT_OF_SCOPE.of(beyond, "the search stops at the first violation")
+    if model.flaws and not settings.flaws:
+        yield OmissionKind.FLAW.listing(model.flaws)
+    yield from OmissionKind.BASE_PROPERTY.each(model.unclaimed)
+
+
+def _doubts(result: CheckResult) -> Iterator[Omission]:
+    if result.verdict is Verdict.HOLDS and not result.properties:
+        yield OmissionKind.NO_CLAIM.of()
+    idle = OmissionKind.UNSEEN_ACTION if result.skipped_steps else OmissionKind.UNTAKEN_ACTION
+    yield from idle.each(result.never_taken())
+    if reach := result.reach or result.walked:
+        yield from OmissionKind.POOR_SAMPLE.each(reach.warnings)
+    unknown = (name for name in result.assumed if name not in result.fair_runs)
+    yield from OmissionKind.UNKNOWN_FAIR_RUN.each(unknown)

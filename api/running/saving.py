@@ -1,0 +1,133 @@
+"""Names and writes counterexample files."""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import re
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from ...support.errors import UsageError
+from ...traces.itf.document import ItfDocument, document_of
+from ...traces.trace import Setting, Trace
+from ..catalog.manifest import InstanceEntry
+from ..catalog.registry import Model
+from ..catalog.settings import CheckSettings, with_defaults
+from ..folders import require_writable
+from ..observer import (
+    notify,
+)
+from .engines import EXPLORE
+
+if TYPE_CHECKING:
+    from ...language.instance import Instance
+
+SUFFIX = ".itf.json"
+MOST_BYTES = 200
+"""Maximum length of a file name. The usual limit is 255, and temporary names are longer."""
+
+
+def save(
+    traces: Mapping[str, Trace],
+    names: Mapping[str, str],
+    instance_of: Callable[[Trace], Instance],
+    folder: Path,
+) -> tuple[dict[str, Path], str]:
+    """Write the traces. Return their paths by property, and the reason if some were not saved.
+
+    A failure does not stop the other writes and leaves no empty folder.
+    """
+    from ...traces import itf
+
+    if not traces:
+        return {}, ""
+    made = [place for place in (folder, *folder.parents) if not place.exists()]
+    saved: dict[str, Path] = {}
+    problems: dict[str, None] = {}
+    try:
+        require_writable(folder, f"--trace-dir {folder}", create=True)
+        folder.mkdir(parents=True, exist_ok=True)
+        for name, trace in traces.items():
+            path = folder / names[name]
+            try:
+                instance = instance_of(trace)
+                itf.write(trace, path, instance.ir, instance.universe)
+                saved[name] = path
+            except (OSError, UsageError) as error:
+                problems[str(error)] = None
+    except (OSError, UsageError) as error:
+        problems[str(error)] = None
+    if not saved:
+        with contextlib.suppress(OSError):
+            for place in made:
+                place.rmdir()
+    return saved, "; ".join(problems)
+
+
+def in_memory(trace: Trace, instance: Instance) -> ItfDocument:
+    """A counterexample that could not be saved, in a form that another process can replay."""
+    from ...traces import itf
+
+    return document_of(itf.encode(trace, instance.ir, instance.universe), "(not saved)")
+
+
+def say_unsaved(problem: str, chosen: Path | None, what: str = "counterexamples") -> None:
+    """Report unsaved traces: an error if the user chose the folder, otherwise a warning."""
+    if problem and chosen is not None:
+        notify(f"error: {what} are not saved: {problem}")
+    elif problem:
+        notify(f"warning: {what} are not saved: {problem}; name a folder with --trace-dir")
+
+
+def file_name(
+    model: Model,
+    settings: CheckSettings,
+    parameters: Mapping[str, Setting],
+    property_name: str,
+    engine: str = EXPLORE,
+) -> str:
+    """Build a stable file name from model, instance, differences from the instance, and property.
+
+    The instance is one with these parameters and flaws, however they were given, or else the one
+    they modify. Without instances, differences are relative to the defaults. Symmetry and engine
+    appear only if they are not the default.
+    """
+    file, _, name = model.name.rpartition(":")
+    parts = [Path(file).stem, name] if file else [model.name]
+    same = _same(model, settings, parameters)
+    entry = same or settings.entry or (model.instances[0] if model.instances else None)
+    if entry is not None:
+        parts.append(entry.name)
+    usual = with_defaults(model, entry.parameters if entry is not None else {})
+    parts += [f"{n}-{str(v).lower()}" for n, v in parameters.items() if v != usual.get(n)]
+    parts += [flaw for flaw in settings.flaws if entry is None or flaw not in entry.flaws]
+    if bool(settings.symmetry) is not bool(same is not None and same.symmetry):
+        parts.append("symmetry" if settings.symmetry else "no-symmetry")
+    if engine != EXPLORE:
+        parts.append(engine)
+    parts.append(property_name)
+    return _short(".".join(re.sub(r"[^\w=-]+", "-", part) for part in parts))
+
+
+def _same(
+    model: Model, settings: CheckSettings, parameters: Mapping[str, Setting]
+) -> InstanceEntry | None:
+    """The instance that has these parameters and flaws: the one that was named, before others."""
+    for entry in filter(None, (settings.entry, *model.instances)):
+        if set(entry.flaws) == set(settings.flaws):
+            its = with_defaults(model, entry.parameters)
+            if all(value == its.get(name) for name, value in parameters.items()):
+                return entry
+    return None
+
+
+def _short(name: str) -> str:
+    """Truncate a name to `MOST_BYTES`, with a digest that keeps it unique."""
+    text = name.encode()
+    if len(text) + len(SUFFIX) > MOST_BYTES:
+        digest = "." + hashlib.sha256(text).hexdigest()[:10]
+        length = MOST_BYTES - len(SUFFIX) - len(digest)
+        name = text[:length].decode(errors="ignore") + digest
+    return name + SUFFIX

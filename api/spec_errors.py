@@ -1,0 +1,79 @@
+"""Errors in a spec as JSON data."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+from ..checkers.errors import FailingSpec, SpecProblem
+from ..language.base.diagnostics import Code, Diagnostic, ImportFailure, SpecErrors, UnusableSpec
+from ..support.files import from_here
+from ..support.omissions import SourceLine
+
+if TYPE_CHECKING:
+    from ..checkers.result import CheckResult
+
+SpecErrorEntry = dict[str, object]
+
+
+_PLACE = ("line", "column", "end_line", "end_column")
+
+
+def entries_of(error: BaseException) -> tuple[SpecErrorEntry, ...]:
+    """The errors in a spec that an exception reports. A wrong call reports none."""
+    if isinstance(error, SpecErrors):
+        return tuple(map(_entry, error.diagnostics))
+    for one in (error, error.__context__):  # a caller may raise it again with more words
+        if isinstance(one, ImportFailure):
+            return (_entry(one.diagnostic),)
+        if isinstance(one, UnusableSpec):
+            from ..language.syntax.source import SourceCache
+
+            span = None if one.owner is None else SourceCache().attribute(one.owner, one.member)
+            return (_entry(Diagnostic(one.code, str(one), span)),)
+        if isinstance(one, FailingSpec):
+            return (_line_entry(Code.FAILURE.value, str(one), one.place),)
+    return (_line_entry(None, str(error), None),) if isinstance(error, SpecProblem) else ()
+
+
+def failures_of(result: CheckResult) -> tuple[SpecErrorEntry, ...]:
+    """The errors in a spec that have given a check the verdict `error`."""
+    failed = (one for one in result.violations if one.kind == "bounds")
+    return tuple(_line_entry(Code.FAILURE.value, one.message, one.place) for one in failed)
+
+
+def _line_entry(code: str | None, message: str, place: SourceLine | None) -> SpecErrorEntry:
+    """An error of which at most the line is known."""
+    from ..language.declare.parts import written_in
+
+    entry: SpecErrorEntry = dict.fromkeys(("code", "message", "help", "file", *_PLACE))
+    entry |= {"code": code, "message": message}
+    if place is not None:
+        entry |= {"file": from_here(written_in(place.file)), "line": place.line}
+    return entry
+
+
+def _entry(diagnostic: Diagnostic) -> SpecErrorEntry:
+    span = diagnostic.span
+    return {
+        "code": diagnostic.code.value,
+        "message": diagnostic.message,
+        "help": diagnostic.advice or None,
+        "file": span and from_here(span.file),
+        **{key: span and getattr(span, key) for key in _PLACE},
+    }
+
+
+def distinct_errors(entries: Iterable[SpecErrorEntry]) -> list[SpecErrorEntry]:
+    """The first entry for each error."""
+    distinct: list[SpecErrorEntry] = []
+    for entry in entries:
+        if _identity(entry) not in map(_identity, distinct):
+            distinct.append(entry)
+    return distinct
+
+
+def _identity(entry: SpecErrorEntry) -> SpecErrorEntry:
+    """A failing line is one error, although a check and a campaign word it differently."""
+    is_failing_line = entry["code"] == Code.FAILURE.value and entry["line"] is not None
+    return entry | {"message": ""} if is_failing_line else entry

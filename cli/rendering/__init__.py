@@ -1,0 +1,1 @@
+"""Draws the results of checks, campaigns and replays for a terminal."""

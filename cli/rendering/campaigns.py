@@ -1,0 +1,186 @@
+"""Describes a conformance test for a person: where the code differs, and what was compared."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING
+
+from rich.text import Text
+
+from ...api.catalog.settings import assignments
+from ...api.running.campaign_verdict import (
+    cause_in,
+    coverage_line,
+    decisive,
+    divergence_words,
+    summary,
+    timeline_lines,
+    value_lines,
+)
+from ...api.running.conform import ConformanceReport
+from ...api.running.second_opinion import remarks_on
+from ...checkers.code.stages import CampaignStage
+from ...support.omissions import OmissionKind, limits_among
+from ...support.plurals import counted
+from ...traces.display.diagram import sketch, steps_heading
+from ...traces.display.fitting import Line
+from ...traces.display.render import trace_lines
+from ...traces.formatting import step_text
+from ..terminal.detail import is_verbose
+from ..terminal.screen import ScreenSection, heading, more, to_copy, window
+from .checks import title
+
+if TYPE_CHECKING:
+    from ...checkers.code.conformance import Conformance, DivergenceGroup
+
+
+def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
+    """The lines below the verdict."""
+    from ...checkers.code.conformance.result import REMARKED
+
+    result = report.result
+    first = decisive(result)
+    if first is not None:
+        yield from (f"  {line}" for line in explanation(report, first))
+    yield from _titles(report)
+    yield from remarks_on(report.instance, report.opinion)
+    if is_verbose():
+        yield from _everything(report)
+    elif first is not None:
+        yield from _one_divergence(report, first)
+    else:
+        yield coverage_line(report)
+        larger = result.larger
+        if larger and larger.node_sets and len(larger.reached) > len(larger.node_sets):
+            yield from _random_runs(result)  # The verdict names the nodes, but not the bounds.
+        yield from result.remarks
+        said = {*REMARKED}
+        if any(one.kind is OmissionKind.UNSCHEDULED for one in report.omissions):
+            said.add(OmissionKind.NO_OVERLAP)
+        limits = (one for one in limits_among(report.omissions) if one.kind not in said)
+        yield f"not checked: {'; '.join(map(str, limits))}"
+        yield from more("the figures of each action and variable")
+
+
+def _titles(report: ConformanceReport) -> Iterator[Text]:
+    """The heading of the instance with the divergence, or else of each that was driven."""
+    if report.result.groups:
+        yield title(report.model, report.settings, report.parameters)
+        return
+    driven = {one.name: one.parameters for one in report.result.instances}
+    for one in (one for one in report.chosen if one.explored.name in driven):
+        yield title(report.model, one.settings, driven[one.explored.name])
+
+
+def explanation(report: ConformanceReport, group: DivergenceGroup) -> Iterator[str]:
+    """The values that differ, the claims that they break, and the lines of code to look at."""
+    yield from value_lines(group, summary(report), brief=not is_verbose())
+    yield from cause_in(report, group)
+
+
+def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterator[ScreenSection]:
+    result = report.result
+    trace = group.trace
+    if group.race is not None:  # its table has the steps that overlap
+        before = trace.labels[: trace.meta.overlap.start if trace.meta.overlap else 0]
+        yield from [f"earlier steps: {', '.join(map(step_text, before))}"] * bool(before)
+        yield from timeline_lines(group)
+    elif trace.meta.keys is not None:
+        yield from timeline_lines(group)
+    elif trace.labels or trace.meta.forbidden:
+        yield Text(f"\n{steps_heading(trace)}", style="dim")
+        yield partial(sketch, trace, fails=True)
+    yield ""
+    if again := report.replayed(result.groups.index(group)):
+        yield to_copy("replay:", again)
+    others = f"{counted(len(result.groups) - 1, 'more divergence')}, " * (len(result.groups) > 1)
+    yield from more(f"{others}every state, and the figures")
+
+
+def _everything(report: ConformanceReport) -> Iterator[Line]:
+    result = report.result
+    yield coverage_line(report)
+    yield from _random_runs(result)
+    yield from _schedules(result)
+    yield from _figures(result)
+    yield from (f"not checked: {one}" for one in limits_among(report.omissions))
+    yield from _actions(result) if CampaignStage.TRANSITIONS in result.stages else ()
+    for number in range(len(result.groups)):
+        yield from _group(report, number)
+    yield ""
+    yield to_copy("again:", report.command)
+
+
+def _random_runs(result: Conformance) -> Iterator[str]:
+    if (larger := result.larger) is not None and larger.runs:
+        sizes = " ".join(assignments(larger.reached))
+        steps = counted(larger.steps, "step")
+        yield f"the random runs took {steps}" + f", up to {sizes}" * bool(sizes)
+
+
+def _schedules(result: Conformance) -> Iterator[str]:
+    overlaps = result.overlaps
+    if overlaps is not None and overlaps.cases and overlaps.search.schedules:
+        search, cases = overlaps.search, counted(overlaps.cases, "combination")
+        runs = f"{counted(search.schedules, 'schedule')} ({search.different:,} without repeats)"
+        yield f"steps overlapped in {runs}, for {cases} of a starting state and steps"
+
+
+def _figures(result: Conformance) -> Iterator[str]:
+    rate = result.steps / result.seconds if result.seconds > 0 else 0.0
+    if CampaignStage.TRANSITIONS in result.stages:
+        took = f"{counted(result.steps, 'step')} in {counted(result.sessions, 'session')}"
+        yield f"the code took {took}, {result.seconds:.1f} s, {rate:,.0f} steps/s"
+        if result.least:
+            yield f"full coverage takes at least {counted(result.least, 'step')}"
+    yield f"the adapter has `control = Control.{result.control.name}`"
+    is_counted = {CampaignStage.TRANSITIONS, CampaignStage.LARGER}.intersection(result.stages)
+    for times in sorted(set(result.compared.values()) - {0}, reverse=True) if is_counted else ():
+        names = (name for name, number in result.compared.items() if number == times)
+        yield f"variables compared with the spec, {_times(times)} in all: {', '.join(names)}"
+    if result.tears:
+        yield f"crashes tried inside steps: {result.tears:,}"
+    if result.crash_points:
+        counts = (f"{kind} {number:,}" for kind, number in result.crash_points.items())
+        yield f"crashes by the kind of their point: {', '.join(counts)}"
+    if result.attempts:
+        told = f"{counted(result.attempts, 'step')} tried that the spec does not allow"
+        if result.bounded:
+            told += f"; {result.bounded:,} were taken that only the bounds of the instance forbid:"
+        yield told
+        yield from (f"  {step}, {_times(number)}" for step, number in result.excused.items())
+
+
+def _actions(result: Conformance) -> Iterator[Line]:
+    yield heading("transitions on which the code agreed")
+    width = max((len(name) for name in result.actions), default=0)
+    digits = max((len(f"{driven:,}") for driven, _ in result.actions.values()), default=0)
+    for name, (driven, there) in result.actions.items():
+        told = f"of {there:,}" if there else "  the instance has none"
+        yield f"  {name:<{width}}  {driven:>{digits},} {told}"
+
+
+def _times(number: int) -> str:
+    """Format a count as `once` or `N times`."""
+    return "once" if number == 1 else f"{number:,} times"
+
+
+def _group(report: ConformanceReport, number: int) -> Iterator[Line]:
+    """A kind of divergence: the first with its full trace, the others with a list of steps."""
+    group = report.result.groups[number]
+    trace = group.trace
+    told = f"\n{report.asked.against} {divergence_words(group, report.result)}"
+    yield Text.assemble((told, "bold red"), f"; this happened {_times(group.count)}")
+    yield from (f"  {line}" for line in value_lines(group, told))
+    yield from timeline_lines(group)
+    if number == 0:
+        yield ""
+        yield from trace_lines(replace(trace, meta=replace(trace.meta, note="")), window().width)
+        yield ""
+    elif trace.labels:
+        yield f"  after: {', '.join(map(step_text, trace.labels))}"
+    if (again := report.replayed(number)) is not None:
+        yield Text(f"  trace:  {report.saved[number]}", no_wrap=True)
+        yield to_copy("  replay:", again)

@@ -1,1 +1,0 @@
-"""Runs one check, conformance test or replay, and prints and saves its result."""

@@ -1,0 +1,64 @@
+"""Shows the work of `quorate.api` on stderr, and keeps stdout for the result."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import sys
+from collections.abc import Iterator
+from contextlib import AbstractContextManager
+from importlib import import_module
+
+from ...api.observer import Observer, ProgressMeter
+from ...support.escaping import plain
+from .progress import ProgressDisplay
+from .stages import doing, erase
+
+
+class TerminalObserver(Observer):
+    """The observer of a command. `is_piped` means that stdout gets a document, such as JSON."""
+
+    def __init__(self, *, is_piped: bool = False) -> None:
+        super().__init__()
+        self._is_piped = is_piped
+
+    def noted(self, text: str) -> None:
+        say(text)
+
+    def stage(self, text: str) -> AbstractContextManager[None]:
+        return doing(text)
+
+    def meter(self, *, quiet: bool) -> ProgressMeter:
+        return ProgressDisplay(quiet=quiet or self._is_piped)
+
+    def user_code(self) -> AbstractContextManager[None]:
+        return stdout_is_ours()
+
+    def idle(self) -> None:
+        if not self._is_piped:  # The wait is long enough to load what prints the result.
+            import_module("...traces.display.render", __package__)
+
+
+def say(text: str) -> None:
+    """Print a message on stderr."""
+    erase()
+    with contextlib.suppress(OSError):  # the exit status still reports the outcome
+        sys.stderr.write(plain(text.rstrip("\n")) + "\n")
+
+
+@contextlib.contextmanager
+def stdout_is_ours() -> Iterator[None]:
+    """Redirect the stdout of user code and its subprocesses to stderr; stdout is for results."""
+    handle = None
+    with contextlib.suppress(OSError, ValueError):  # a stream without a descriptor: in tests
+        if sys.stdout.fileno() == 1:
+            sys.stdout.flush()
+            handle = os.dup(1)
+            os.dup2(sys.stderr.fileno(), 1)
+    try:
+        with contextlib.redirect_stdout(sys.stderr):
+            yield
+    finally:
+        if handle is not None:
+            os.dup2(handle, 1)
+            os.close(handle)

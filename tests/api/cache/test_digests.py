@@ -1,0 +1,88 @@
+"""The digest of a model's sources changes with whatever its translation may read."""
+
+from __future__ import annotations
+
+import itertools
+from pathlib import Path
+
+import pytest
+
+from quorate.api.cache.digests import identity
+from quorate.api.catalog import registry
+from quorate.api.catalog.registry import Model
+from quorate.support import lifeline
+from quorate.tests.cli.specs import LOCK, write
+
+_numbers = itertools.count()
+SPEC = (
+    "import os\nimport limits\nfrom limits import made\n"
+    + LOCK.replace(
+        "class Mode(", 'MOST = int(os.environ.get("MOST", 1))\nmost = made(MOST)\n\nclass Mode('
+    )
+    + "    low: int = 1 if MOST else 2\n"
+)
+LIMITS = "LIMIT = 1\n\ndef made(limit, also=LIMIT):\n    return [limit, also]\n"
+
+
+def of(model: Model) -> str | None:
+    return identity((model.spec, *model.outside.values()))
+
+
+def digest(folder: Path, spec: str = SPEC, limits: str = LIMITS) -> str | None:
+    """That of a spec and its neighbour, as a process of its own would import them."""
+    place = folder / str(next(_numbers))
+    write(place, "limits.py", limits)
+    file = write(place, "lock.py", spec)
+    lifeline.start(lambda: write(place, "digest", str(of(registry.find(f"{file}:Lock"))))).join()
+    text = (place / "digest").read_text()
+    return None if text == "None" else text
+
+
+def test_it_is_equal_for_equal_sources_and_values(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    found = digest(tmp_path)
+    assert found is not None
+    assert digest(tmp_path) == found
+    assert digest(tmp_path, SPEC + "# a comment\n") != found
+    assert digest(tmp_path, limits=LIMITS.replace("LIMIT = 1", "LIMIT = 2")) != found
+    monkeypatch.setenv("MOST", "3")  # the same files, and another spec
+    assert digest(tmp_path) != found
+
+
+def test_it_tells_classes_of_one_name_apart(tmp_path: Path, monkeypatch) -> None:
+    twins = "class T:\n    n = 1\nfirst = T\nclass T:\n    n = 2\n"
+    spec = SPEC + twins + "pair = (first, T)\nused = pair[int(os.environ['USED'])]\n"
+    found = []
+    for used in "010":
+        monkeypatch.setenv("USED", used)
+        found.append(digest(tmp_path, spec))
+    assert None not in found
+    assert found[0] == found[2] != found[1]
+
+
+RAISES = "type('Odd', (), {'__getattr__': lambda self, name: {}[name]})()"
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        "object()",
+        "made(object())",
+        "__import__('pytest')",
+        "iter([])",
+        f"type('Held', (), {{'odd': {RAISES}}})",
+    ],
+)
+def test_there_is_none_where_a_value_cannot_be_told(tmp_path: Path, value: str) -> None:
+    limits = "def made(what):\n    return lambda: what\n"
+    known = digest(tmp_path, SPEC, limits.replace("lambda: what", "what"))
+    assert known is not None
+    assert digest(tmp_path, SPEC.replace("made(MOST)", value), limits) is None
+
+
+def test_the_models_of_the_suite_have_one() -> None:
+    models = [registry.from_manifest(manifest) for manifest in registry.manifests().values()]
+    found = {model.name: of(model) for model in models}
+    assert None not in found.values()
+    assert len(set(found.values())) == len(models)

@@ -1,0 +1,123 @@
+"""Models by name, where a project's manifests give them one, and files by themselves."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+import pytest
+
+from quorate.api.catalog import registry
+from quorate.tests.cli.conftest import Quorate
+from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
+
+PROJECT = '[tool.quorate]\nmanifests = ["specs"]\n'
+CODE = '\n[[implementations]]\nname = "real"\nadapter = "lock_adapter:Adapter"\n'
+LOG = '{"event": "take", "client": "client1"}\n'
+
+
+@pytest.fixture
+def project(quorate: Quorate) -> Path:
+    """A project with one model, `lock`; we are in its folder."""
+    write(Path("specs"), "lock.py", LOCK)
+    write(Path("specs"), "lock_adapter.py", ADAPTER)
+    write(Path("specs"), "manifest.toml", MANIFEST + CODE)
+    return write(Path(), "pyproject.toml", PROJECT).absolute().parent
+
+
+@pytest.mark.parametrize("folder", [".", "specs", "src/inner"])
+def test_every_command_knows_the_names_of_a_project(
+    quorate: Quorate, project: Path, folder: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (project / folder).mkdir(parents=True, exist_ok=True)
+    monkeypatch.chdir(project / folder)
+    held = quorate("check", "lock")
+    assert (held.status, held.out.splitlines()[1]) == (0, "lock clients=3  (instance three)")
+    found = quorate("check", "lock", "--flaw", "steal", "-v")
+    assert found.status == 1
+    assert found.out.splitlines()[1] == "lock mode=greedy +steal  (parameters from instance stolen)"
+    assert "check again: quorate check lock --set" in found.out
+    assert quorate("replay", "quorate-traces").status == 0
+    assert quorate("replay", "quorate-traces", "--against", "real").status == 0
+    assert quorate("conform", "lock", "--against", "real", "--set", "clients=2").status == 0
+    assert quorate("list", "lock").out.startswith("lock  A lock\n")
+    assert quorate("export", "lock", "--to", "tla").status == 0
+    assert quorate("validate", write(Path(), "log", LOG), "--model", "lock").status == 0
+    monkeypatch.chdir("/")  # a trace says which project it is of
+    assert quorate("replay", project / folder / "quorate-traces").status == 0
+
+
+def test_a_manifest_is_enough(
+    quorate: Quorate, project: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    os.remove("pyproject.toml")
+    assert "unknown model 'lock'" in quorate("check", "lock").err
+    monkeypatch.chdir("specs")
+    assert quorate("check", "lock").status == 0
+    write(Path(), "manifest.toml", "[tool]\nother = 1\n")  # of another tool
+    assert quorate("check", "lock").status == 2
+    assert quorate("check", "raft-votes", "--max-states", 1).status == 3
+
+
+def test_the_list_has_a_line_for_each_model(quorate: Quorate, project: Path) -> None:
+    ran = quorate("list", "-v")
+    names = [line.split()[0] for line in ran.out.splitlines() if line.startswith("  ")]
+    assert (ran.status, ran.err) == (0, "")
+    assert (names[0], sorted(names[1:])) == ("lock", [*registry.manifests()])
+    assert "this project\n  lock  A lock\n" in ran.out
+    documents = quorate("list", "--json", "-").json["models"]
+    assert [one["name"] for one in documents] == ["lock", *registry.manifests()]
+    assert documents[0] == quorate("list", "lock", "--json", "-").json["models"][0]
+
+
+def test_a_name_that_the_suite_has_is_the_suites(quorate: Quorate, project: Path) -> None:
+    write(Path("specs"), "manifest.toml", MANIFEST.replace('name = "lock"', 'name = "voting"'))
+    ran = quorate("list", "voting")
+    assert ran.out.splitlines()[0] == "voting  " + registry.manifests()["voting"].title
+    assert "is of specs/lock.py:Lock" in ran.err
+    assert "this project\n  specs/lock.py:Lock " in quorate("list").out
+    assert quorate("check", "specs/lock.py:Lock").err == ""
+
+
+def test_what_is_wrong_with_a_manifest_is_said_where_it_matters(
+    quorate: Quorate, project: Path
+) -> None:
+    write(Path("specs/other"), "manifest.toml", "[model\n")
+    write(Path("specs/third"), "manifest.toml", MANIFEST)
+    assert (quorate("check", "lock").err, quorate("list", "voting").err) == ("", "")
+    missing = quorate("check", "look")
+    assert "did you mean 'lock'?" in missing.err
+    assert "specs/other/manifest.toml:1: not TOML" in missing.err
+    listed = quorate("list")
+    assert listed.status == 2
+    assert "specs/third/manifest.toml: specs/manifest.toml has the same name, 'lock'" in listed.err
+    assert "this project\n  lock " in listed.out
+    write(Path(), "pyproject.toml", PROJECT.replace("specs", "nowhere"))
+    assert "'nowhere' matches no manifest" in quorate("check", "lock").err
+    assert quorate("list", "voting").status == 0
+
+
+ONE = "from lock import Lock, Mode\n\nclass Ours(Lock):\n    '''A lock.'''\n"
+
+
+def test_a_file_with_one_spec_needs_no_class(quorate: Quorate, project: Path) -> None:
+    write(Path("specs"), "ours.py", ONE)  # what it imports is no second choice
+    ran = quorate("check", "specs/ours.py")
+    assert ran.status == 0
+    assert ran.out.splitlines()[1] == "specs/ours.py:Ours"
+    both = quorate("check", "specs/lock.py")
+    assert (both.status, both.out) == (2, "")
+    assert "specs: specs/lock.py:Lock, specs/lock.py:Other" in both.err
+    write(Path("specs"), "none.py", "from lock import Lock\n")
+    assert "there is none in it" in quorate("check", "specs/none.py").err
+    assert "specs/nothing.py: does not exist" in quorate("check", "specs/nothing.py").err
+
+
+def test_a_broken_manifest_is_not_buried_under_the_built_in_models(
+    quorate: Quorate, project: Path
+) -> None:
+    write(Path("specs"), "manifest.toml", MANIFEST.replace("title", "titel"))
+    told = quorate("check", "lock").err
+    assert "did you mean 'title'?" in told
+    assert told.endswith("unknown model 'lock'\n")
+    assert "did you mean 'voting'" in quorate("check", "votin").err
