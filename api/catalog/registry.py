@@ -37,9 +37,7 @@ from ...support.errors import UsageError
 from ...support.installation import ROOT
 from ...support.suggestions import unknown
 from ...traces.trace import Setting
-from ..observer import (
-    notify,
-)
+from ..observer import notify
 from . import loading
 from .built_in import CODE_PACKAGES, is_built_in, manifests_in
 from .manifest import (
@@ -102,12 +100,18 @@ class Model:
         """The parameters, flaws left out."""
         flaws = flaws_of(self.spec)
         found = parameter_attributes(self.spec)
-        return {a.name: _parameter(a) for a in found if a.name not in flaws}
+        return {
+            attribute.name: _parameter(attribute)
+            for attribute in found
+            if attribute.name not in flaws
+        }
 
     def settable(self, name: str) -> Parameter | None:
         """The parameter that an attribute becomes when it is given a value. Raises UsageError."""
-        found = parameter_attributes(with_parameters(self.spec, [name]))
-        return next((_parameter(one) for one in found if one.name == name), None)
+        for attribute in parameter_attributes(with_parameters(self.spec, [name])):
+            if attribute.name == name:
+                return _parameter(attribute)
+        return None
 
     @property
     def flawed(self) -> type[Spec]:
@@ -187,8 +191,8 @@ class Model:
             module = sys.modules.get(base.__module__)
             if module and issubclass(base, Spec) and (found := _manifest_of(base, module)):
                 theirs = _described(found.name, base, found)
-                instances = tuple(self._inherit(one, theirs) for one in found.instances)
-                logs = tuple(one for one in found.logs if not one.model)  # another spec's verdict
+                instances = tuple(self._inherit(entry, theirs) for entry in found.instances)
+                logs = tuple(log for log in found.logs if not log.model)  # another spec's verdict
                 return dataclasses.replace(found, instances=instances, logs=logs)
         return None
 
@@ -202,11 +206,14 @@ class Model:
             and (name == entry.violates or not base.is_witness(name))
         ]
         added = [name for name in self.properties if name not in base.properties]
+        parameters = {
+            name: value for name, value in entry.parameters.items() if name in self.parameters
+        }
         return InstanceEntry(
-            entry.name,
-            {n: value for n, value in entry.parameters.items() if n in self.parameters},
-            entry.flaws,
-            (*kept, *added) or None,
+            name=entry.name,
+            parameters=parameters,
+            flaws=entry.flaws,
+            properties=(*kept, *added) or None,
             symmetry=None if added else entry.symmetry,  # a further claim may rule it out
             fast=entry.fast,
             implementation=entry.implementation,
@@ -221,7 +228,9 @@ class Model:
     @property
     def adapters(self) -> dict[str, str]:
         """The `module:name` of each implementation's adapter."""
-        return {e.name: e.adapter for e in self.nearest.implementations} if self.nearest else {}
+        if self.nearest is None:
+            return {}
+        return {entry.name: entry.adapter for entry in self.nearest.implementations}
 
     def only_implementation(self) -> str:
         """The implementation that is meant where none is named. Raises UsageError."""
@@ -267,17 +276,20 @@ class Model:
 
         `name` is one of the manifest's, or `module:name`.
         """
-        logs = {e.name: e for e in self.nearest.logs} if self.nearest else {}
-        found = self._named("log", name, {n: e.map for n, e in logs.items()}, "log map")
+        logs = {log.name: log for log in self.nearest.logs} if self.nearest else {}
+        maps = {log.name: log.map for log in logs.values()}
+        found = self._named("log", name, maps, "log map")
         if not isinstance(found, LogMap):
             raise UsageError(f"{name}: is not a LogMap (quorate.harness.LogMap)")
-        return found, logs[name].parameters if name in logs else {}
+        parameters = logs[name].parameters if name in logs else {}
+        return found, parameters
 
     def _named(self, family: str, name: str, entries: Mapping[str, str], what: str) -> Any:
         """Load the object for a manifest name or `module:name`."""
         if (given := held(name)) is not None:
             return given
-        return loading.member(*self._place(family, name, entries, what), what)
+        module, attribute = self._place(family, name, entries, what)
+        return loading.member(module, attribute, what)
 
     def _place(
         self, family: str, name: str, entries: Mapping[str, str], what: str
@@ -290,8 +302,9 @@ class Model:
             place, attribute = loading.split(name)
         else:
             hint = f"{what} of your own: `path/to/file.py:name`, `package.module:name`"
-            for lift in self.manifest.lifts if self.manifest and what == "adapter" else ():
-                hint += f"\n  for replay only: {lift.name}, the code of the model {lift.model}"
+            if self.manifest and what == "adapter":
+                for lift in self.manifest.lifts:
+                    hint += f"\n  for replay only: {lift.name}, the code of the model {lift.model}"
             raise unknown(f"{family} of {self.name}", name, entries, hint)
         return loading.load_module(place), attribute
 
@@ -333,10 +346,14 @@ def registered() -> tuple[dict[str, Manifest], list[str]]:
 
     A project model whose name clashes with a built-in one is listed under its file.
     """
-    known, project = manifests(), project_of(Path())
-    own = {n: m for n, m in project.manifests.items() if not is_built_in(m.path)}
-    named = {(spec_place(m) if n in known else n): m for n, m in own.items()}
-    return named | known, project.problems
+    known = manifests()
+    project = project_of(Path())
+    own = {}
+    for name, manifest in project.manifests.items():
+        if not is_built_in(manifest.path):
+            listed_as = spec_place(manifest) if name in known else name
+            own[listed_as] = manifest
+    return own | known, project.problems
 
 
 def find(text: str, folder: Path = Path()) -> Model:
@@ -357,7 +374,13 @@ def find(text: str, folder: Path = Path()) -> Model:
         return _from_code(text)
     if text.endswith(".py"):
         return _from_code(f"{text}:{_only_spec(text)}")
-    known, project = manifest_of(text), project_of(folder)
+    return _from_name(text, folder)
+
+
+def _from_name(text: str, folder: Path) -> Model:
+    """The built-in model of that name, or else the one in the folder's project."""
+    known = manifest_of(text)
+    project = project_of(folder)
     own = project.manifests.get(text)
     if known is not None:
         if own is not None and not is_built_in(own.path):
@@ -402,8 +425,13 @@ def spec_place(manifest: Manifest) -> str:
 
 def extended(model: Model) -> list[Manifest]:
     """The manifests of the suite's models whose specs this one extends, the nearest first."""
-    bases = [one for one in model.spec.__mro__[1:] if one.__module__.startswith("quorate.models.")]
-    return [found for one in bases if (found := _manifest_of(one, sys.modules[one.__module__]))]
+    found = []
+    for base in model.spec.__mro__[1:]:
+        if not base.__module__.startswith("quorate.models."):
+            continue
+        if manifest := _manifest_of(base, sys.modules[base.__module__]):
+            found.append(manifest)
+    return found
 
 
 def inherited_files(model: Model) -> frozenset[str]:
@@ -413,7 +441,7 @@ def inherited_files(model: Model) -> frozenset[str]:
     for base in model.spec.__mro__[1:-1]:
         file = inspect.getsourcefile(base)
         if file and file != own and manifest_beside(file).is_file():
-            found |= {inspect.getsourcefile(one) for one in base.__mro__[:-1]}
+            found |= {inspect.getsourcefile(ancestor) for ancestor in base.__mro__[:-1]}
     return frozenset(file for file in found if file and file != own)
 
 
@@ -438,8 +466,8 @@ def _described(name: str, spec: type[Spec], manifest: Manifest) -> Model:
     # A manifest that lists none, or only its own promises, has those of the specs that it extends.
     whole = [place for place in manifest.invariants if ":" not in place]
     lists = manifest.properties or whole or manifest.without
-    outside = {**({} if lists else _inherited(spec)), **_outside(manifest)}
-    model = Model(name, spec, manifest, outside)
+    inherited = {} if lists else _inherited(spec)
+    model = Model(name, spec, manifest, inherited | _outside(manifest))
     for key, names in (("asked_for", manifest.asked_for), ("inductive", manifest.inductive)):
         for named in names:
             if named not in model.properties:
@@ -474,11 +502,12 @@ def _of_module(text: str, spec: type[Spec], module: ModuleType) -> Model:
 
 def _properties_in(module: ModuleType) -> dict[str, Callable[..., Any]]:
     """Find the property functions that a module defines or imports."""
-    return {
-        (given_name(value) if value.__module__ == module.__name__ else None) or key: value
-        for key, value in vars(module).items()
-        if isinstance(value, FunctionType) and _property(key, value) is not None
-    }
+    found: dict[str, Callable[..., Any]] = {}
+    for key, value in vars(module).items():
+        if isinstance(value, FunctionType) and _property(key, value) is not None:
+            name = given_name(value) if value.__module__ == module.__name__ else None
+            found[name or key] = value
+    return found
 
 
 def _manifest_of(spec: type[Spec], module: ModuleType) -> Manifest | None:
@@ -505,7 +534,7 @@ def _inherited(spec: type[Spec]) -> dict[str, Callable[..., Any]]:
             model = _described(base.__qualname__, base, manifest)
             usual = [name for name in model.usual or () if not model.is_witness(name)]
             found |= {name: model.outside[name] for name in usual if name in model.outside}
-    return {name: one for name, one in found.items() if getattr(spec, name, one) is one}
+    return {name: claim for name, claim in found.items() if getattr(spec, name, claim) is claim}
 
 
 def _spec_class(module: Any, name: str) -> type[Spec]:
@@ -535,24 +564,14 @@ def _known_flaws(manifest: Manifest, spec: type[Spec]) -> None:
 def _outside(manifest: Manifest) -> dict[str, Callable[..., Any]]:
     """Collect the properties of the modules `invariants`, and those listed one by one."""
     where = f"{manifest.path}: [model]"
-    every: dict[str, Callable[..., Any]] = {}
-    for place in manifest.invariants:
-        source, subject = place.rsplit(":", 1) if ":" in place else (place, "")
-        module = loading.load_module(_beside(manifest, source, "invariants"))
-        functions = [one for one in vars(module).items() if _property(*one) is not None]
-        functions = [one for one in functions if not subject or _is_about(one[1], subject)]
-        if not functions:
-            raise ManifestError(f"{where} invariants: {place!r} has no properties")
-        for key, function in functions:
-            name = given_name(function) or key
-            if every.setdefault(name, function) is not function:
-                raise ManifestError(f"{where} invariants: two properties are called {name!r}")
+    every = _invariants(manifest)
     found = dict(every)
     for word in manifest.without:
-        if not (named := {n for n, one in every.items() if word == n or _is_about(one, word)}):
+        named = {name for name, claim in every.items() if word == name or _is_about(claim, word)}
+        if not named:
             hint = "" if every else "`without` lists exceptions to the modules in `invariants`"
             raise ManifestError(f"{where} without: {unknown('property', word, every, hint)}")
-        found = {name: one for name, one in found.items() if name not in named}
+        found = {name: claim for name, claim in found.items() if name not in named}
     for entry in manifest.properties:
         place, name = loading.split(entry.target)
         module = loading.load_module(_beside(manifest, place, "invariants"))
@@ -560,10 +579,30 @@ def _outside(manifest: Manifest) -> dict[str, Callable[..., Any]]:
     return found
 
 
+def _invariants(manifest: Manifest) -> dict[str, Callable[..., Any]]:
+    """Collect the properties of the modules that a manifest lists under `invariants`."""
+    where = f"{manifest.path}: [model] invariants"
+    found: dict[str, Callable[..., Any]] = {}
+    for place in manifest.invariants:
+        source, subject = place.rsplit(":", 1) if ":" in place else (place, "")
+        module = loading.load_module(_beside(manifest, source, "invariants"))
+        claims = {key: value for key, value in vars(module).items() if _property(key, value)}
+        if subject:
+            claims = {key: claim for key, claim in claims.items() if _is_about(claim, subject)}
+        if not claims:
+            raise ManifestError(f"{where}: {place!r} has no properties")
+        for key, claim in claims.items():
+            name = given_name(claim) or key
+            if found.setdefault(name, claim) is not claim:
+                raise ManifestError(f"{where}: two properties are called {name!r}")
+    return found
+
+
 def _is_about(function: Callable[..., Any], word: str) -> bool:
     """True if the word is the name of a property's subject, or another name in its module."""
     kind = getattr(sys.modules.get(function.__module__), word, None)
-    return subject_of(function) in (word, isinstance(kind, type) and kind.__name__)
+    subject = subject_of(function)
+    return subject == word or (isinstance(kind, type) and subject == kind.__name__)
 
 
 def _beside(manifest: Manifest, place: str, *packages: str) -> str:
@@ -572,7 +611,7 @@ def _beside(manifest: Manifest, place: str, *packages: str) -> str:
     if not is_built_in(manifest.path):
         return str(file) if file.is_file() else place
     top = place.partition(".")[0]
-    package = next((one for one in packages if (ROOT / one / top).is_dir()), packages[0])
+    package = next((name for name in packages if (ROOT / name / top).is_dir()), packages[0])
     shared = ROOT / package / f"{place.replace('.', '/')}.py"
     if file.is_file() and not shared.is_file():
         return f"quorate.models.{manifest.path.resolve().parent.name}.{place}"
@@ -593,7 +632,14 @@ def _parameter(attribute: Any) -> Parameter:
     if not isinstance(attribute.value, ParameterDeclaration):
         return Parameter(attribute.name, kind, annotation, None)
     value = attribute.value
-    return Parameter(attribute.name, kind, annotation, value.default, value.at_least, value.at_most)
+    return Parameter(
+        name=attribute.name,
+        kind=kind,
+        type=annotation,
+        default=value.default,
+        at_least=value.at_least,
+        at_most=value.at_most,
+    )
 
 
 def _property(name: str, function: Any) -> PropertyInfo | None:

@@ -30,9 +30,15 @@ _COVERED = {"edges": "transitions", "actions": "actions", "paths": "pairs of tra
 
 def conformance_result(report: ConformanceReport) -> CommandResult[ConformanceReport]:
     """The result of `quorate conform`."""
-    verdict, covered = report.result.agreement, coverage_line(report)
-    reason = summary(report)
-    return CommandResult(verdict.status, verdict.value, reason, report, covered, report.omissions)
+    verdict = report.result.agreement
+    return CommandResult(
+        status=verdict.status,
+        outcome=verdict.value,
+        reason=summary(report),
+        evidence=report,
+        covered=coverage_line(report),
+        omissions=report.omissions,
+    )
 
 
 def conformance_document(report: ConformanceReport) -> Json:
@@ -59,19 +65,20 @@ def decisive(result: Conformance) -> DivergenceGroup | None:
 
 def summary(report: ConformanceReport) -> str:
     """Explain the verdict in one line."""
-    result, name = report.result, report.asked.against
+    result = report.result
+    name = report.asked.against
     group = decisive(result)
     if group is None or result.agreement.status is Status.INCONCLUSIVE:
-        undecided = [f"{counted(len(result.divergences), 'step')} undecided"] * bool(group)
-        reasons = "; ".join([*result.reasons, *undecided])
-        return reasons or f"{name} agreed with the spec after every step: {result.tried}"
+        reasons = list(result.reasons)
+        if group is not None:
+            reasons.append(f"{counted(len(result.divergences), 'step')} undecided")
+        return "; ".join(reasons) or f"{name} agreed with the spec after every step: {result.tried}"
     if result.agreement.status is Status.USAGE:
         return group.first.reason
-    raised = " ".join(assignments(report.raised))
-    return (
-        f"{name} {divergence_words(group, result)}"
-        + f", in a larger instance with {raised}" * bool(raised)
-    )
+    line = f"{name} {divergence_words(group, result)}"
+    if raised := " ".join(assignments(report.raised)):
+        line += f", in a larger instance with {raised}"
+    return line
 
 
 def divergence_words(group: DivergenceGroup, result: Conformance) -> str:
@@ -85,7 +92,9 @@ def divergence_words(group: DivergenceGroup, result: Conformance) -> str:
     if (keys := group.trace.meta.keys) is not None:
         step = f"step {len(keys.steps)}, {step_text(first.label)} for key {keys.steps[-1][0]}"
     if first.outcome in (Outcome.ADAPTER_ERROR, Outcome.INCONCLUSIVE):
-        return f"could not be judged at {step}{', which the spec forbids' * first.beyond}"
+        if first.beyond:
+            step += ", which the spec forbids"
+        return f"could not be judged at {step}"
     if first.outcome is Outcome.RAISED:
         return f"raises an exception at {step}"
     if first.beyond:
@@ -136,14 +145,16 @@ def further_details(report: ConformanceReport) -> Iterator[str]:
     first = decisive(report.result)
     if first is not None:
         yield from filter(None, timeline_lines(first))
-    others = (one for one in report.result.groups if one is not first)
-    yield from dict.fromkeys(f"it also {divergence_words(one, report.result)}" for one in others)
+    others = [group for group in report.result.groups if group is not first]
+    lines = [f"it also {divergence_words(group, report.result)}" for group in others]
+    yield from dict.fromkeys(lines)
 
 
 def keyed_steps(keys: KeyedSteps | None) -> Iterator[str]:
     """The steps of a run with several keys, if it is one."""
     if keys is not None and keys.steps:
-        yield from ("", "the steps, and the key for which each was taken")
+        yield ""
+        yield "the steps, and the key for which each was taken"
         for number, (key, label) in enumerate(keys.steps, 1):
             yield f"{number:3}  key {key}: {step_text(label)}"
 
@@ -152,15 +163,20 @@ def timeline_lines(group: DivergenceGroup) -> Iterator[str]:
     """The delays and the table of a race or a crash, with a line that says how to read it."""
     yield from keyed_steps(group.trace.meta.keys)
     if group.race is not None and (failure := group.race.failure) is not None:
-        legend = _TABLE + "; >> marks a delay or a fault" * bool(failure.told)
+        legend = _TABLE
+        if failure.told:
+            legend += "; >> marks a delay or a fault"
         for line in group.race.timeline(said=group.first.reason):
-            yield from [line] if line else ["", legend]
+            yield line
+            if not line:
+                yield legend
 
 
 def coverage_line(report: ConformanceReport) -> str:
     """The part of the spec's graph on which the code agreed."""
     result = report.result
-    what, states = _COVERED[result.cover.value], counted(result.states, "state")
+    what = _COVERED[result.cover.value]
+    states = counted(result.states, "state")
     if CampaignStage.TRANSITIONS not in result.stages:
         edges = counted(result.edges, "transition")
         return f"the spec has {edges} between {states}; {report.seconds:.1f} s"

@@ -17,20 +17,30 @@ from .results import CheckReport
 def check_result(report: CheckReport) -> CommandResult[CheckReport]:
     """The result of `quorate check`: the verdict, with all that it must not be read without."""
     result = report.result
-    word, reason = result.verdict.value, result.reason
+    word = result.verdict.value
+    reason = result.reason
     if result.verdict is Verdict.HOLDS and not result.properties:
         word = result.covered
     elif result.verdict is Verdict.HOLDS:
-        felt = sum(map(bool, result.left_out.values()))
-        reason = result.covered + f", within {counted(felt, 'bound')}" * bool(felt)
+        reason = result.covered
+        if bounds_reached := sum(map(bool, result.left_out.values())):
+            reason += f", within {counted(bounds_reached, 'bound')}"
     elif result.verdict is Verdict.VIOLATED:
-        reason = ", ".join(dict.fromkeys(v.property for v in result.violations))
+        reason = ", ".join(dict.fromkeys(violation.property for violation in result.violations))
         if len(result.violations) == 1 and (trace := result.violations[0].trace):
             reason += f" {when(trace)}"
-        reason += ", as the manifest expects" * _expected(report)
-    reason += "".join(f"\nnot as the manifest says: {one}" for one in _surprises(report))
-    status = result.verdict.status
-    return CommandResult(status, word, reason, report, result.covered, report.omissions)
+        if _expected(report):
+            reason += ", as the manifest expects"
+    for surprise in _surprises(report):
+        reason += f"\nnot as the manifest says: {surprise}"
+    return CommandResult(
+        status=result.verdict.status,
+        outcome=word,
+        reason=reason,
+        evidence=report,
+        covered=result.covered,
+        omissions=report.omissions,
+    )
 
 
 def when(trace: Trace) -> str:
@@ -39,9 +49,9 @@ def when(trace: Trace) -> str:
         return f"by a run that stops {after_steps(len(trace.labels))}"
     if trace.is_lasso:
         return f"by a run that {trace.ending}"
-    return (
-        f"at step {len(trace)}" if trace.meta.trap is not None else after_steps(len(trace.labels))
-    )
+    if trace.meta.trap is not None:
+        return f"at step {len(trace)}"
+    return after_steps(len(trace.labels))
 
 
 def after_steps(steps: int) -> str:
@@ -54,12 +64,13 @@ def _expected(report: CheckReport) -> bool:
     entry = report.settings.entry
     if entry is None or not report.settings.unchanged or _surprises(report):
         return False
-    return entry.violates in {v.property for v in report.result.violations}
+    return entry.violates in {violation.property for violation in report.result.violations}
 
 
 def _surprises(report: CheckReport) -> list[str]:
     """List differences from the manifest, if the instance was checked unmodified."""
-    settings, entry = report.settings, report.settings.entry
+    settings = report.settings
+    entry = settings.entry
     if entry is None or not settings.unchanged or settings.symmetry is not entry.symmetry:
         return []
     if report.model.manifest is None:  # the instance is a base's, whose results need not hold

@@ -55,7 +55,8 @@ if TYPE_CHECKING:
 ENGINE = "conform"
 EDGES = "edges"
 """The default of `--cover`."""
-SECONDS, STATES = 60.0, 100_000
+SECONDS = 60.0
+STATES = 100_000
 """Default limits if no instance is named, as in `quorate ci`."""
 STEP_LIMIT = 10.0
 """Timeout in seconds for an adapter call, and for a session to become quiet."""
@@ -86,15 +87,18 @@ class ConformRequest:
     @property
     def selected(self) -> tuple[CampaignStage, ...]:
         """The stages to run. One instance that was asked for means no larger ones."""
-        is_open = self.listed and self.cover is None
-        usual = (one for one in CampaignStage if is_open or one is not CampaignStage.LARGER)
-        return self.stages or tuple(usual)
+        if self.stages:
+            return self.stages
+        if self.listed and self.cover is None:
+            return tuple(CampaignStage)
+        return tuple(stage for stage in CampaignStage if stage is not CampaignStage.LARGER)
 
     @property
     def limits(self) -> tuple[int | None, float | None]:
         """The effective limits in states and seconds."""
-        given = self.max_states, self.time_limit
-        return (STATES, SECONDS) if self.by_itself and given == (None, None) else given
+        if self.by_itself and self.max_states is None and self.time_limit is None:
+            return STATES, SECONDS
+        return self.max_states, self.time_limit
 
 
 @dataclass(frozen=True)
@@ -124,18 +128,22 @@ class ConformanceReport:
     def raised(self) -> dict[str, Setting]:
         """The parameters in which the instance of a divergence differs from a small one."""
         small = stored(self.about.explored.graph.instance.parameters)
-        return {name: one for name, one in self.parameters.items() if one != small.get(name)}
+        return {name: value for name, value in self.parameters.items() if value != small.get(name)}
 
     @cached_property
     def omissions(self) -> tuple[Omission, ...]:
         """The limits and doubts. None can turn a divergence, but for those about the spec."""
-        untried = (each for one in self.chosen for each in untried_in(one.explored.graph.instance))
-        own = (*self.result.omissions(beyond=self.asked.beyond), *untried)
+        own = tuple(self.result.omissions(beyond=self.asked.beyond))
+        for small in self.chosen:
+            own += tuple(untried_in(small.explored.graph.instance))
         if self.result.agreement.status in (Status.VIOLATED, Status.USAGE):
             own = as_limits(own)
         elif self.result.reasons:  # the limit explains what was not reached
-            own = tuple(replace(o, is_doubt=o.is_doubt and o.kind not in _UNREACHED) for o in own)
-        doubts = (each for one in self.chosen for each in one.opinion.doubts())
+            own = tuple(
+                replace(omission, is_doubt=False) if omission.kind in _UNREACHED else omission
+                for omission in own
+            )
+        doubts = [doubt for small in self.chosen for doubt in small.opinion.doubts()]
         return located(self.model, dict.fromkeys((*doubts, *own)))
 
     def cause(self, group: DivergenceGroup) -> DivergenceCause:
@@ -145,9 +153,10 @@ class ConformanceReport:
         is_of_code = group.first.outcome not in (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR)
         if is_of_code and number not in self._causes:
             self._causes[number] = DivergenceCause()
-            about = self.model, self.asked.against, self.instance
             with suppress(KeyboardInterrupt):  # The verdict is known.
-                cause = cause_of(*about, group.trace, self.settings.flaws)
+                cause = cause_of(
+                    self.model, self.asked.against, self.instance, group.trace, self.settings.flaws
+                )
                 if group.shown is not None and not cause.claims.has_state:
                     claims = claims_at_end(self.model, self.instance, group.trace, group.shown)
                     cause = replace(cause, broken=claims.broken, claims=claims)
@@ -156,28 +165,37 @@ class ConformanceReport:
 
     def summary(self) -> ConformanceSummary:
         """The test without its traces."""
-        result, overlaps = self.result, self.result.overlaps
-        overlaps = overlaps and replace(overlaps, search=_portable(overlaps.search))
-        race = result.groups[0].race if result.groups else None
+        result = self.result
+        overlaps = result.overlaps
+        if overlaps is not None:
+            overlaps = replace(overlaps, search=_portable(overlaps.search))
         return ConformanceSummary(
-            inputs_of(self.model, self.settings, self.parameters, self.command),
-            self.asked.against,
-            result.agreement,
-            replace(result, divergences=(), groups=(), overlaps=overlaps),
-            self.omissions,
-            len(result.divergences),
-            tuple(map(self._group, range(len(result.groups)))),
-            (*remarks_on(self.instance, self.opinion), *self.opinion.lines()[1:]),
-            self.seconds,
-            _portable(race) if race is not None and race.failure and race.failure.rows else None,
+            inputs=inputs_of(self.model, self.settings, self.parameters, self.command),
+            against=self.asked.against,
+            verdict=result.agreement,
+            result=replace(result, divergences=(), groups=(), overlaps=overlaps),
+            omissions=self.omissions,
+            divergences=len(result.divergences),
+            groups=tuple(map(self._group, range(len(result.groups)))),
+            about_the_spec=(*remarks_on(self.instance, self.opinion), *self.opinion.lines()[1:]),
+            seconds=self.seconds,
+            race=self._race(),
         )
+
+    def _race(self) -> Interleaving | None:
+        """The search behind the first divergence, if it has a timeline to show."""
+        race = self.result.groups[0].race if self.result.groups else None
+        if race is not None and race.failure and race.failure.rows:
+            return _portable(race)
+        return None
 
     def document(self) -> Json:
         """The JSON object of the test."""
         return conformance_json(self.summary())
 
     def _group(self, number: int) -> DivergenceSummary:
-        group, path = self.result.groups[number], self.saved[number]
+        group = self.result.groups[number]
+        path = self.saved[number]
         first = group.first
         return DivergenceSummary(
             action=first.label.action if first.label else None,
@@ -204,10 +222,12 @@ class ConformanceReport:
 
 def _portable(search: Interleaving) -> Interleaving:
     """A search without the values of the user's classes, which another process cannot import."""
-    failure, obstacle = search.failure, search.obstacle
+    failure = search.failure
     if failure is not None and failure.ending is not None:
         failure = replace(failure, ending=replace(failure.ending, data=None))
-    obstacle = obstacle and replace(obstacle, data=None)
+    obstacle = search.obstacle
+    if obstacle is not None:
+        obstacle = replace(obstacle, data=None)
     return replace(search, failure=failure, obstacle=obstacle, first=None)
 
 
@@ -237,17 +257,19 @@ def run(
     clock = Deadline()
     with progress_meter(quiet=quiet) as progress:
         chosen, found = past_finally(
-            model, settings, lambda one: _campaign(one, settings, asked, progress)
+            model, settings, lambda variant: _campaign(variant, settings, asked, progress)
         )
-    result, instance = found.conformance, found.instance
-    about = next(one for one in chosen if one.explored is found.about)
+    result = found.conformance
+    instance = found.instance
+    about = next(small for small in chosen if small.explored is found.about)
     command = _command(model, settings, asked, about, result)
-    settings, parameters = about.settings, stored(instance.parameters)
+    settings = about.settings
+    parameters = stored(instance.parameters)
     if parameters != stored(found.about.graph.instance.parameters):
         settings = replace(settings, parameters=parameters, entry=None)
     groups = tuple(
-        replace(one, trace=sign(one.trace, model, settings, parameters, command))
-        for one in result.groups
+        replace(group, trace=sign(group.trace, model, settings, parameters, command))
+        for group in result.groups
     )
     names = {
         str(number): file_name(model, settings, parameters, _named(group, result), ENGINE)
@@ -256,10 +278,21 @@ def run(
     traces = {str(number): group.trace for number, group in enumerate(groups)}
     saved, problem = save(traces, names, lambda _: instance, trace_dir or DEFAULT_TRACE_DIR)
     places = tuple(saved.get(str(number)) for number in range(len(groups)))
-    inputs = model, settings, asked, parameters, replace(result, groups=groups), places, command
-    return ConformanceReport(
-        *inputs, instance, about.opinion, chosen, about, clock.elapsed
-    ), problem
+    report = ConformanceReport(
+        model=model,
+        settings=settings,
+        asked=asked,
+        parameters=parameters,
+        result=replace(result, groups=groups),
+        saved=places,
+        command=command,
+        instance=instance,
+        opinion=about.opinion,
+        chosen=chosen,
+        about=about,
+        seconds=clock.elapsed,
+    )
+    return report, problem
 
 
 def _campaign(
@@ -271,29 +304,25 @@ def _campaign(
     from ...checkers.code.places.unreached import FunctionRecorder, recording_functions
     from .small_instances import InstanceChooser
 
-    kinds = [one.value for one in CoverageGoal]
+    kinds = [goal.value for goal in CoverageGoal]
     if asked.cover not in (None, *kinds):
         raise unknown("coverage goal", str(asked.cover), kinds)
     adapter, flaws = implementation(model, asked.against, settings.flaws)
-    chooser = InstanceChooser(model, *asked.limits)
+    max_states, time_limit = asked.limits
+    chooser = InstanceChooser(model, max_states, time_limit)
     progress.say("exploring")
     if asked.listed and model.manifest:
         chosen = chooser.listed(asked.against, settings.flaws, single=asked.cover is not None)
     else:
         chosen = [chooser.given(settings)]
-    instances = [one.explored for one in chosen]
-    for at, one in enumerate(chosen if asked.beyond else ()):
-        roomy = _larger(model, one.settings, one.explored.graph.instance)
-        instances[at] = replace(one.explored, roomy=roomy)
-        chosen[at] = replace(one, explored=instances[at])
-    cover, workers = CoverageGoal(asked.cover or EDGES), _workers(asked, adapter)
-    max_states, time_limit = asked.limits
+    if asked.beyond:
+        chosen = [_with_largest_bounds(model, small) for small in chosen]
     options = ConformanceOptions(
-        cover=cover,
+        cover=CoverageGoal(asked.cover or EDGES),
         flaws=flaws,
         beyond=asked.beyond,
         larger=None,
-        workers=workers,
+        workers=_workers(asked, adapter),
         max_states=max_states,
         time_limit=time_limit,
         step_limit=STEP_LIMIT,
@@ -311,15 +340,23 @@ def _campaign(
         recording = recording_functions(module, adapter, model.spec)
         family = replace(family, threshold=partial(_threshold, module))
     with running_user_code(), recording as recorder:
-        found = run_campaign(instances, adapter, options, family)
+        found = run_campaign([small.explored for small in chosen], adapter, options, family)
     result = found.conformance
-    unselected = (one.value for one in CampaignStage if asked.stages and one not in asked.stages)
-    left_out = *chooser.omissions.values(), *OmissionKind.UNSELECTED_STAGE.each(unselected)
+    left_out = list(chooser.omissions.values())
+    if asked.stages:
+        unselected = [stage.value for stage in CampaignStage if stage not in asked.stages]
+        left_out += OmissionKind.UNSELECTED_STAGE.each(unselected)
     if module and CampaignStage.LARGER in result.stages and not isinstance(adapter, KeyedAdapter):
-        left_out = *left_out, *_second_key(module)
+        left_out += _second_key(module)
     never_ran = () if result.divergences or result.reasons else recorder.never_ran()
     result = replace(result, left_out=(*left_out, *result.left_out), never_ran=never_ran)
     return chosen, replace(found, conformance=result)
+
+
+def _with_largest_bounds(model: Model, small: ChosenInstance) -> ChosenInstance:
+    """Add the instance that tells a forbidden step from one that a bound cuts off."""
+    roomy = _larger(model, small.settings, small.explored.graph.instance)
+    return replace(small, explored=replace(small.explored, roomy=roomy))
 
 
 def _threshold(adapter: ModuleType) -> int:
@@ -341,21 +378,35 @@ def _family(model: Model, chosen: Sequence[ChosenInstance]) -> InstanceFamily:
     """The spec in any size. It must keep the claims that all small instances make."""
     from ...checkers.code.conformance.campaign import InstanceFamily
 
-    small, flaws = [one.explored.graph.instance for one in chosen], chosen[0].settings.flaws
-    built = runnable if all(one.compiled for one in small) else under_python
+    instances = [small.explored.graph.instance for small in chosen]
+    flaws = chosen[0].settings.flaws
+    built = runnable if all(instance.compiled for instance in instances) else under_python
 
     def make(parameters: Mapping[str, Setting]) -> Instance:
-        known = (one for one in small if stored(one.parameters) == parameters)
-        return next(known, None) or built(model, parameters, flaws)
+        for instance in instances:
+            if stored(instance.parameters) == parameters:
+                return instance
+        return built(model, parameters, flaws)
 
-    claimed = [one.settings.properties for one in chosen if one.settings.properties is not None]
-    kept = [name for name in model.properties if all(name in one for one in claimed)]
-    return InstanceFamily(model.name, make, () if flaws else kept if claimed else None)
+    claims = () if flaws else _shared_claims(model, chosen)
+    return InstanceFamily(model.name, make, claims)
+
+
+def _shared_claims(model: Model, chosen: Sequence[ChosenInstance]) -> list[str] | None:
+    """The properties that every instance checks; None means all."""
+    selections = [small.settings.properties for small in chosen]
+    claimed = [names for names in selections if names is not None]
+    if not claimed:
+        return None
+    return [name for name in model.properties if all(name in names for names in claimed)]
 
 
 def _workers(asked: ConformRequest, adapter: Adapter) -> int:
-    is_scheduled = adapter.control is Control.SCHEDULED
-    return asked.workers or (min(asked.cores or usable_cores(), _CORES) if is_scheduled else 1)
+    if asked.workers:
+        return asked.workers
+    if adapter.control is Control.SCHEDULED:
+        return min(asked.cores or usable_cores(), _CORES)
+    return 1
 
 
 def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instance | None:
@@ -367,10 +418,13 @@ def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instan
 
     make = build if instance.compiled else under_python
     names = bound_names(model.spec)
-    far = {n: high for n, (_, high) in integer_ranges(model).items() if names.cuts_steps(n)}
+    far = {
+        name: high for name, (_, high) in integer_ranges(model).items() if names.cuts_steps(name)
+    }
     with suppress(UsageError):
         return make(model, {**settings.parameters, **far}, settings.flaws)
-    found, chosen = None, dict(settings.parameters)
+    found = None
+    chosen = dict(settings.parameters)
     for name, high in far.items():
         with suppress(UsageError):
             found = make(model, {**chosen, name: high}, settings.flaws)
@@ -381,9 +435,12 @@ def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instan
 def _named(group: DivergenceGroup, result: Conformance) -> str:
     """The part of a file name that identifies a group of divergences."""
     first = group.first
-    how = "beyond" if first.beyond else first.outcome.value
-    inside = "crash" if result.failed_stage is CampaignStage.CRASHES else "overlap"
-    what = how if group.race is None else inside
+    if group.race is not None:
+        what = "crash" if result.failed_stage is CampaignStage.CRASHES else "overlap"
+    elif first.beyond:
+        what = "beyond"
+    else:
+        what = first.outcome.value
     if group.trace.meta.keys is not None:
         what = f"keys.{what}"
     action = first.label.action if first.label else "start"
@@ -402,15 +459,25 @@ def _command(
     A transition fails in its instance alone. What later stages try depends on all instances.
     """
     is_whole = asked.listed and result.failed_stage is not CampaignStage.TRANSITIONS
-    options = instance_options(about.settings, stored(about.explored.graph.instance.parameters))
-    flaws = [word for flaw in settings.given.flaws for word in ("--flaw", flaw)]
-    words = ["quorate", "conform", model.name, *(flaws if is_whole else options)]
+    words = ["quorate", "conform", model.name]
+    if is_whole:
+        for flaw in settings.given.flaws:
+            words += ["--flaw", flaw]
+    else:
+        words += instance_options(about.settings, stored(about.explored.graph.instance.parameters))
     words += ["--against", asked.against]
-    words += ["--cover", asked.cover] if asked.cover and (is_whole or asked.cover != EDGES) else []
-    words += ["--stages", ",".join(one.value for one in asked.stages)] if asked.stages else []
-    words += ["--beyond"] if asked.beyond else []
-    words += ["--max-states", str(asked.max_states)] if asked.max_states else []
-    words += ["--time-limit", f"{asked.time_limit:g}"] if asked.time_limit else []
-    words += ["--schedules", str(asked.schedules)] if asked.schedules else []
-    words += ["--seed", str(asked.seed)] if asked.seed else []
+    if asked.cover and (is_whole or asked.cover != EDGES):
+        words += ["--cover", asked.cover]
+    if asked.stages:
+        words += ["--stages", ",".join(stage.value for stage in asked.stages)]
+    if asked.beyond:
+        words.append("--beyond")
+    if asked.max_states:
+        words += ["--max-states", str(asked.max_states)]
+    if asked.time_limit:
+        words += ["--time-limit", f"{asked.time_limit:g}"]
+    if asked.schedules:
+        words += ["--schedules", str(asked.schedules)]
+    if asked.seed:
+        words += ["--seed", str(asked.seed)]
     return shlex.join(words)

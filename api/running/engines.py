@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import partial
@@ -27,7 +27,9 @@ from ..observer import (
 from .advice import SpeedupAdvisor
 from .instances import build, implementation
 
-EXPLORE, PROVE, INFER = "explore", "prove", "infer"
+EXPLORE = "explore"
+PROVE = "prove"
+INFER = "infer"
 
 
 @dataclass(frozen=True)
@@ -82,14 +84,16 @@ def require_options(engine: str, settings: CheckSettings, limits: CheckLimits) -
     accepted = _ENGINES[engine].options.split()
     asked = settings.given
     switches = {"--symmetry": asked.symmetry, "--partial-order": asked.partial_order}
-    given = [
-        *["--workers"] * (limits.workers > 1),
-        *(option for option, value in switches.items() if value is not None),
-        *limits.given(*OF_SEARCH, "cluster"),
-        *["--max-memory"] * (limits.memory_bytes is not None),
-        *limits.given(*OF_STORES),
-        *["--operator"] * limits.operator,
-    ]
+    given = []
+    if limits.workers > 1:
+        given.append("--workers")
+    given += [option for option, value in switches.items() if value is not None]
+    given += limits.given(*OF_SEARCH, "cluster")
+    if limits.memory_bytes is not None:
+        given.append("--max-memory")
+    given += limits.given(*OF_STORES)
+    if limits.operator:
+        given.append("--operator")
     for option in given:
         if option not in accepted:
             shown = f"--no-{option[2:]}" if switches.get(option) is False else option
@@ -141,7 +145,9 @@ def _explore(job: _EngineInputs) -> CheckResult:
     from ...checkers.specs.explorer import explore
 
     advice = SpeedupAdvisor(job.model, job.instance, job.settings)
-    stage = ("joining the cluster and " if job.limits.cluster else "") + "compiling the spec"
+    stage = "compiling the spec"
+    if job.limits.cluster:
+        stage = f"joining the cluster and {stage}"
     with doing(stage), closing(advice):
         return explore(
             job.instance,
@@ -169,7 +175,8 @@ def _python(job: _EngineInputs) -> CheckResult:
     from ...checkers.specs.cpython.search import PythonSearchLimits as Budget
     from ...checkers.specs.second_opinion.verdict import under_python
 
-    limits, settings = job.limits, job.settings
+    limits = job.limits
+    settings = job.settings
     result = under_python(
         job.instance,
         properties=settings.properties,
@@ -194,7 +201,8 @@ def _guided(job: _EngineInputs) -> CheckResult:
     from ...checkers.specs.stateful.findings import ImplementationUnderTest
     from ...checkers.specs.stateful.search import RandomSearchLimits, search
 
-    limits, against = job.limits, None
+    limits = job.limits
+    against = None
     if limits.against is not None:
         adapter, flaws = implementation(job.model, limits.against, job.settings.flaws)
         against = ImplementationUnderTest(adapter, flaws)
@@ -222,8 +230,10 @@ def _simulate(job: _EngineInputs) -> CheckResult:
 
     pooled = pool_for_check(job.model, limits.against, limits.cluster, limits.workers)
     with pooled as pool, running_user_code():
-        about = job.model, job.settings, job.instance, limits.against
-        return SimulationRunner(*about, limits.operator).check(
+        runner = SimulationRunner(
+            job.model, job.settings, job.instance, limits.against, operator=limits.operator
+        )
+        return runner.check(
             seed=limits.seed or 0,
             count=limits.seeds,
             events=limits.max_depth,
@@ -261,13 +271,24 @@ def _for_each_seed(job: _EngineInputs, search: _Engine) -> CheckResult:
         notify(
             "note: one seed keeps one core of the cluster busy; --seeds N searches with N of them"
         )
+
+    def search_here(seed: int, seconds: float | None) -> CheckResult:
+        seeded = replace(limits, seed=seed, time_limit=seconds)
+        return search(replace(job, limits=seeded))
+
+    search_in_worker = partial(
+        _with_seed,
+        search=search,
+        model=job.model,
+        settings=job.settings,
+        limits=limits,
+        watched=job.watched,
+    )
     first = limits.seed or 0
     searches = MultiSeedSearch(
         range(first, first + (limits.seeds or 1)),
-        partial(_with_seed, search, job.model, job.settings, limits, job.watched),
-        lambda seed, seconds: search(
-            replace(job, limits=replace(limits, seed=seed, time_limit=seconds))
-        ),
+        search_in_worker,
+        search_here,
         wanted=None if limits.against else job.settings.properties or job.model.properties,
     )
     with pool_for_check(job.model, limits.against, limits.cluster, limits.workers) as pool:
@@ -275,12 +296,13 @@ def _for_each_seed(job: _EngineInputs, search: _Engine) -> CheckResult:
 
 
 def _with_seed(
+    seed: int,
+    *,
     search: _Engine,
     model: Model,
     settings: CheckSettings,
     limits: CheckLimits,
     watched: TrapKind | None,
-    seed: int,
 ) -> CheckResult:
     instance = build(model, settings.parameters, settings.flaws).watched(watched)
     limits = replace(limits, seed=seed)
@@ -320,19 +342,24 @@ def _prove(job: _EngineInputs) -> CheckResult:
     from ...checkers.specs.assertions import asserts
     from ...checkers.specs.symbolic.prove.engine import prove
 
-    model, settings = job.model, job.settings
-    invariants = [p.name for p in job.instance.ir.properties if p.kind is PropertyKind.ALWAYS]
-    claims = {p.name: p for p in job.instance.ir.properties if p.kind.of_runs}
+    model = job.model
+    settings = job.settings
+    properties = job.instance.ir.properties
+    invariants = [claim.name for claim in properties if claim.kind is PropertyKind.ALWAYS]
+    claims = {claim.name: claim for claim in properties if claim.kind.of_runs}
     names = job.named or tuple(name for name, claim in claims.items() if claim.ranking)
     if all(name in claims for name in names):  # their proofs use the invariants
         names = (*(model.inductive or invariants), *names)
     if not names and not asserts(job.instance.ir):
         names = tuple(claims)  # for the advice to give them a ranking
+
+    def resized(sizes: Mapping[str, int]) -> Instance:
+        parameters = {**settings.parameters, **sizes}
+        return build(model, parameters, settings.flaws).watched(job.watched)
+
     return prove(
         job.instance,
-        lambda sizes: build(model, {**settings.parameters, **sizes}, settings.flaws).watched(
-            job.watched
-        ),
+        resized,
         properties=names,
         time_limit=job.limits.time_limit,
         progress=job.progress.say,

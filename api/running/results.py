@@ -109,7 +109,7 @@ def finished(
         violations=tuple(map(signed, result.violations)),
         unproved=tuple(map(signed, result.unproved)),
         would_help=(*_inference(model, settings, instance, result, engine), *result.would_help),
-        fair_runs={**result.fair_runs, **{v.property: True for v in _lassos(result)}},
+        fair_runs={**result.fair_runs, **{lasso.property: True for lasso in _lassos(result)}},
         progress_assumptions={
             item.name: progress_assumptions(instance.ir, item)
             for item in instance.ir.properties
@@ -124,8 +124,19 @@ def finished(
     folder = trace_dir or DEFAULT_TRACE_DIR
     saved, unsaved = save(traces, names, partial(instance_of, model, instance), folder)
     omissions = omissions_of(model, settings, parameters, result)
-    about = model, settings, limits, parameters, instance
-    return CheckReport(*about, result, engine, saved, command, omissions, unsaved)
+    return CheckReport(
+        model=model,
+        settings=settings,
+        limits=limits,
+        parameters=parameters,
+        instance=instance,
+        result=result,
+        engine=engine,
+        saved=saved,
+        command=command,
+        omissions=omissions,
+        unsaved=unsaved,
+    )
 
 
 def instance_of(model: Model, checked: Instance, trace: Trace) -> Instance:
@@ -141,15 +152,21 @@ def _inference(
     """The command that looks for the missing invariants, if a step shows that some are."""
     kinds = {item.name: item.kind for item in instance.ir.properties}
     goals = [name for name in result.properties if kinds.get(name) is PropertyKind.ALWAYS]
-    is_shown = any(one.trace and one.property in goals for one in result.unproved)
+    is_shown = any(violation.trace and violation.property in goals for violation in result.unproved)
     if not is_shown or result.violations or engine == INFER or settings.given.flaws:
         return []
     words = ["quorate", INFER, model.name, *instance_options(settings, settings.parameters)]
-    return [shlex.join([*words, *(word for name in goals for word in ("--property", name))])]
+    for name in goals:
+        words += ["--property", name]
+    return [shlex.join(words)]
 
 
 def _lassos(result: CheckResult) -> list[Violation]:
-    return [one for one in result.violations if one.trace is not None and one.trace.is_lasso]
+    return [
+        violation
+        for violation in result.violations
+        if violation.trace is not None and violation.trace.is_lasso
+    ]
 
 
 def sign(
@@ -182,7 +199,8 @@ def command_line(
     engine: str = EXPLORE,
 ) -> str:
     """The command that repeats this check."""
-    entry, given = settings.entry, settings.given
+    entry = settings.entry
+    given = settings.given
     words = ["quorate", "check", model.name, *instance_options(settings, parameters)]
     for name in given.properties or settings.lent_properties:
         words += ["--property", name]
@@ -194,7 +212,8 @@ def command_line(
         words.append("--partial-order" if given.partial_order else "--no-partial-order")
     for option, value in limits.given(*OF_SEARCH).items():
         words += [option, str(value)]
-    words += ["--operator"] * limits.operator
+    if limits.operator:
+        words.append("--operator")
     if (seconds := limits.confirm) is not None:
         words += ["--confirm", {math.inf: "all", 0: "none"}.get(seconds, str(seconds))]
     return shlex.join(words)
@@ -202,7 +221,7 @@ def command_line(
 
 def left_out_by_refinements(model: Model, result: CheckResult) -> list[str]:
     """For each refinement that was checked, what it does not cover of its abstract spec."""
-    kinds = {name: one.kind for name, one in model.properties.items()}
+    kinds = {name: claim.kind for name, claim in model.properties.items()}
     checked = (name for name in result.properties if kinds.get(name) == "refinement")
     return [told for name in checked if (told := left_out_of(model.spec, name))]
 
@@ -214,7 +233,8 @@ def omissions_of(
     found = [*result.omissions, *_limits(model, settings, parameters, result), *_doubts(result)]
     opinion = result.second_opinion or SecondOpinion()
     unconfirmed = opinion.doubts()
-    if any(one.trace for one in result.violations):  # only CPython could turn a counterexample
+    if any(violation.trace for violation in result.violations):
+        # Only CPython could turn a counterexample.
         found = [*as_limits(found)]
         if opinion.states and not opinion.obstacle:
             unconfirmed = [*as_limits(unconfirmed)]
@@ -227,7 +247,8 @@ def _limits(
     yield from OmissionKind.OUT_OF_SCOPE.each(left_out_by_refinements(model, result))
     if result.not_compiled:
         yield OmissionKind.NOT_COMPILED.of(result.not_compiled)
-    if bound := {n: value for n, value in parameters.items() if n not in result.any_value}:
+    bound = {name: value for name, value in parameters.items() if name not in result.any_value}
+    if bound:
         yield OmissionKind.OTHER_PARAMETERS.of(", ".join(assignments(bound)))
     drawn = result.events is not None or result.reach is not None  # these add their own
     if result.verdict is Verdict.INCONCLUSIVE and not (result.obligations or drawn):
