@@ -1,4 +1,7 @@
-"""A plain asyncio scenario for each patch: `python mistakes/shown.py`. Status 1 if one fails."""
+"""A plain asyncio scenario for each patch: `python mistakes/shown.py NAME`.
+
+The exit status is 1 if the scenario does harm, 0 if not, and 2 on an error.
+"""
 
 import asyncio
 import sys
