@@ -3,4 +3,4 @@
 It stands here and not in the metadata of the installed distribution: a checkout has none.
 """
 
-VERSION = "0.1.0"
+VERSION = "0.2.0"
