@@ -194,7 +194,7 @@ def _on_releases(name: Path) -> Iterator[str]:
         if trace == name.name:
             result = FlawReplayOutcomes("", Outcome(ended), int(step), action)
             told = ended if result.correct is Outcome.REPRODUCED else _parting(result, stuck=False)
-            yield f"{told} on [`{release}`](robustness.md)"
+            yield f"{told} on [`{release}`](public-defects.md)"
 
 
 def no_code(model: Model, entry: InstanceEntry) -> str:

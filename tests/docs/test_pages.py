@@ -137,7 +137,7 @@ PAGES = {  # each with the pages whose files it continues
     "progress.md": (),
     "bounds.md": (),
     "symbolic.md": ("language.md",),
-    "testing.md": ("language.md",),
+    "random-runs.md": ("language.md",),
     **dict.fromkeys(["mutation.md", *when_deep("report.md", "partial-order.md")], LEASE),
     "implementations.md": (),
     "histories.md": (),

@@ -1,4 +1,4 @@
-"""`quorate mutate`: what survives, the reasons for it, and the table of scores."""
+"""`quorate mutate`: what survives, and the reasons for it."""
 
 from __future__ import annotations
 
@@ -18,11 +18,10 @@ from quorate.api.judging.code_mutation import code_of
 from quorate.checkers.specs.mutation.judging import MutantVerdict
 from quorate.checkers.specs.mutation.sites import MutationSite
 from quorate.checkers.specs.mutation.sites import functions as functions_of
-from quorate.cli.commands.mutate import MutationReport, mutate
+from quorate.cli.commands.mutate import mutate
 from quorate.support.errors import UsageError
 from quorate.support.results import Status
 from quorate.tests.cli.conftest import Quorate
-from quorate.tools import mutation_table
 
 PLACE = MutationSite(
     "spec.py", 7, "Ballot.count", "not self.passed", "require(not self.passed and True)"
@@ -104,7 +103,7 @@ def test_an_interrupt_leaves_what_is_judged(
     found = json.loads(file.read_text())
     assert (status, found["interrupted"], found["mistakes"]) == (Status.INCONCLUSIVE, True, 1)
     assert "interrupted" in [one["text"] for one in found["limits"]]
-    assert mutation_table.read(file).score.mistakes == 1
+    assert len(found["mutants"]) == 1
 
 
 @pytest.mark.parametrize(("others", "doubts"), [((), 1), ((SURVIVOR,), 0)])
@@ -180,32 +179,7 @@ def test_code_may_share_an_enumeration_with_its_spec(
     assert "1 of 1 mistake" in ran.out
 
 
-def test_the_table_adds_up_and_says_what_is_not_in_it() -> None:
-    text = mutation_table.DOCUMENT.read_text(encoding="utf-8")
-    found = mutation_table.rows(text)
-    explained = {manifest.name for manifest in EXPLAINED}
-    assert mutation_table.renewed(text, []) == text
-    assert len(found) > 20
-    for name, row in found.items():
-        made, *parts = (int(cell) for cell in row.split("|")[2:-1])
-        assert made == sum(parts), name
-        assert "--against" in name or bool(parts[3]) == (name in explained), name
-
-
-def test_a_new_result_takes_the_place_of_the_old_row() -> None:
-    text = mutation_table.DOCUMENT.read_text(encoding="utf-8")
-    result = MutationReport("consensus", None)
-    new = mutation_table.renewed(text, [result])
-    assert mutation_table.rows(new)["consensus"] == "| `consensus` | 0 | 0 | 0 | 0 | 0 | 0 |"
-    assert len(mutation_table.rows(new)) == len(mutation_table.rows(text))
-    with pytest.raises(UsageError, match="interrupted and is incomplete"):
-        mutation_table.renewed(text, [replace(result, interrupted=True)])
-
-
-def test_the_row_of_a_core_does_not_cover_one_that_is_built_on_it() -> None:
-    lines = mutation_table.DOCUMENT.read_text(encoding="utf-8").splitlines()
-    specs = "\n".join(line for line in lines if "--against" not in line)
-    result = MutationReport("raft", "raft")
-    missing = mutation_table.renewed(specs, [result]).partition("Not in the table")[2]
-    assert "`--against chubby`" in missing
-    assert "`--against raft-prevote`" not in missing
+def test_a_core_is_judged_with_its_layers_but_not_with_a_core_that_is_built_on_it() -> None:
+    judged = [name for _, name in code_mutation.together(registry.find("raft"), "raft")]
+    assert "raft-prevote" in judged
+    assert "chubby" not in judged

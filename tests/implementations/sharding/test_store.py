@@ -264,7 +264,7 @@ def test_bad_options_are_refused(call, words):
 
 
 def test_the_example_of_the_manual(capsys):
-    page = (Path(__file__).parents[3] / "docs/hash-ring.md").read_text()
+    page = (Path(__file__).parents[3] / "models/sharding/hash-ring.md").read_text()
     exec("".join(re.findall(r"(?s)```python\n(.*?)```", page)), {})
     assert (
         capsys.readouterr().out
