@@ -127,9 +127,9 @@ def _comment(lines: list[str], node: ast.stmt) -> str:
 
 def _constant(module: ModuleType, name: str) -> Iterator[str]:
     """The assignment and docstring of a constant or alias, from the module that defines it."""
-    thing, package = getattr(module, name), ".".join(module.__name__.split(".")[:2])
+    thing = getattr(module, name)
     for path, source in sorted(sys.modules.items()):
-        if path.startswith(package) and vars(source).get(name) is thing:
+        if path.startswith("quorate.") and vars(source).get(name) is thing:
             for node, text in _documented(ast.parse(inspect.getsource(source)).body):
                 if _target(node) == name:
                     yield text or f"`{ast.unparse(node)}`"
