@@ -23,23 +23,30 @@ def entries_of(error: BaseException) -> tuple[SpecErrorEntry, ...]:
     """The errors in a spec that an exception reports. A wrong call reports none."""
     if isinstance(error, SpecErrors):
         return tuple(map(_entry, error.diagnostics))
-    for one in (error, error.__context__):  # a caller may raise it again with more words
-        if isinstance(one, ImportFailure):
-            return (_entry(one.diagnostic),)
-        if isinstance(one, UnusableSpec):
+    for cause in (error, error.__context__):  # a caller may raise it again with more words
+        if isinstance(cause, ImportFailure):
+            return (_entry(cause.diagnostic),)
+        if isinstance(cause, UnusableSpec):
             from ..language.syntax.source import SourceCache
 
-            span = None if one.owner is None else SourceCache().attribute(one.owner, one.member)
-            return (_entry(Diagnostic(one.code, str(one), span)),)
-        if isinstance(one, FailingSpec):
-            return (_line_entry(Code.FAILURE.value, str(one), one.place),)
-    return (_line_entry(None, str(error), None),) if isinstance(error, SpecProblem) else ()
+            span = (
+                None if cause.owner is None else SourceCache().attribute(cause.owner, cause.member)
+            )
+            return (_entry(Diagnostic(cause.code, str(cause), span)),)
+        if isinstance(cause, FailingSpec):
+            return (_line_entry(Code.FAILURE.value, str(cause), cause.place),)
+    if isinstance(error, SpecProblem):
+        return (_line_entry(None, str(error), None),)
+    return ()
 
 
 def failures_of(result: CheckResult) -> tuple[SpecErrorEntry, ...]:
     """The errors in a spec that have given a check the verdict `error`."""
-    failed = (one for one in result.violations if one.kind == "bounds")
-    return tuple(_line_entry(Code.FAILURE.value, one.message, one.place) for one in failed)
+    return tuple(
+        _line_entry(Code.FAILURE.value, violation.message, violation.place)
+        for violation in result.violations
+        if violation.kind == "bounds"
+    )
 
 
 def _line_entry(code: str | None, message: str, place: SourceLine | None) -> SpecErrorEntry:

@@ -36,11 +36,14 @@ class SpeedupAdvisor:
     """Call it now and then during a long search, and `close` it in the end."""
 
     def __init__(self, model: Model, instance: Instance, settings: CheckSettings) -> None:
-        self._model, self._instance, self._settings = model, instance, settings
+        self._model = model
+        self._instance = instance
+        self._settings = settings
         self._untried: list[tuple[str, int]] | None = None
         self._trial: SubprocessCall | None = None
         self._lowered = ""
-        self._began = self._spent = 0.0
+        self._began = 0.0
+        self._spent = 0.0
 
     def __call__(self, figures: SearchProgress) -> Iterator[str]:
         """Yield the advice that has become known since the last call. It never waits."""
@@ -48,14 +51,17 @@ class SpeedupAdvisor:
             self._untried = list(self._lower())
             yield from self._symmetry()
         if self._trial is not None and self._trial.done():
-            answer, self._trial = self._trial.answer(), None
+            answer = self._trial.answer()
+            self._trial = None
             self._spent += time.perf_counter() - self._began
             if answer is not None:  # Otherwise the spec refuses the value, for example.
-                yield from compared(self._lowered, figures.levels, *json.loads(answer))
+                smaller, whole = json.loads(answer)
+                yield from compared(self._lowered, figures.levels, smaller, whole)
         due = self._spent + _USUAL <= _SHARE * figures.seconds
         if due and self._trial is None and self._untried and free_memory() > _SPARE:
+            name, value = self._untried.pop(0)
             with contextlib.suppress(OSError):
-                self._start(*self._untried.pop(0))
+                self._start(name, value)
 
     def close(self) -> None:
         """Give up the trial that is under way."""
@@ -73,9 +79,10 @@ class SpeedupAdvisor:
     def _lower(self) -> Iterator[tuple[str, int]]:
         """The numbers and sizes of node sets that may be one lower, each with that value."""
         for name, value in self._instance.parameters.items():
-            declared = self._model.parameters.get(name)
-            least = declared and (declared.at_least or int(declared.kind == "nodes"))
-            if type(value) is int and value > (least or 0):
+            least = 0
+            if declared := self._model.parameters.get(name):
+                least = declared.at_least or (1 if declared.kind == "nodes" else 0)
+            if type(value) is int and value > least:
                 yield name, value - 1
 
     def _start(self, name: str, value: int) -> None:
@@ -91,7 +98,8 @@ class SpeedupAdvisor:
         }
         parameters = stored(self._instance.parameters) | {name: value}
         question = json.dumps([self._model.name, parameters, settings.flaws, options])
-        self._lowered, self._began = f"--set {name}={value}", time.perf_counter()
+        self._lowered = f"--set {name}={value}"
+        self._began = time.perf_counter()
         self._trial = SubprocessCall(f"{__name__}:trial", question.encode())
 
 
@@ -104,8 +112,10 @@ def trial(question: bytes) -> bytes:
         instance = build(find(name), parameters, tuple(flaws))
         options |= {"time_limit": _SEARCH, "max_memory": _MEMORY, "workers": 1}
         result = explore(instance, once=True, **options)
-    whole = not result.cut_short and all(one.kind == "sometimes" for one in result.violations)
-    return json.dumps([result.levels if whole else result.levels[:-1], whole]).encode()
+    only_witnesses = all(violation.kind == "sometimes" for violation in result.violations)
+    whole = only_witnesses and not result.cut_short
+    levels = result.levels if whole else result.levels[:-1]
+    return json.dumps([levels, whole]).encode()
 
 
 def compared(
@@ -113,7 +123,8 @@ def compared(
 ) -> Iterator[str]:
     """Yield what a trial has shown, if it is a gain. `smaller` are its levels."""
     depth = len(levels) if whole else min(len(levels), len(smaller))
-    ours, theirs = sum(levels[:depth]), sum(smaller if whole else smaller[:depth])
+    ours = sum(levels[:depth])
+    theirs = sum(smaller if whole else smaller[:depth])
     if not theirs or ours < _WORTH * theirs:
         return
     if whole:

@@ -58,7 +58,8 @@ def cause_of(
             return DivergenceCause(locator.suspects(trace, ()))
         trace = replace(trace, meta=replace(trace.meta, overlap=None))  # One step ran by itself.
     with running_user_code(), strict_awaiting(locator.adapter):
-        seen, right = locator.traced(trace), instance
+        seen = locator.traced(trace)
+        right = instance
         claims = _claims(model, locator, trace, seen)
         if trace.meta.flaws and seen.agrees:
             right = without_flaws(model, instance)
@@ -82,10 +83,11 @@ def locator_of(
 def _references(model: Model, instance: Instance) -> Iterator[Instance]:
     """Yield the instances in which to look for agreeing steps: this one, then a small one."""
     yield instance
-    for entry in [one for one in model.instances if not one.flaws][:1]:
-        if not entry.parameters.items() <= stored(instance.parameters).items():
-            with suppress(UsageError, SpecErrors):
-                yield runnable(model, entry.parameters, instance.flaws)
+    entry = next((entry for entry in model.instances if not entry.flaws), None)
+    if entry is None or entry.parameters.items() <= stored(instance.parameters).items():
+        return
+    with suppress(UsageError, SpecErrors):
+        yield runnable(model, entry.parameters, instance.flaws)
 
 
 def _up_to_the_flaw(trace: Trace, correct: Instance) -> Trace:
@@ -93,9 +95,9 @@ def _up_to_the_flaw(trace: Trace, correct: Instance) -> Trace:
     semantics = correct.evaluator()
     for at, label in enumerate(trace.labels, start=1):
         before = trace.states[at - 1]
-        targets = [one.target for one in semantics.taken(before, label)]
+        targets = [step.target for step in semantics.taken(before, label)]
         if trace.states[at] not in targets:
-            right = next((one for one in targets if not isinstance(one, Trap)), before)
+            right = next((target for target in targets if not isinstance(target, Trap)), before)
             return path_like(trace, (*trace.states[:at], right), trace.labels[:at])
     return trace
 

@@ -36,8 +36,16 @@ def run(
     )
     _require_start(model, result)
     command = command_line(model, settings, stored(instance.parameters), limits, engine)
-    about = model, settings, limits, instance
-    return finished(*about, result, engine=engine, command=command, trace_dir=trace_dir)
+    return finished(
+        model,
+        settings,
+        limits,
+        instance,
+        result,
+        engine=engine,
+        command=command,
+        trace_dir=trace_dir,
+    )
 
 
 def _require_start(model: Model, result: CheckResult) -> None:
@@ -45,7 +53,7 @@ def _require_start(model: Model, result: CheckResult) -> None:
     # Solvers count no states, and search at least one level where there is a start.
     solved = result.distinct_states is None and result.events is None
     none = solved and not result.depth and result.verdict in (Verdict.HOLDS, Verdict.VIOLATED)
-    failed = any(one.kind == "assertion" for one in result.violations)
+    failed = any(violation.kind == "assertion" for violation in result.violations)
     if (none and not failed) or result.stopped_by == NO_START:
         why = "the conditions of @start are never true"
         raise UnusableSpec(f"{model.name} has no initial state: {why}", Code.NO_START, model.spec)

@@ -143,7 +143,9 @@ def _judged(
     states = [run[place] for place in places]
     expected = trace.named(places[-1])
     changed = _changed(expected, shown)
-    visible = {n for n, value in expected.items() if not _is_partial(value, shown.get(n, IGNORE))}
+    visible = {
+        name for name, value in expected.items() if not _is_partial(value, shown.get(name, IGNORE))
+    }
     broken: list[ClaimBrokenByCode] = []
     holding: list[str] = []
     unjudged: dict[str, tuple[str, ...]] = {}
@@ -167,7 +169,9 @@ def _judged(
             unjudged[name] = hidden
         elif holds:
             holding.append(name)
-    return ClaimsInCode(True, tuple(broken), tuple(holding), unjudged)
+    return ClaimsInCode(
+        has_state=True, broken=tuple(broken), holding=tuple(holding), unjudged=unjudged
+    )
 
 
 def _states_in(semantics: ObservableSemantics, trace: Trace, last: int) -> list[State] | None:
@@ -178,7 +182,7 @@ def _states_in(semantics: ObservableSemantics, trace: Trace, last: int) -> list[
             targets = [end.target for end in semantics.outcomes(run[-1], trace.labels[at - 1])]
         else:
             targets = list(semantics.initial_states())
-        same = (x for x in targets if not isinstance(x, Trap) and x == trace.states[at])
+        same = (end for end in targets if not isinstance(end, Trap) and end == trace.states[at])
         if (state := next(same, None)) is None:
             return None
         run.append(state)

@@ -63,7 +63,8 @@ def under_python(
 
 def _given(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Any]:
     given = typed_parameters(model, parameters)
-    if missing := [n for n, p in model.parameters.items() if p.default is None and n not in given]:
+    required = [name for name, parameter in model.parameters.items() if parameter.default is None]
+    if missing := [name for name in required if name not in given]:
         what = "values for its parameters" if len(missing) > 1 else "a value for its parameter"
         options = " ".join(f"--set {name}=..." for name in missing)
         needed = f"{model.spec.__name__} needs {what} {', '.join(missing)}"
@@ -88,5 +89,6 @@ def implementation(
     model: Model, against: str, flaws: tuple[str, ...]
 ) -> tuple[Adapter, tuple[str, ...]]:
     """Return the adapter for `--against` and the flaws to switch on in it. Raises UsageError."""
-    name = against.removesuffix(CORRECT)
-    return model.adapter(name), flaws if name == against else ()
+    if against.endswith(CORRECT):
+        return model.adapter(against.removesuffix(CORRECT)), ()
+    return model.adapter(against), flaws

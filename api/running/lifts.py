@@ -36,7 +36,8 @@ class RefiningImplementation:
 
     def search(self, trace: Trace, instance: Instance) -> tuple[TraceLifter, LiftedTrace | str]:
         """Lift a trace of an abstract instance. Raises ManifestError, SpecErrors."""
-        entry, target = self.entry, self.target
+        entry = self.entry
+        target = self.target
         with _blamed(self.abstract, entry):
             for name in entry.ignore:
                 if name not in trace.variables:
@@ -44,8 +45,12 @@ class RefiningImplementation:
             names = refinements_to(target.spec, self.abstract.spec, entry.through)
             flaws = self._flaws(trace.meta.flaws)
             concrete = build(target, self._parameters(instance), flaws)
-            parameters, processes = stored(concrete.parameters), concrete.processes
-            meta = TraceMeta(target.name, parameters=parameters, flaws=flaws, processes=processes)
+            meta = TraceMeta(
+                target.name,
+                parameters=stored(concrete.parameters),
+                flaws=flaws,
+                processes=concrete.processes,
+            )
             lifting = TraceLifter(trace, RefinementChain(concrete, instance, names), entry.ignore)
             with doing(f"lifting the trace to {target.name}"):
                 found = lifting.find(meta, max_states=entry.max_states, detour=entry.detour)
@@ -58,7 +63,8 @@ class RefiningImplementation:
 
     def _shows_nothing(self, lifting: TraceLifter, run: Trace) -> bool:
         """True if correct code takes the run, and the claim is false of it without the flaws."""
-        about, chain = lifting.trace.meta, lifting.chain
+        about = lifting.trace.meta
+        chain = lifting.chain
         if not (about.flaws and about.property):
             return False
         concrete = without_flaws(self.target, chain.concrete)
@@ -75,7 +81,9 @@ class RefiningImplementation:
     def _parameters(self, instance: Instance) -> dict[str, Setting]:
         known = stored(instance.parameters)
         shared = {name: value for name, value in known.items() if name in self.target.parameters}
-        named = {n: known.get(str(v), v) for n, v in self.entry.parameters.items()}
+        named = {
+            name: known.get(str(value), value) for name, value in self.entry.parameters.items()
+        }
         # Report a misspelt name before the one that it leaves unset.
         typed_parameters(self.target, named)
         given = shared | named
@@ -99,7 +107,8 @@ def lift_of(model: Model, against: str | None) -> RefiningImplementation | None:
     if manifest is None or entry is None:
         return None
     with _blamed(model, entry):
-        folder, in_file = manifest.path.parent, is_file(entry.model.partition(":")[0])
+        folder = manifest.path.parent
+        in_file = is_file(entry.model.partition(":")[0])
         target = find(str(folder / entry.model) if in_file else entry.model, folder)
         code = entry.implementation or next(iter(target.adapters), "")
         if not code:

@@ -37,12 +37,14 @@ def pool_for_check(
         yield ProcessPool(workers) if workers > 1 else None
         return
     require_one_of(cluster, workers_given=workers > 1)
-    modules = [sys.modules.get(one.__module__) for one in model.spec.__mro__]
+    modules = [sys.modules.get(base.__module__) for base in model.spec.__mro__]
     if against is not None:
         name = against.removesuffix(CORRECT)
         modules.append(model.adapter_module(name if ":" in name else name.partition("@")[0]))
-    files = [Path(file) for one in modules if (file := getattr(one, "__file__", None))]
-    with _pool(cluster, [*files, *([model.nearest.path] if model.nearest else [])]) as pool:
+    files = [Path(file) for module in modules if (file := getattr(module, "__file__", None))]
+    if model.nearest:
+        files.append(model.nearest.path)
+    with _pool(cluster, files) as pool:
         yield pool
 
 
@@ -54,9 +56,11 @@ def pool_for_manifests(
     if cluster is None:
         yield None
         return
-    own = [one.path for one in manifests if not is_quorate_file(Path(os.path.abspath(one.path)))]
-    # A manifest may name modules of the current folder.
-    with _pool(cluster, [*own, Path("_")] if own else []) as pool:
+    paths = [manifest.path for manifest in manifests]
+    files = [path for path in paths if not is_quorate_file(Path(os.path.abspath(path)))]
+    if files:
+        files.append(Path("_"))  # A manifest may name modules of the current folder.
+    with _pool(cluster, files) as pool:
         yield pool
 
 

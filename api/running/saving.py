@@ -97,11 +97,15 @@ def file_name(
     file, _, name = model.name.rpartition(":")
     parts = [Path(file).stem, name] if file else [model.name]
     same = _same(model, settings, parameters)
-    entry = same or settings.entry or (model.instances[0] if model.instances else None)
+    entry = same or settings.entry
+    if entry is None and model.instances:
+        entry = model.instances[0]
     if entry is not None:
         parts.append(entry.name)
     usual = with_defaults(model, entry.parameters if entry is not None else {})
-    parts += [f"{n}-{str(v).lower()}" for n, v in parameters.items() if v != usual.get(n)]
+    for parameter, value in parameters.items():
+        if value != usual.get(parameter):
+            parts.append(f"{parameter}-{str(value).lower()}")
     parts += [flaw for flaw in settings.flaws if entry is None or flaw not in entry.flaws]
     if bool(settings.symmetry) is not bool(same is not None and same.symmetry):
         parts.append("symmetry" if settings.symmetry else "no-symmetry")

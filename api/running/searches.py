@@ -47,8 +47,9 @@ class MultiSeedSearch:
         work = partial(_without_traces, self.apart)
         try:
             with closing(replace(pool, ordered=True).run(work, self.seeds)) as run:
-                for one in run:
-                    results[one.task] = last = one.result()
+                for finished in run:
+                    last = finished.result()
+                    results[finished.task] = last
                     if last.verdict is not Verdict.INCONCLUSIVE or last.stopped_by == NO_START:
                         break
                     progress(f"{len(results)} of {counted(len(self.seeds), 'seed')}")
@@ -64,8 +65,8 @@ class MultiSeedSearch:
             return replace(merged, reason=INTERRUPTED, stopped_by=INTERRUPTED)
         if last.verdict in (Verdict.HOLDS, Verdict.INCONCLUSIVE):
             return last
-        progress(f"seed {one.task} finds a violation: repeating its search")
-        return self._repeated(one.task, last)
+        progress(f"seed {finished.task} finds a violation: repeating its search")
+        return self._repeated(finished.task, last)
 
     def _repeated(self, seed: int, theirs: CheckResult) -> CheckResult:
         """Find a violation again: its trace needs this process's classes and capacities."""
@@ -83,30 +84,33 @@ class MultiSeedSearch:
     def _merged(self, results: Mapping[int, CheckResult], seconds: float) -> CheckResult:
         """Add up inconclusive results."""
         every = list(results.values())
-        first, seed = every[0], self.seeds[0]
+        first = every[0]
+        seed = self.seeds[0]
         if len(every) == 1:
             return first
         witnesses: dict[str, int] = {}
         coverage: Counter[str] = Counter()
         reasons: dict[object, str] = {}  # one of each kind
-        for number, one in results.items():
-            witnesses |= {n: min(at, witnesses.get(n, at)) for n, at in one.witnesses.items()}
-            coverage.update(one.coverage)
-            reasons.setdefault((one.stopped_by, one.open_for), f"seed {number}: {one.reason}")
-        reach = _reach([one.reach for one in every if one.reach])
-        steps = reach.steps if reach else sum(one.events or 0 for one in every)
+        for number, result in results.items():
+            for name, length in result.witnesses.items():
+                witnesses[name] = min(length, witnesses.get(name, length))
+            coverage.update(result.coverage)
+            kind = (result.stopped_by, result.open_for)
+            reasons.setdefault(kind, f"seed {number}: {result.reason}")
+        reach = _reach([result.reach for result in every if result.reach])
+        steps = reach.steps if reach else sum(result.events or 0 for result in every)
         nothing = f"nothing found in {counted(steps, 'step')} of seeds {seed} to {max(results)}"
         holds = bool(self.wanted) and witnesses.keys() >= set(self.wanted or ())
         judged = counted(steps, "step was judged", "steps were judged")
-        notes = dict.fromkeys(note for one in every for note in one.omissions)
+        notes = dict.fromkeys(note for result in every for note in result.omissions)
         return replace(
             first,
             verdict=Verdict.HOLDS if holds else Verdict.INCONCLUSIVE,
             reason="" if holds else "; ".join((nothing, *reasons.values())),
             stopped_by="" if holds else first.stopped_by,
-            depth=max(one.depth for one in every),
+            depth=max(result.depth for result in every),
             seconds=seconds,
-            peak_memory_bytes=max(one.peak_memory_bytes for one in every),
+            peak_memory_bytes=max(result.peak_memory_bytes for result in every),
             properties={**first.properties, **dict.fromkeys(witnesses, PropertyVerdict.REACHED)},
             coverage=dict(coverage),
             omissions=tuple(note for note in notes if note.subject not in witnesses),
@@ -115,8 +119,8 @@ class MultiSeedSearch:
             assumptions=tuple(f"{line} (seed {seed})" for line in first.assumptions),
             events=None if reach else steps,
             reach=reach,
-            walked=_reach([one.walked for one in every if one.walked]),
-            at_capacity=any(one.at_capacity for one in every),
+            walked=_reach([result.walked for result in every if result.walked]),
+            at_capacity=any(result.at_capacity for result in every),
         )
 
 
@@ -128,12 +132,14 @@ def _reach(every: list[RandomSearchCoverage]) -> RandomSearchCoverage | None:
     """The coverage of all searches. Abstract states are those of the search that saw most."""
     if not every:
         return None
-    missed = tuple(one for one in every[0].missed if all(one in other.missed for other in every))
-    widest = max(every, key=lambda one: one.states)
+    missed = tuple(
+        branch for branch in every[0].missed if all(branch in other.missed for other in every)
+    )
+    widest = max(every, key=lambda coverage: coverage.states)
     return replace(
         widest,
-        runs=sum(one.runs for one in every),
-        steps=sum(one.steps for one in every),
+        runs=sum(coverage.runs for coverage in every),
+        steps=sum(coverage.steps for coverage in every),
         missed=missed,
         warnings=(*poor_sample(widest), *never_taken(missed, widest.branches)),
     )

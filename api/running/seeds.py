@@ -54,7 +54,7 @@ class SimulatedSystem:
         judge = InvariantMonitor(instance.ir, instance.universe, judged(settings, instance))
         settle = not (settings.flaws or settings.given.properties)
         histories = settle or settings.properties is None
-        return cls(instance, model.adapter(against), judge, settle, histories)
+        return cls(instance, model.adapter(against), judge, settle=settle, histories=histories)
 
     def run(self, seed: int, events: int, time_limit: float | None = None) -> SimulationResult:
         """Simulate one seed. Deterministic, except that the time limit may end it early."""
@@ -82,7 +82,14 @@ class SimulatedSystem:
         known = dict(self.judge.not_judged)
         asked_for = len(run.steps) if run.fault_free_from is None else run.fault_free_from
         happened = run.happened + Counter({"events after faults": len(run.steps) - asked_for})
-        return SeedResult(seed, asked_for, run.violated, happened, known, frozenset(run.never))
+        return SeedResult(
+            seed=seed,
+            events=asked_for,
+            violated=run.violated,
+            happened=happened,
+            not_judged=known,
+            never=frozenset(run.never),
+        )
 
 
 def clients_saw(run: SimulationResult) -> HistoryResult | None:
@@ -114,10 +121,18 @@ def simulate_in_parallel(
 
     Raises UsageError if a worker dies.
     """
-    work = _SeedWorker(model, settings, against, events, time_limit, operator)
+    work = _SeedWorker(
+        model=model,
+        settings=settings,
+        against=against,
+        events=events,
+        time_limit=time_limit,
+        operator=operator,
+    )
     try:
         with closing(replace(pool, ordered=True, reuse=True).run(work, seeds)) as run:
-            yield from (one.result() for one in run)
+            for finished in run:
+                yield finished.result()
     except ProcessDied as error:
         raise UsageError(f"{against}: a simulation worker exited unexpectedly ({error})") from None
 

@@ -35,7 +35,7 @@ from ...harness.simulation import (
 )
 from ...language.instance import Instance
 from ...support.errors import UsageError
-from ...support.omissions import OmissionKind
+from ...support.omissions import Omission, OmissionKind
 from ...support.plurals import counted
 from ...support.processes import ProcessPool
 from ...support.system import peak_memory
@@ -45,8 +45,10 @@ from ..catalog.settings import CheckSettings, integer_ranges
 from .instances import build
 from .seeds import SeedResult, SimulatedSystem, clients_saw, judged, simulate_in_parallel
 
-EVENTS, RUNS = 1000, 100
-"""Default events per run, and default number of runs."""
+EVENTS = 1000
+"""Default number of events in a run."""
+RUNS = 100
+"""Default number of runs."""
 MOST_RUNS = 2000
 """Runs that end early are made up for by further ones, up to this number."""
 SHOWN = 40
@@ -68,7 +70,8 @@ class SimulationTotals:
 
     def add(self, one: SeedResult) -> None:
         """Add the result of a seed."""
-        self.last, self.violated = one.seed, one.violated
+        self.last = one.seed
+        self.violated = one.violated
         self.events += one.events
         self.never = one.never if self.never is None else self.never & one.never
         self.happened += one.happened
@@ -106,39 +109,36 @@ class SimulationRunner:
         most = count or (None if time_limit else MOST_RUNS)
         seeds = itertools.islice(itertools.count(seed), most)
         enough = math.inf if count else RUNS * length
-        done, reason = SimulationTotals(seed), ""
+        done = SimulationTotals(seed)
+        reason = ""
         violations: tuple[Violation, ...] = ()
         if pool is None:
             tries = (cluster.tried(seed, length, time_limit) for seed in seeds)
         else:
-            about = self.model, self.settings, self.against, seeds
             tries = simulate_in_parallel(
-                *about, events=length, time_limit=time_limit, pool=pool, operator=self.operator
+                self.model,
+                self.settings,
+                self.against,
+                seeds,
+                events=length,
+                time_limit=time_limit,
+                pool=pool,
+                operator=self.operator,
             )
         try:
             with closing(tries):
-                for one in tries:
-                    done.add(one)
-                    cluster.judge.not_judged.update(one.not_judged)
+                for latest in tries:
+                    done.add(latest)
+                    cluster.judge.not_judged.update(latest.not_judged)
                     progress(f"seed {done.last}: {counted(done.events, 'event')}")
                     over = done.seconds > time_limit if time_limit else done.events >= enough
-                    if one.violated or over:
+                    if latest.violated or over:
                         break
         except KeyboardInterrupt:
             reason = INTERRUPTED
         if done.violated:
             progress(f"seed {done.last} violates {done.violated}: shrinking the run")
-            run = cluster.run(done.last, length)
-            if run.violated != done.violated:  # the time limit had stopped its faults earlier
-                run = cluster.run(done.last, one.events)
-            if run.violated is None:
-                raise UsageError(
-                    f"seed {done.last} violates {done.violated}, but not when it is run again: "
-                    f"{self.against} depends on time, randomness or state shared between sessions"
-                )
-            stuck = run.violated == SETTLES
-            found = _unsettled(cluster, run) if stuck else self._violation(run, cluster.adapter)
-            violations = (found,)
+            violations = (self._repeated(cluster, latest, length),)
         return self._result(cluster, done, reason, violations)
 
     def _built(self, parameters: Mapping[str, Any]) -> Instance:
@@ -147,6 +147,20 @@ class SimulationRunner:
         return build(self.model, chosen, self.settings.flaws)
 
     # Violations
+
+    def _repeated(self, cluster: SimulatedSystem, failed: SeedResult, length: int) -> Violation:
+        """Run a failing seed again, and shrink its run. Raises UsageError if it passes now."""
+        run = cluster.run(failed.seed, length)
+        if run.violated != failed.violated:  # the time limit had stopped its faults earlier
+            run = cluster.run(failed.seed, failed.events)
+        if run.violated is None:
+            raise UsageError(
+                f"seed {failed.seed} violates {failed.violated}, but not when it is run again: "
+                f"{self.against} depends on time, randomness or state shared between sessions"
+            )
+        if run.violated == SETTLES:
+            return _unsettled(cluster, run)
+        return self._violation(run, cluster.adapter)
 
     def _violation(self, run: SimulationResult, adapter: Adapter) -> Violation:
         """Shrink a failing run; report it unshrunk after an interrupt."""
@@ -164,18 +178,12 @@ class SimulationRunner:
         """The kind of a property, or of what stands for one."""
         if name == RAISES:
             return "exception"
-        return next(p.kind for p in self.instance.ir.properties if p.name == name).value
+        return next(claim.kind for claim in self.instance.ir.properties if claim.name == name).value
 
     def _shrunk(self, run: SimulationResult, adapter: Adapter) -> Violation:
         """Shrink a failing run and convert it to a trace of the spec if possible."""
         assert run.violated is not None
-        shrinking = ScheduleShrinker(
-            adapter,
-            self._built,
-            lambda one, name: (
-                None if name == RAISES else InvariantMonitor(one.ir, one.universe, [name])
-            ),
-        )
+        shrinking = ScheduleShrinker(adapter, self._built, _monitor)
         steps = tuple(step for _, step in run.steps)
         failure = shrinking.shrink(FailingSchedule(self.instance, steps, run.violated))
         events = counted(len(steps), "event")
@@ -189,7 +197,8 @@ class SimulationRunner:
         note = f"found in an implementation ({self.against}), {story}"
         message = ""
         if trace.meta.property_kind == "assertion":
-            kind, message = "assertion", trace.meta.note
+            kind = "assertion"
+            message = trace.meta.note
             note = f"{message}; {note}"
         trace = replace(trace, meta=replace(trace.meta, note=note))
         return Violation(run.violated, kind, trace, message)
@@ -208,21 +217,32 @@ class SimulationRunner:
         start, observed = observe(failure, adapter)
         chosen = dict(failure.instance.parameters)
         followed = follow(failure.instance, start, observed)
-        off = [n for n, p in self.model.parameters.items() if p.kind == "bool" and not chosen[n]]
+        off = [
+            name
+            for name, parameter in self.model.parameters.items()
+            if parameter.kind == "bool" and not chosen[name]
+        ]
         while followed.parted is not None:
-            further = {n: follow(self._built({**chosen, n: True}), start, observed) for n in off}
-            name = max(off, key=lambda n: _reach(further[n]), default="")
+            further = {
+                switch: follow(self._built({**chosen, switch: True}), start, observed)
+                for switch in off
+            }
+            name = max(off, key=lambda switch: _reach(further[switch]), default="")
             if not name or _reach(further[name]) <= _reach(followed):
                 break
             off.remove(name)
-            chosen[name], followed = True, further[name]
+            chosen[name] = True
+            followed = further[name]
         if followed.parted is not None:
             return followed, None
         near = {name: (low, chosen[name]) for name, (low, _) in bounds.items()}
-        labels = followed.run.labels
-        return followed, tightened(
-            lambda sizes: self._built({**chosen, **sizes}), near, failure.violated, labels
+        trace = tightened(
+            lambda sizes: self._built({**chosen, **sizes}),
+            near,
+            failure.violated,
+            followed.run.labels,
         )
+        return followed, trace
 
     def _with_larger_bounds(
         self, shrinking: ScheduleShrinker, failure: FailingSchedule, far: Mapping[str, int]
@@ -251,12 +271,13 @@ class SimulationRunner:
         answers = dict.fromkeys(judged(self.settings, self.instance), PropertyVerdict.INCONCLUSIVE)
         events = f"{counted(done.events, 'event')} of {self.against}, up to seed {done.last}"
         why = reason or self._unjudged(answers, judge) or f"nothing found in {events}"
-        verdict, why = (
-            (Verdict.VIOLATED, "") if violations else of_random_runs(answers.values(), why)
-        )
-        answers |= {one.property: PropertyVerdict.VIOLATED for one in violations}
+        if violations:
+            verdict = Verdict.VIOLATED
+            why = ""
+        else:
+            verdict, why = of_random_runs(answers.values(), why)
+        answers |= {violation.property: PropertyVerdict.VIOLATED for violation in violations}
         trace = violations[0].trace if violations else None
-        unjudged = OmissionKind.UNJUDGED_PROPERTY
         return CheckResult(
             engine="simulate",
             verdict=verdict,
@@ -268,23 +289,36 @@ class SimulationRunner:
             properties=answers,
             violations=violations,
             coverage={name: times for name, times in sorted(done.happened.items()) if times},
-            omissions=(
-                *(unjudged.of(name, why) for name, why in judge.not_judged.items()),
-                *OmissionKind.OUT_OF_SCOPE.each([_UNASSERTED] * asserts(self.instance.ir)),
-                *OmissionKind.OUT_OF_SCOPE.each(_not_simulated(cluster)),
-                OmissionKind.SAMPLE.of("states that no seed reached"),
-                *OmissionKind.UNDRIVEN_ACTION.each(sorted(done.never or ())),
-            ),
+            omissions=tuple(self._omissions(cluster, done)),
             covered=f"{events} were judged",
             events=done.events,
         )
 
+    def _omissions(self, cluster: SimulatedSystem, done: SimulationTotals) -> Iterator[Omission]:
+        """The properties, faults, states and actions that the runs have not covered."""
+        for name, why in cluster.judge.not_judged.items():
+            yield OmissionKind.UNJUDGED_PROPERTY.of(name, why)
+        if asserts(self.instance.ir):
+            yield OmissionKind.OUT_OF_SCOPE.of(_UNASSERTED)
+        yield from OmissionKind.OUT_OF_SCOPE.each(_not_simulated(cluster))
+        yield OmissionKind.SAMPLE.of("states that no seed reached")
+        yield from OmissionKind.UNDRIVEN_ACTION.each(sorted(done.never or ()))
+
     def _unjudged(self, answers: Mapping[str, PropertyVerdict], judge: InvariantMonitor) -> str:
         """Name the requested properties that simulation cannot check; empty if there are none."""
         seen = [name for name in answers if name not in judge.not_judged]
-        wanted = self.settings.given.properties or (() if seen else tuple(answers))
+        wanted = self.settings.given.properties
+        if not wanted and not seen:
+            wanted = tuple(answers)
         left = [name for name in wanted if name not in seen]
         return f"a simulation does not judge {', '.join(left)}" if left else ""
+
+
+def _monitor(instance: Instance, name: str) -> InvariantMonitor | None:
+    """The monitor of one property. An exception needs none."""
+    if name == RAISES:
+        return None
+    return InvariantMonitor(instance.ir, instance.universe, [name])
 
 
 def _not_simulated(cluster: SimulatedSystem) -> Iterator[str]:
@@ -302,7 +336,8 @@ def _not_simulated(cluster: SimulatedSystem) -> Iterator[str]:
 
 def _unsettled(cluster: SimulatedSystem, run: SimulationResult) -> Violation:
     """A run that does not settle, with its faults stopped as early as bisection finds."""
-    seed, settled = run.seed, 0
+    seed = run.seed
+    settled = 0
     while run.fault_free_from and (middle := (settled + run.fault_free_from) // 2) > settled:
         shorter = cluster.run(seed, middle)
         if shorter.violated == SETTLES and (shorter.fault_free_from or 0) < run.fault_free_from:

@@ -68,24 +68,29 @@ class InstanceChooser:
                 code.name, instance=small_instance(self.model, against) or ""
             )
         candidates = self._candidates(code, flaws)
-        self.omissions = {x: OmissionKind.UNDRIVEN_INSTANCE.of(x) for x in map(_name, candidates)}
+        names = map(_name, candidates)
+        self.omissions = {name: OmissionKind.UNDRIVEN_INSTANCE.of(name) for name in names}
         if code.instance:
             named = self.given(candidates.pop(0))
             sizes = self._sizes()
             options = self._values(named.settings, sizes)
-            alike = [one for one in candidates if self._values(one, sizes) == options]
+            alike = [other for other in candidates if self._values(other, sizes) == options]
             found = [named, *self._small([] if single else alike)]
+        elif len(candidates) > 1:
+            found = self._small(candidates) or self._smallest(candidates)
         else:
-            found = (len(candidates) > 1 and self._small(candidates)) or self._smallest(candidates)
-        found.sort(key=lambda one: (one.explored.graph.edges, one.explored.name))
-        for one in found:
-            del self.omissions[one.explored.name]
+            found = self._smallest(candidates)
+        found.sort(key=lambda chosen: (chosen.explored.graph.edges, chosen.explored.name))
+        for chosen in found:
+            del self.omissions[chosen.explored.name]
         return found
 
     def _candidates(self, code: ImplementationEntry, flaws: Sequence[str]) -> list[CheckSettings]:
         """The named instance, and then the correct ones that differ, each with the overrides."""
-        correct = (one for one in self.model.instances if not (one.flaws or one.violates))
-        names = [*filter(None, [code.instance]), *sorted(one.name for one in correct)]
+        correct = (entry for entry in self.model.instances if not (entry.flaws or entry.violates))
+        names = sorted(entry.name for entry in correct)
+        if code.instance:
+            names.insert(0, code.instance)
         found: dict[str, CheckSettings] = {}
         for name in names or [self.model.instances[0].name]:
             given = assignments(code.parameters)
@@ -95,31 +100,43 @@ class InstanceChooser:
 
     def _sizes(self) -> list[str]:
         """The node sets and the bounds."""
-        is_bound, model = bound_names(self.model.spec).is_bound, self.model
-        names = {*model.parameters, *(name for one in model.instances for name in one.parameters)}
-        found = (model.parameters.get(name) or model.settable(name) for name in names)
-        return [
-            one.name
-            for one in found
-            if one and (one.kind == "nodes" or (one.kind == "int" and is_bound(one.name)))
-        ]
+        is_bound = bound_names(self.model.spec).is_bound
+        names = set(self.model.parameters)
+        for entry in self.model.instances:
+            names.update(entry.parameters)
+        sizes = []
+        for name in names:
+            parameter = self.model.parameters.get(name) or self.model.settable(name)
+            if parameter is None:
+                continue
+            if parameter.kind == "nodes" or (parameter.kind == "int" and is_bound(name)):
+                sizes.append(name)
+        return sizes
 
     def _values(self, settings: CheckSettings, without: Sequence[str] = ()) -> str:
         values = with_defaults(self.model, settings.parameters)
-        return repr(sorted(one for one in values.items() if one[0] not in without))
+        return repr(sorted((name, value) for name, value in values.items() if name not in without))
 
     def _small(self, candidates: Sequence[CheckSettings]) -> list[ChosenInstance]:
         most = CampaignCounts.configured().states
-        measured = ((one, self._measured(one, most)) for one in self._by_size(candidates))
-        return [self._confirmed(one, explored) for one, explored in measured if explored]
+        return [
+            self._confirmed(settings, explored)
+            for settings in self._by_size(candidates)
+            if (explored := self._measured(settings, most))
+        ]
 
     def _smallest(self, candidates: Sequence[CheckSettings]) -> list[ChosenInstance]:
         """The instance with the fewest states; if all have too many to tell, the lowest numbers."""
-        most, best = _COMPARED, self._by_size(candidates)[0]
-        for settings in self._by_size(candidates) if candidates[1:] else ():
+        ordered = self._by_size(candidates)
+        best = ordered[0]
+        if len(ordered) == 1:
+            return [self.given(best)]
+        most = _COMPARED
+        for settings in ordered:
             omissions = dict(self.omissions)
             if explored := self._measured(settings, most):
-                most, best = explored.graph.states - 1, settings
+                most = explored.graph.states - 1
+                best = settings
             self.omissions = omissions
         return [self.given(best)]
 
@@ -128,13 +145,14 @@ class InstanceChooser:
 
         def guess(settings: CheckSettings) -> int:
             values = with_defaults(self.model, settings.parameters).values()
-            return sum(one for one in values if isinstance(one, int))
+            return sum(value for value in values if isinstance(value, int))
 
         return sorted(candidates, key=guess)
 
     def _measured(self, settings: CheckSettings, most: int) -> ExploredInstance | None:
         """The whole graph of an instance, if it has at most so many states."""
-        name, most = _name(settings), int(min(most, self.max_states or math.inf))
+        name = _name(settings)
+        most = int(min(most, self.max_states or math.inf))
         if self._least_states(settings) > most or not most:
             return None
         late = OmissionKind.UNTESTED_WORK.of(f"transitions of {name}")
@@ -178,8 +196,9 @@ def small_instance(model: Model, against: str) -> str | None:
 
 def _entry(model: Model, against: str) -> ImplementationEntry:
     assert model.manifest is not None
-    name, entries = against.removesuffix(CORRECT).partition("@")[0], model.manifest.implementations
-    return next((one for one in entries if one.name == name), ImplementationEntry(name))
+    name = against.removesuffix(CORRECT).partition("@")[0]
+    entries = model.manifest.implementations
+    return next((entry for entry in entries if entry.name == name), ImplementationEntry(name))
 
 
 def _name(settings: CheckSettings) -> str:

@@ -57,9 +57,9 @@ def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
             yield from _random_runs(result)  # The verdict names the nodes, but not the bounds.
         yield from result.remarks
         said = {*REMARKED}
-        if any(one.kind is OmissionKind.UNSCHEDULED for one in report.omissions):
+        if any(omission.kind is OmissionKind.UNSCHEDULED for omission in report.omissions):
             said.add(OmissionKind.NO_OVERLAP)
-        limits = (one for one in limits_among(report.omissions) if one.kind not in said)
+        limits = (limit for limit in limits_among(report.omissions) if limit.kind not in said)
         yield f"not checked: {'; '.join(map(str, limits))}"
         yield from more("the figures of each action and variable")
 
@@ -69,9 +69,10 @@ def _titles(report: ConformanceReport) -> Iterator[Text]:
     if report.result.groups:
         yield title(report.model, report.settings, report.parameters)
         return
-    driven = {one.name: one.parameters for one in report.result.instances}
-    for one in (one for one in report.chosen if one.explored.name in driven):
-        yield title(report.model, one.settings, driven[one.explored.name])
+    driven = {instance.name: instance.parameters for instance in report.result.instances}
+    for small in report.chosen:
+        if small.explored.name in driven:
+            yield title(report.model, small.settings, driven[small.explored.name])
 
 
 def explanation(report: ConformanceReport, group: DivergenceGroup) -> Iterator[str]:
@@ -84,8 +85,9 @@ def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterat
     result = report.result
     trace = group.trace
     if group.race is not None:  # its table has the steps that overlap
-        before = trace.labels[: trace.meta.overlap.start if trace.meta.overlap else 0]
-        yield from [f"earlier steps: {', '.join(map(step_text, before))}"] * bool(before)
+        overlap = trace.meta.overlap
+        if overlap and (before := trace.labels[: overlap.start]):
+            yield f"earlier steps: {', '.join(map(step_text, before))}"
         yield from timeline_lines(group)
     elif trace.meta.keys is not None:
         yield from timeline_lines(group)
@@ -95,8 +97,10 @@ def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterat
     yield ""
     if again := report.replayed(result.groups.index(group)):
         yield to_copy("replay:", again)
-    others = f"{counted(len(result.groups) - 1, 'more divergence')}, " * (len(result.groups) > 1)
-    yield from more(f"{others}every state, and the figures")
+    hidden = "every state, and the figures"
+    if len(result.groups) > 1:
+        hidden = f"{counted(len(result.groups) - 1, 'more divergence')}, {hidden}"
+    yield from more(hidden)
 
 
 def _everything(report: ConformanceReport) -> Iterator[Line]:
@@ -105,8 +109,10 @@ def _everything(report: ConformanceReport) -> Iterator[Line]:
     yield from _random_runs(result)
     yield from _schedules(result)
     yield from _figures(result)
-    yield from (f"not checked: {one}" for one in limits_among(report.omissions))
-    yield from _actions(result) if CampaignStage.TRANSITIONS in result.stages else ()
+    for limit in limits_among(report.omissions):
+        yield f"not checked: {limit}"
+    if CampaignStage.TRANSITIONS in result.stages:
+        yield from _actions(result)
     for number in range(len(result.groups)):
         yield from _group(report, number)
     yield ""
@@ -115,15 +121,17 @@ def _everything(report: ConformanceReport) -> Iterator[Line]:
 
 def _random_runs(result: Conformance) -> Iterator[str]:
     if (larger := result.larger) is not None and larger.runs:
-        sizes = " ".join(assignments(larger.reached))
-        steps = counted(larger.steps, "step")
-        yield f"the random runs took {steps}" + f", up to {sizes}" * bool(sizes)
+        line = f"the random runs took {counted(larger.steps, 'step')}"
+        if sizes := " ".join(assignments(larger.reached)):
+            line += f", up to {sizes}"
+        yield line
 
 
 def _schedules(result: Conformance) -> Iterator[str]:
     overlaps = result.overlaps
     if overlaps is not None and overlaps.cases and overlaps.search.schedules:
-        search, cases = overlaps.search, counted(overlaps.cases, "combination")
+        search = overlaps.search
+        cases = counted(overlaps.cases, "combination")
         runs = f"{counted(search.schedules, 'schedule')} ({search.different:,} without repeats)"
         yield f"steps overlapped in {runs}, for {cases} of a starting state and steps"
 
@@ -136,10 +144,10 @@ def _figures(result: Conformance) -> Iterator[str]:
         if result.least:
             yield f"full coverage takes at least {counted(result.least, 'step')}"
     yield f"the adapter has `control = Control.{result.control.name}`"
-    is_counted = {CampaignStage.TRANSITIONS, CampaignStage.LARGER}.intersection(result.stages)
-    for times in sorted(set(result.compared.values()) - {0}, reverse=True) if is_counted else ():
-        names = (name for name, number in result.compared.items() if number == times)
-        yield f"variables compared with the spec, {_times(times)} in all: {', '.join(names)}"
+    if CampaignStage.TRANSITIONS in result.stages or CampaignStage.LARGER in result.stages:
+        for times in sorted(set(result.compared.values()) - {0}, reverse=True):
+            names = (name for name, number in result.compared.items() if number == times)
+            yield f"variables compared with the spec, {_times(times)} in all: {', '.join(names)}"
     if result.tears:
         yield f"crashes tried inside steps: {result.tears:,}"
     if result.crash_points:

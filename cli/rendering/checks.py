@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from functools import partial
 
 from rich.text import Text
@@ -41,16 +41,18 @@ _GOOD = {"holds", "reached"}
 def check_details(report: CheckReport) -> Iterator[ScreenSection]:
     """The lines below the verdict."""
     result = report.result
-    failures = *result.violations, *result.unproved
-    for one in () if is_verbose() else failures:
-        yield from _claimed(report, one, named=len(failures) > 1)
+    failures = (*result.violations, *result.unproved)
+    if not is_verbose():
+        for failure in failures:
+            yield from _claimed(report, failure, named=len(failures) > 1)
     yield title(report.model, report.settings, report.parameters)
     yield from _evidence(report, sparse=bool(failures) and not is_verbose())
     if is_verbose():
         yield from _everything(report)
     elif failures:
-        several = sum(one.answer != "proved" for one in result.obligations) > 1
-        yield from _obligations(result, every=False) if several else ()
+        unproved = sum(obligation.answer != "proved" for obligation in result.obligations)
+        if unproved > 1:
+            yield from _obligations(result, every=False)
         yield from _first_failure(report, failures)
     else:
         yield from _brief_verdicts(report)
@@ -58,10 +60,11 @@ def check_details(report: CheckReport) -> Iterator[ScreenSection]:
 
 def _evidence(report: CheckReport, *, sparse: bool) -> Iterator[Line]:
     """The second opinion, the figures and the warnings. With `sparse`, the warnings alone."""
-    result, opinion = report.result, report.result.second_opinion
+    result = report.result
+    opinion = result.second_opinion
     if result.not_compiled:
         yield Text(result.not_compiled, style="yellow")
-    doubted = (one.subject for one in report.omissions if one.is_doubt)
+    doubted = (omission.subject for omission in report.omissions if omission.is_doubt)
     if opinion is not None and opinion.summary not in doubted:
         is_confirmed = opinion.states and not (
             opinion.difference or opinion.obstacle or opinion.store
@@ -75,16 +78,25 @@ def _evidence(report: CheckReport, *, sparse: bool) -> Iterator[Line]:
             yield Text(real.summary)
         yield figures(result, brief=not is_verbose())
         yield from _savings(result)
+    yield from _warnings(report)
+
+
+def _warnings(report: CheckReport) -> Iterator[Line]:
+    """The warnings about a search, and the advice on how to go on."""
+    result = report.result
     warnings = left_out_by_refinements(report.model, result)
     warnings += map(not_reduced, result.symmetry_obstacles)
     if result.unskipped:
         warnings.append(f"partial order reduction not used: {result.unskipped}")
     if result.growing:
         warnings.append(growth_note(result.growing, result.growth_limits))
-    yield from (Text(one, style="yellow") for one in warnings)
-    for one in result.would_help:
-        is_command = one.startswith("quorate ")
-        yield to_copy("would help:", one) if is_command else f"would help: {one}"
+    for warning in warnings:
+        yield Text(warning, style="yellow")
+    for advice in result.would_help:
+        if advice.startswith("quorate "):
+            yield to_copy("would help:", advice)
+        else:
+            yield f"would help: {advice}"
     if result.resumable:
         yield f"to go on, run this check with --resume {shlex.quote(result.resumable)}"
 
@@ -136,12 +148,15 @@ def _drawn(result: CheckResult, reach: RandomSearchCoverage, *, brief: bool) -> 
     """The figures of an engine that takes random runs."""
     rate = reach.steps / result.seconds if result.seconds > 0 else 0
     taken = reach.branches - len(reach.missed)
-    return (
+    line = (
         f"{counted(reach.runs, 'run')}, {counted(reach.steps, 'step')}, "
         f"{counted(reach.states, 'abstract state')}, "
         f"{taken} of {counted(reach.branches, 'branch', 'branches')}, "
         f"{result.seconds:.2f} s"
-    ) + f" ({rate:,.0f}/s), {size(result.peak_memory_bytes)}" * (not brief)
+    )
+    if not brief:
+        line += f" ({rate:,.0f}/s), {size(result.peak_memory_bytes)}"
+    return line
 
 
 def _queried(result: CheckResult, *, brief: bool) -> str:
@@ -169,50 +184,70 @@ def _claimed(report: CheckReport, violation: Violation, *, named: bool) -> Itera
 
 def _first_failure(report: CheckReport, failures: tuple[Violation, ...]) -> Iterator[ScreenSection]:
     """The first counterexample, and the commands that replay all."""
-    result = report.result
-    first = next((one for one in failures if one.trace is not None), None)
+    first = next((failure for failure in failures if failure.trace is not None), None)
     if first is not None and (trace := first.trace) is not None:
-        yield heading(f"{first.property}, {when(trace)}") if len(failures) > 1 else ""
-        if trace.meta.parameters != report.parameters:  # the prover tries other sizes
-            yield f"with {', '.join(assignments(trace.meta.parameters))}"
-        read = variables_read(first.property, report.instance.ir)
-        focus = read or (trace.variables if first.kind == "deadlock" or not trace.labels else ())
-        why = explain_violation(trace, report.instance)
-        if why or first.kind == "inductive":  # the first state of that is shown in full
-            focus = ()
-        yield partial(sketch, trace, focus=focus, printed=_printed(report, trace), why=why)
-        yield from [trace.meta.note] * (trace.meta.note not in first.message)
-        yield from (f"assumes: {one}" for one in result.assumed.get(first.property, ()))
+        if len(failures) > 1:
+            yield heading(f"{first.property}, {when(trace)}")
+        else:
+            yield ""
+        yield from _sketched(report, first, trace)
     yield ""
     for violation in failures:
         yield from _replay(report, violation, "replay:")
-    changes = "every change of state, " * (first is not None)
+    changes = "" if first is None else "every change of state, "
     yield from more(f"{changes}the figures, and what was not checked")
+
+
+def _sketched(report: CheckReport, violation: Violation, trace: Trace) -> Iterator[ScreenSection]:
+    """A counterexample in brief, with its note and its assumptions."""
+    if trace.meta.parameters != report.parameters:  # the prover tries other sizes
+        yield f"with {', '.join(assignments(trace.meta.parameters))}"
+    focus: Collection[str] = variables_read(violation.property, report.instance.ir)
+    why = explain_violation(trace, report.instance)
+    if why or violation.kind == "inductive":  # the first state of that is shown in full
+        focus = ()
+    elif not focus and (violation.kind == "deadlock" or not trace.labels):
+        focus = trace.variables
+    yield partial(sketch, trace, focus=focus, printed=_printed(report, trace), why=why)
+    if trace.meta.note not in violation.message:
+        yield trace.meta.note
+    for assumption in report.result.assumed.get(violation.property, ()):
+        yield f"assumes: {assumption}"
 
 
 def _brief_verdicts(report: CheckReport) -> Iterator[ScreenSection]:
     """The properties by verdict, with assumptions and limits."""
-    result = report.result
-    rows = {
-        one.value: ", ".join(name for name, found in result.properties.items() if found is one)
-        for one in PropertyVerdict
-    }
-    assumed = dict.fromkeys(text for texts in result.assumed.values() for text in texts)
-    rows["assumes"] = "; ".join(assumed)
-    doubts = sentences(one for one in report.omissions if one.is_doubt)
-    rows["evidence"] = "\n".join(one for one in result.assumptions if one not in doubts)
-    limits = dict.fromkeys(one.brief for one in limits_among(report.omissions))
-    rows["not checked"] = "; ".join(limits)
-    rows = {name: text for name, text in rows.items() if text}
+    rows = _verdict_rows(report)
     width = max(map(len, rows), default=0)
     yield ""
     for name, text in rows.items():
-        other = "bold" if name in ("assumes", "evidence") else "yellow"
-        style = "green" if name in _GOOD else other
+        if name in _GOOD:
+            style = "green"
+        elif name in ("assumes", "evidence"):
+            style = "bold"
+        else:
+            style = "yellow"
         for number, line in enumerate(text.split("\n")):
-            yield Text.assemble((("" if number else name).ljust(width), style), "  ", line)
-    yield from _obligations(result, every=False)
+            label = name if number == 0 else ""
+            yield Text.assemble((label.ljust(width), style), "  ", line)
+    yield from _obligations(report.result, every=False)
     yield from more("each property, the steps taken, and these limits in full")
+
+
+def _verdict_rows(report: CheckReport) -> dict[str, str]:
+    """The text of each row of the brief verdicts, by its label. Empty rows are left out."""
+    result = report.result
+    rows = {}
+    for verdict in PropertyVerdict:
+        names = [name for name, found in result.properties.items() if found is verdict]
+        rows[verdict.value] = ", ".join(names)
+    assumed = dict.fromkeys(text for texts in result.assumed.values() for text in texts)
+    rows["assumes"] = "; ".join(assumed)
+    doubts = sentences(omission for omission in report.omissions if omission.is_doubt)
+    rows["evidence"] = "\n".join(line for line in result.assumptions if line not in doubts)
+    limits = dict.fromkeys(limit.brief for limit in limits_among(report.omissions))
+    rows["not checked"] = "; ".join(limits)
+    return {name: text for name, text in rows.items() if text}
 
 
 def _everything(report: CheckReport) -> Iterator[Line]:
@@ -221,20 +256,22 @@ def _everything(report: CheckReport) -> Iterator[Line]:
     yield from _coverage(result)
     yield from _bounds(result)
     yield from _obligations(result, every=True)
-    if rest := [one for one in result.assumptions if one not in sentences(report.omissions)]:
+    if rest := [line for line in result.assumptions if line not in sentences(report.omissions)]:
         yield heading("assumptions and evidence")
-        yield from (f"  {one}" for one in rest)
+        yield from (f"  {line}" for line in rest)
     for violation in (*result.unproved, *result.violations):
         yield from _counterexample(report, violation)
     if limits := limits_among(report.omissions):
         yield heading("not checked")
-        yield from (f"  {one}" for one in limits)
+        yield from (f"  {limit}" for limit in limits)
 
 
 def _properties(report: CheckReport) -> Iterator[Text]:
     found = report.result.properties
     places = {name: after_steps(length - 1) for name, length in report.result.witnesses.items()}
-    places |= {v.property: when(v.trace) for v in report.result.violations if v.trace}
+    for violation in report.result.violations:
+        if violation.trace:
+            places[violation.property] = when(violation.trace)
     width = max((len(name) for name in found), default=0)
     if found:
         yield heading("properties")
@@ -254,22 +291,26 @@ def _properties(report: CheckReport) -> Iterator[Text]:
 
 def _obligations(result: CheckResult, *, every: bool) -> Iterator[Text]:
     """List the conjuncts of a proof, or the unproved ones, with the actions that break each."""
-    listed = [one for one in result.obligations if every or one.answer != "proved"]
-    if not listed:
+    unproved: dict[tuple[str, str, str], list[tuple[str, str]]] = {}
+    for obligation in result.obligations:
+        conjunct = (obligation.property, obligation.conjunct, obligation.place)
+        if obligation.answer != "proved":
+            action = obligation.action or "the start"
+            unproved.setdefault(conjunct, []).append((action, obligation.answer))
+        elif every:
+            unproved.setdefault(conjunct, [])
+    if not unproved:
         return
     yield heading("conjuncts")
-    conjuncts = dict.fromkeys((one.property, one.conjunct, one.place) for one in listed)
-    width = max(len(name) for name, _, _ in conjuncts)
-    for key in conjuncts:
-        of_it = [o for o in result.obligations if (o.property, o.conjunct, o.place) == key]
-        open_ = [(o.action or "the start", o.answer) for o in of_it if o.answer != "proved"]
-        name, text, place = key
+    width = max(len(name) for name, _, _ in unproved)
+    for (name, text, place), answers in unproved.items():
         line = Text(f"  {name:<{width}}  ")
-        if not open_:
+        if not answers:
             line.append("proved", style="green")
-        for action, answer in open_:
+        for action, answer in answers:
             told = f"broken by {action}" if answer == "failed" else f"not decided for {action}"
-            line.append(f"{', ' if action != open_[0][0] else ''}{told}", style="red")
+            separator = "" if action == answers[0][0] else ", "
+            line.append(separator + told, style="red")
         line.append(f"  {text}  ({place})", style="dim")
         yield line
 
@@ -280,7 +321,8 @@ def _bounds(result: CheckResult) -> Iterator[Text]:
     yield heading("bounds seen").append(" (declare them to catch a value outside)", "not bold")
     for name, annotation in result.proposed_bounds.items():
         record, _, field = name.rpartition(".")
-        yield Text(f"  {field}: {annotation}{f'  # in {record}' if record else ''}")
+        comment = f"  # in {record}" if record else ""
+        yield Text(f"  {field}: {annotation}{comment}")
     imports = "`Annotated` comes from typing, the other names from quorate.language"
     yield Text(f"  They fit these parameters. {imports}.", style="dim")
 
