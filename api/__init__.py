@@ -13,23 +13,32 @@ from .. import moved  # noqa: F401 - keeps old import paths working
 from ..support.version import VERSION as __version__  # noqa: N811
 
 if TYPE_CHECKING:
+    from ..checkers.code.stress.target import NodeGroup, StressTarget
     from ..checkers.errors import SpecProblem
     from ..language.base.diagnostics import SpecErrors
     from ..support.errors import UsageError
     from ..support.limits import LimitReached
     from ..support.results import Status
     from .functions.check import check
+    from .functions.stress import StressReport, stress
+    from .functions.validate import LogCheckReport, validate
     from .progress import Progress
     from .results import Counterexample, Result
     from .running.results import CheckReport
 
 __all__ = [
     "check",
+    "validate",
+    "stress",
     "Result",
     "Status",
     "Counterexample",
     "Progress",
     "CheckReport",
+    "LogCheckReport",
+    "StressReport",
+    "NodeGroup",
+    "StressTarget",
     "UsageError",
     "SpecErrors",
     "SpecProblem",
@@ -39,11 +48,17 @@ __all__ = [
 
 _HOMES = {
     "check": ".functions.check",
+    "validate": ".functions.validate",
+    "stress": ".functions.stress",
     "Result": ".results",
     "Status": "..support.results",
     "Counterexample": ".results",
     "Progress": ".progress",
     "CheckReport": ".running.results",
+    "LogCheckReport": ".functions.validate",
+    "StressReport": ".functions.stress",
+    "NodeGroup": "..checkers.code.stress.target",
+    "StressTarget": "..checkers.code.stress.target",
     "UsageError": "..support.errors",
     "SpecErrors": "..language.base.diagnostics",
     "SpecProblem": "..checkers.errors",

@@ -23,6 +23,7 @@ from ...support.installation import ROOT
 from ...support.suggestions import unknown
 from .built_in import CODE_PACKAGES
 from .loading import is_file, load_module, member, split
+from .objects import held
 
 _FILE = "stress.toml"
 _NUMBERS = {"clients": MOST_CLIENTS, "nodes": MOST_NODES}
@@ -31,10 +32,12 @@ _REALS = ("rate", "timeout", "lasts", "patience")
 
 def built_in_targets() -> dict[str, Path]:
     """`raft/stress.toml` is the target `raft`, and `raft/lease.stress.toml` `raft-lease`."""
-    files = [file for one in CODE_PACKAGES for file in ROOT.glob(f"{one}/*/*{_FILE}")]
-    files.sort(key=lambda file: file.parts[-2:])
-    names = (f"{one.parent.name}-{one.name.removesuffix(_FILE)}".rstrip("-.") for one in files)
-    return {name.replace("_", "-"): file for name, file in zip(names, files, strict=True)}
+    files = [file for package in CODE_PACKAGES for file in ROOT.glob(f"{package}/*/*{_FILE}")]
+    targets = {}
+    for file in sorted(files, key=lambda file: file.parts[-2:]):
+        name = f"{file.parent.name}-{file.name.removesuffix(_FILE)}".rstrip("-.")
+        targets[name.replace("_", "-")] = file
+    return targets
 
 
 def _load(folder: Path, name: str) -> Any:
@@ -43,29 +46,54 @@ def _load(folder: Path, name: str) -> Any:
 
 
 def find_target(name: str | None, maelstrom: str | None, workload: str | None) -> StressTarget:
-    """A built-in target, a file or a Maelstrom node. Raises UsageError, SpecErrors."""
+    """A built-in target, a file, an object or a Maelstrom node. Raises UsageError, SpecErrors."""
     if (name is None) == (maelstrom is None):
         names = ", ".join(built_in_targets())
         raise UsageError(f"give either a target ({names}, or FILE.toml) or --maelstrom COMMAND")
-    chosen = workload_named(workload or "lin-kv", partial(_load, Path()))
+    chosen = workload_named(workload or "lin-kv", lambda code: held(code) or _load(Path(), code))
     if name is None:
         return maelstrom_target(str(maelstrom), chosen)
+    given = held(name)
+    target = _read(name) if given is None else _checked(given)
+    return replace(target, workload=chosen) if workload else target
+
+
+def _read(name: str) -> StressTarget:
     if (path := built_in_targets().get(name)) is None:
         if not (name.endswith(".toml") or is_file(name)):
             raise unknown("target", name, built_in_targets(), "or give the path of a TOML file")
-        path, name = Path(name), Path(name).stem
-    target = read_target(path, name, partial(_load, path.parent))
-    return replace(target, workload=chosen) if workload else target
+        path = Path(name)
+        name = path.stem
+    return read_target(path, name, partial(_load, path.parent))
+
+
+def _checked(target: object) -> StressTarget:
+    """Hold an object to a file's rules on addresses and faults. Raises UsageError."""
+    if not isinstance(target, StressTarget) or not target.groups:
+        raise UsageError(
+            "a target is a name, the path of a TOML file, or a StressTarget with nodes"
+        )
+    texts = [*_command_words(target), *target.parameters.values()]
+    for group in target.groups:
+        texts += [*group.files.values(), *group.environment.values()]
+    for text in texts:
+        require_loopback_text(text, target.name)
+    return target.with_faults(target.rates)
+
+
+def _command_words(target: StressTarget) -> list[str]:
+    commands = [group.command for group in target.groups]
+    return [word for command in commands if not callable(command) for word in command]
 
 
 def with_settings(
     target: StressTarget, settings: Sequence[str], flaws: Sequence[str]
 ) -> StressTarget:
     """Apply `--set` and `--flaw`. Raises UsageError."""
-    commands = [one.command for one in target.groups]
-    text = " ".join(word for one in commands if not callable(one) for word in one)
+    text = " ".join(_command_words(target))
     values = target.parameters
-    for name, _, value in (one.partition("=") for one in settings):
+    for setting in settings:
+        name, _, value = setting.partition("=")
         if name == "nodes":
             first = replace(target.groups[0], count=_number(name, value))
             target = replace(target, groups=[first, *target.groups[1:]])
@@ -83,6 +111,8 @@ def with_settings(
             raise unknown("setting", name, [*_NUMBERS, *_REALS, *own])
     if flaws and "{flaw}" not in text:
         raise UsageError(f"{target.name} takes no --flaw: its command has no {{flaw}}")
+    if isinstance(earlier := target.values.get("flaw"), list | tuple):
+        flaws = [*earlier, *flaws]
     lists = {"flaw": flaws, "setting": [f"{name}={value}" for name, value in values.items()]}
     return replace(target, values={**target.values, **values, **lists})
 
@@ -100,7 +130,7 @@ def _number(name: str, text: str) -> Any:
 
 def faults_named(text: str) -> Mapping[str, float | None]:
     """The faults in `crash=0.1,partition`, or in `none`. Raises UsageError."""
-    items = [] if text == "none" else [one.strip().partition("=") for one in text.split(",")]
+    items = [] if text == "none" else [word.strip().partition("=") for word in text.split(",")]
     try:
         return {name: float(rate) if equals else None for name, equals, rate in items}
     except ValueError:

@@ -17,6 +17,7 @@ from pathlib import Path
 from tempfile import mkdtemp
 
 from ...api.catalog.targets import faults_named, find_target, with_settings
+from ...api.functions.stress_logs import validate_apart
 from ...checkers.code.stress.run import StressSettings, run
 from ...checkers.code.stress.search import schedule_of
 from ...support import programs, toml
@@ -53,7 +54,9 @@ def _tried(group: FlawGroup, flaws: list[str], given: argparse.Namespace) -> tup
     target = target.with_faults(faults_named(given.faults or group.faults))
     empty = 0
     for seed in range(given.seed, given.seed + given.runs):
-        setup = StressSettings(target, seed, Deadline(given.seconds + _SPARE))
+        setup = StressSettings(
+            target, seed, Deadline(given.seconds + _SPARE), validator=validate_apart
+        )
         with programs.scratch_folder() as folder:
             name = f"{group.target}.{''.join(flaws)}.{seed}."
             place = Path(mkdtemp(prefix=name, dir=given.keep or folder))

@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-import json
 import math
 import shlex
-import subprocess
-import sys
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import islice
@@ -15,14 +12,12 @@ from pathlib import Path
 
 from ....support.limits import Deadline
 from ....support.memory import free_memory, size
-from ....support.omissions import Omission, OmissionKind, within
+from ....support.omissions import Omission, OmissionKind
 from ....support.results import Status, StrVerdictEnum
 from ..histories.limits import USUAL_MEMORY
 from .cluster import ProcessCluster
-from .processes import ProcessTree
 from .target import EventLogSettings
 
-_QUORATE = "from quorate.cli.main import main; main()"
 # The cost of validation: bytes at its start, and bytes and seconds for each byte of the logs.
 _BASE, _BYTES, _SECONDS = 64 << 20, 25, 1.2e-6
 
@@ -47,6 +42,23 @@ class EventLogVerdict:
     """The line that the spec cannot follow."""
     logged_by: float = math.inf
     """A time of the run at which that line had been written."""
+
+
+EventLogValidator = Callable[[Path, list[str], Deadline, int], EventLogVerdict]
+"""Validates a file with the options of `quorate validate`, within limits of time and memory."""
+
+
+def leave_undecided(
+    path: Path, arguments: list[str], _until: Deadline, _memory: int
+) -> EventLogVerdict:
+    """Stand in for a validator. Models and log maps are found by name only in `quorate.api`."""
+    detail = "the run has no validator, which `quorate.api.stress` would give it"
+    return EventLogVerdict(EventLogOutcome.NOT_DECIDED, detail, validation_command(path, arguments))
+
+
+def validation_command(path: Path, arguments: list[str]) -> str:
+    """The command with which a user validates the logs again."""
+    return shlex.join(["quorate", "validate", str(path), *arguments])
 
 
 class RunEventLogs:
@@ -88,10 +100,12 @@ class RunEventLogs:
             if self._is_too_long and self._fitting:
                 self._parts = collect(self._cluster, self._settings, self._beginning, self._fitting)
 
-    def validate(self, arguments: list[str], until: Deadline) -> EventLogVerdict:
+    def validate(
+        self, arguments: list[str], until: Deadline, validator: EventLogValidator = leave_undecided
+    ) -> EventLogVerdict:
         """Validate the logs to their end, or else their beginning, with a doubt."""
         path = self._beginning if self._is_too_long and self._fitting else self._whole
-        found = validate(path, arguments, until, self._memory)
+        found = validator(path, arguments, until, self._memory)
         if found.line:
             found = replace(found, logged_by=self._logged_by(path, found.line))
         if path == self._whole:
@@ -139,37 +153,3 @@ def collect(
                         break
                     joined.write(line)
     return parts
-
-
-def validate(
-    path: Path, arguments: list[str], until: Deadline, memory: int = USUAL_MEMORY
-) -> EventLogVerdict:
-    """Run `quorate validate` within the limits, in a process that can be killed."""
-    words = ["validate", str(path), *arguments]
-    command, result = shlex.join(["quorate", *words]), path.with_suffix(".json")
-    printed = path.with_name("events.txt")
-    with printed.open("wb") as text:
-        # The command's own limit leaves it time to say how far it came, and misses the reading.
-        limit = ["--time-limit", f"{max(0.1, 0.8 * until.remaining - 3):.1f}"]
-        program = [sys.executable, "-c", _QUORATE, *words, *limit, "--json", str(result)]
-        tree = ProcessTree(program, output=text, errors=text)
-    with tree:
-        while (status := tree.poll()) is None and not until.is_over and tree.memory() <= memory:
-            with suppress(subprocess.TimeoutExpired):
-                tree.wait(until.within(0.2).remaining)
-    if status is None:
-        reached = "the time limit" if until.is_over else f"the memory limit of {size(memory)}"
-        return EventLogVerdict(EventLogOutcome.NOT_DECIDED, f"{reached} was reached", command)
-    outcome = next((one for one in EventLogOutcome if one.status == status), None)
-    if outcome is None or not result.exists():
-        said = printed.read_text(encoding="utf-8", errors="replace").strip()
-        return EventLogVerdict(EventLogOutcome.NOT_DECIDED, said[-300:], command)
-    found = json.loads(result.read_text(encoding="utf-8"))
-    detail = f"{found.get('passed', 0):,} of {found.get('events', 0):,} events fit {found['model']}"
-    if stuck := found.get("next"):
-        detail += f"; next is {stuck['event']} in line {stuck['line']:,}"
-    if outcome is EventLogOutcome.NOT_DECIDED:
-        detail += f"; {found['limit']}"
-    doubts = (OmissionKind[one["kind"].upper()].of(one["subject"]) for one in found["doubts"])
-    line = stuck["line"] if stuck and outcome is EventLogOutcome.NOT_VALID else 0
-    return EventLogVerdict(outcome, detail, command, within("event logs", doubts), line)

@@ -52,6 +52,7 @@ class StressSettings:
     deadline: Deadline
     max_memory: int | None = None
     progress: Callable[[str], None] = lambda _: None
+    validator: events.EventLogValidator = events.leave_undecided
 
 
 class StressVerdict(StrVerdictEnum):
@@ -428,7 +429,7 @@ class _StressRun:
             return events.EventLogVerdict(events.EventLogOutcome.NOT_DECIDED, why)
         self._setup.progress("validating the event logs")
         words = self._cluster.served[0].place.arguments(arguments)
-        return self._logs.validate(words, self._setup.deadline)
+        return self._logs.validate(words, self._setup.deadline, self._setup.validator)
 
 
 def _refutation(judged: HistoryResult | None) -> str:

@@ -3,6 +3,7 @@
 import pytest
 
 from quorate.api.catalog.targets import find_target, with_settings
+from quorate.api.functions.stress_logs import validate_apart
 from quorate.checkers.code.stress.run import StressSettings, run
 from quorate.checkers.code.stress.schedule import ScheduledFault
 from quorate.integrations.postgres.stress import programs
@@ -19,7 +20,9 @@ def test_transfers_keep_their_sum(protocol, tmp_path):
         ScheduledFault(1, "outage", 1.0, 0.1, ("n1", "db2")),
         ScheduledFault(2, "outage", 4.0, 0.1, ("n2", "db1")),
     ]
-    found = run(StressSettings(target, 0, Deadline(300)), kills, tmp_path, 4.5)
+    found = run(
+        StressSettings(target, 0, Deadline(300), validator=validate_apart), kills, tmp_path, 4.5
+    )
     assert (found.complaints, found.lost, found.exits) == ([], [], [])
     assert len(found.injected) == 2
     assert found.outcomes["transfer", "ok"]

@@ -8,6 +8,7 @@ from pathlib import Path
 from tempfile import mkdtemp
 
 from quorate.api.catalog.targets import find_target, with_settings
+from quorate.api.functions.stress_logs import validate_apart
 from quorate.checkers.code.stress.run import StressRunResult, StressSettings, run
 from quorate.checkers.code.stress.schedule import ScheduledFault
 from quorate.support.limits import Deadline
@@ -29,7 +30,7 @@ def strike(
 ) -> StressRunResult:
     """Runs get longer until one has shown something, or is one that `until` accepts."""
     target = with_settings(find_target(name, maelstrom, workload), settings, flaws)
-    setup = StressSettings(target, 0, Deadline(600))
+    setup = StressSettings(target, 0, Deadline(600), validator=validate_apart)
     for longer in (0, 2, 8, 30):
         found = run(setup, faults, Path(mkdtemp(dir=".")), seconds + longer)
         if until(found) if until else (found.violated or not found.nothing):

@@ -7,7 +7,8 @@ from contextlib import ExitStack
 import pytest
 
 from quorate.api.catalog.targets import built_in_targets, find_target
-from quorate.checkers.code.stress import events, search
+from quorate.api.functions import stress_logs
+from quorate.checkers.code.stress import search
 from quorate.checkers.code.stress.cluster import TcpCluster
 from quorate.checkers.code.stress.events import EventLogOutcome, EventLogVerdict, RunEventLogs
 from quorate.checkers.code.stress.nemesis import InjectedFault
@@ -38,20 +39,17 @@ def grow(cluster, text):
         (65, 30, ["only the first 10% of the event logs fit 65 MiB and were validated"]),
     ],
 )
-def test_logs_beyond_the_memory_end_at_one_moment(
-    cluster, tmp_path, monkeypatch, mebibytes, lines, doubts
-):
+def test_logs_beyond_the_memory_end_at_one_moment(cluster, tmp_path, mebibytes, lines, doubts):
     def validate(path, *_):
         return EventLogVerdict(EventLogOutcome.VALID, path.read_text())
 
-    monkeypatch.setattr(events, "validate", validate)
     logs = RunEventLogs(cluster, tmp_path, mebibytes << 20)
     grow(cluster, LINE * 10 + LINE[:5])
     logs.measure()
     early = logs.seconds
     grow(cluster, LINE[5:] + LINE * 89 + "cut")
     logs.collect()
-    found = logs.validate([], Deadline(600))
+    found = logs.validate([], Deadline(600), validate)
     assert found.detail == LINE * lines
     assert [str(one) for one in found.doubts if one.is_doubt] == doubts
     assert (logs.seconds > early) == (not doubts)
@@ -63,22 +61,25 @@ def test_logs_beyond_the_memory_end_at_one_moment(
 def test_faults_after_the_wrong_event_are_not_blamed(cluster, tmp_path, monkeypatch, line, faults):
     """In each of three seconds there is one fault, and each node logs two lines."""
     wrong = EventLogVerdict(EventLogOutcome.NOT_VALID, "", line=line)
-    monkeypatch.setattr(events, "validate", lambda *_: wrong)
     logs, injected = RunEventLogs(cluster, tmp_path, None), []
     for second in range(3):
         injected.append(InjectedFault(crash("n1", second), second + 0.5))
         grow(cluster, LINE * 2)
         logs.measure(second + 1)
     logs.collect()
-    result = StressRunResult(tmp_path, validated=logs.validate([], Deadline(0)), injected=injected)
+    result = StressRunResult(
+        tmp_path, validated=logs.validate([], Deadline(0), lambda *_: wrong), injected=injected
+    )
     monkeypatch.setattr(search, "run", lambda *_: result)
     found = search.search(StressSettings(cluster.target, 0, Deadline(0)), tmp_path)
     assert found.faults == tuple(one.fault for one in injected[:faults])
 
 
 def test_a_validation_is_stopped_at_the_memory_limit(tmp_path, monkeypatch):
-    monkeypatch.setattr(events, "_QUORATE", "import signal; data = b'x' * 2**25; signal.pause()")
-    found = events.validate(tmp_path / "events.ndjson", [], Deadline(600), 1 << 25)
+    monkeypatch.setattr(
+        stress_logs, "_PROGRAM", "import signal; data = b'x' * 2**25; signal.pause()"
+    )
+    found = stress_logs.validate_apart(tmp_path / "events.ndjson", [], Deadline(600), 1 << 25)
     assert found.verdict is EventLogOutcome.NOT_DECIDED
     assert found.detail == "the memory limit of 32 MiB was reached"
 

@@ -9,6 +9,7 @@ from tempfile import mkdtemp
 import pytest
 
 from quorate.api.catalog.targets import find_target, with_settings
+from quorate.api.functions.stress_logs import validate_apart
 from quorate.checkers.code.stress import operator
 from quorate.checkers.code.stress.run import StressSettings, run
 from quorate.checkers.code.stress.schedule import OF_OPERATORS, ScheduledFault, draw
@@ -21,7 +22,12 @@ from quorate.tests.depth import when_deep
 def operated(folder, name, faults, seconds, *flaws):
     target = with_settings(find_target(name, None, None), ["rate=40", "clients=3"], flaws)
     target = replace(target.with_faults({"operator": None}), events=None)
-    return run(StressSettings(target, 0, Deadline(600)), faults, Path(mkdtemp(dir=folder)), seconds)
+    return run(
+        StressSettings(target, 0, Deadline(600), validator=validate_apart),
+        faults,
+        Path(mkdtemp(dir=folder)),
+        seconds,
+    )
 
 
 def test_only_served_nodes_have_an_operator_and_only_on_request():

@@ -1,0 +1,312 @@
+"""The function behind `quorate validate`."""
+
+from __future__ import annotations
+
+import json
+import os
+import time
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, nullcontext
+from dataclasses import dataclass, field, replace
+from typing import Any, TypeVar
+
+from ...checkers.code import validation
+from ...harness.log_map import LogMap
+from ...language.instance import Instance
+from ...support.errors import UsageError
+from ...support.omissions import Omission, OmissionKind, as_limits, collected, sentences
+from ...support.plurals import counted
+from ...support.results import CommandResult
+from ...support.suggestions import unknown
+from ...traces.claims.lassos import finite_runs_note
+from ...traces.trace import Setting
+from .. import arguments
+from ..arguments import Parameters, PathLike, SpecLike
+from ..calls import api_function
+from ..catalog.layers import select_layer
+from ..catalog.locations import located
+from ..catalog.objects import IN_MEMORY
+from ..catalog.registry import Model, find
+from ..catalog.settings import CheckSettings, assignments, non_defaults, stored
+from ..observer import doing, notify, running_user_code
+from ..progress import ProgressCallback
+from ..results import Result
+from ..running.instances import build
+from ..running.second_opinion import require_same
+
+Heading = TypeVar("Heading")
+LogLike = PathLike | Iterable[Mapping[str, Any] | str]
+"""A file, a folder, `-` for stdin, or the events themselves as dictionaries or lines of JSON."""
+
+STATES = 3
+"""Maximum number of possible states to show."""
+
+
+@dataclass(frozen=True)
+class LogCheckOptions:
+    """The options besides the log and the model."""
+
+    log_map: str | None = None
+    unlogged: tuple[str, ...] = ()
+    order: validation.EventOrder | None = None
+    limits: validation.ValidationLimits = field(default_factory=validation.ValidationLimits)
+
+
+@dataclass(frozen=True)
+class LogCheckReport:
+    """A validated log, with what is needed to print it."""
+
+    log: str
+    model: Model
+    instance: Instance
+    found: validation.Validation
+    seconds: float
+    omissions: tuple[Omission, ...] = ()
+
+    @property
+    def parameters(self) -> dict[str, Setting]:
+        """The parameters as they are shown."""
+        return stored(self.instance.parameters)
+
+    @property
+    def covered(self) -> str:
+        """The number of events that fit the spec, in words."""
+        events = counted(self.found.events, "event is", "events are")
+        return f"{self.found.passed:,} of {events} the log of a run"
+
+
+class ValidatedLog(Result[LogCheckReport]):
+    """The result of `validate`."""
+
+    def _document(self) -> dict[str, Any]:
+        return document(self.evidence)
+
+
+@api_function
+def validate(
+    log: LogLike,
+    model: SpecLike,
+    parameters: Parameters | None = None,
+    *,
+    log_map: LogMap | str | None = None,
+    instance: str | None = None,
+    flaws: Iterable[str] | None = None,
+    unlogged: Iterable[str] | None = None,
+    order: str | None = None,
+    window: int = 32,
+    max_states: int = 1000,
+    max_unlogged: int = 8,
+    time_limit: float | None = None,
+    progress: ProgressCallback | None = None,
+) -> Result[LogCheckReport]:
+    """Check that a log corresponds to a run of the spec, as `quorate validate` does.
+
+    The log is a path, or its events as dictionaries or lines of JSON. `log_map` is `--map`.
+    """
+    arguments.require_whole(0, window=window, max_unlogged=max_unlogged)
+    arguments.require_whole(max_states=max_states)
+    arguments.require_seconds(time_limit=time_limit)
+    layer, settings = select_layer(
+        arguments.model_of(model),
+        instance,
+        arguments.assignments_of(parameters),
+        arguments.names_of("flaws", flaws),
+    )
+    options = LogCheckOptions(
+        log_map=None if log_map is None else arguments.code_name(log_map),
+        unlogged=arguments.names_of("unlogged", unlogged),
+        order=order_named(order),
+        limits=validation.ValidationLimits(
+            max_states, max_unlogged, window=window, seconds=time_limit
+        ),
+    )
+    with doing("validating the log"):
+        return judge_log(log, layer, settings, options)
+
+
+def judge_log(
+    log: LogLike, named: Model, settings: CheckSettings, options: LogCheckOptions
+) -> Result[LogCheckReport]:
+    """Validate a log against a model whose options are settled. Raises UsageError, SpecErrors."""
+    place = os.fspath(log) if isinstance(log, str | os.PathLike) else IN_MEMORY
+    name = "stdin" if place == "-" else place
+    model = named
+    log_map = LogMap()
+    usual = dict(settings.parameters)
+    if options.log_map is not None:
+        log_map, larger = model.log_map(options.log_map)
+        model = _judge(model, options.log_map)
+        usual = {**usual, **larger} if model is named else dict(larger)
+    if options.unlogged:
+        log_map = replace(log_map, unlogged=options.unlogged)
+    with _opened(log) as lines, running_user_code(), collected() as omitted:
+        objects, wanted = validation.survey(lines, name, log_map, settings.given.parameters)
+        if model is not named:
+            wanted = {key: value for key, value in wanted.items() if key in model.parameters}
+        instance = build(model, {**usual, **wanted}, settings.flaws, followed=True)
+        begin = time.perf_counter()
+        events = validation.read_events(objects, name, instance, log_map)
+        if not events:
+            raise UsageError(f"{place}: no line is an event of {model.name}")
+
+        def judged(judge: Instance) -> validation.Validation:
+            return validation.validate(
+                judge, events, log_map, order=options.order, limits=options.limits
+            )
+
+        def needs_no_unsafe_store() -> bool:
+            return judged(instance.watched()).verdict is validation.Verdict.VALID
+
+        reading = time.perf_counter() - begin
+        doubts = require_same(model, instance, needs_no_unsafe_store)
+        begin = time.perf_counter() - reading
+        found = judged(instance)
+    seconds = time.perf_counter() - begin
+    omissions = (
+        *located(model, found.omissions),
+        *(as_limits(omitted) if found.verdict is validation.Verdict.INVALID else omitted),
+        *doubts,
+        *finite_runs_note(instance.ir),
+    )
+    report = LogCheckReport(
+        log=place, model=model, instance=instance, found=found, seconds=seconds, omissions=omissions
+    )
+    return ValidatedLog.of(_verdict(report))
+
+
+def _opened(log: LogLike) -> AbstractContextManager[Iterator[str]]:
+    if isinstance(log, str | os.PathLike):
+        return validation.log_lines(os.fspath(log))
+    if not isinstance(log, Iterable) or isinstance(log, Mapping):
+        raise arguments.refusal("log", log, "a path, or a list of events")
+    return nullcontext(_as_lines(log))
+
+
+def _as_lines(events: Iterable[Mapping[str, Any] | str]) -> Iterator[str]:
+    """Write events as a file would have them, so that both get the same verdict."""
+    for number, event in enumerate(events, 1):
+        try:
+            yield event if isinstance(event, str) else json.dumps({**event})
+        except (TypeError, ValueError, RecursionError) as error:
+            raise UsageError(f"{IN_MEMORY}:{number}: not a JSON object: {error}") from None
+
+
+def _judge(model: Model, log_map: str) -> Model:
+    """The model to which the manifest hands these logs."""
+    for entry in model.manifest.logs if model.manifest else ():
+        if entry.model and (log_map == entry.name or f".{log_map}".endswith(f".{entry.map}")):
+            notify(f"note: using {entry.model}, which judges these logs for {model.name}")
+            return find(entry.model)
+    return model
+
+
+def order_named(name: str | None) -> validation.EventOrder | None:
+    """The order of that name. Raises UsageError."""
+    if name is None:
+        return None
+    known = {order.value: order for order in validation.EventOrder}
+    if name not in known:
+        raise unknown("order", name, known)
+    return known[name]
+
+
+def _verdict(report: LogCheckReport) -> CommandResult[LogCheckReport]:
+    found = report.found
+    event = _next_event(report)
+    outcome, reason = {
+        validation.Verdict.VALID: ("valid", "the log is a run of the spec"),
+        validation.Verdict.INVALID: ("not valid", event and f"the spec cannot follow {event}"),
+        validation.Verdict.INCONCLUSIVE: ("inconclusive", found.limit),
+    }[found.verdict]
+    omissions = report.omissions
+    if found.limit:
+        omissions += (OmissionKind.STOPPED.of(found.limit),)
+    return CommandResult(
+        status=found.verdict.status,
+        outcome=outcome,
+        reason=reason,
+        evidence=report,
+        covered=report.covered,
+        omissions=omissions,
+    )
+
+
+def _next_event(report: LogCheckReport) -> str:
+    if (stuck := report.found.stuck) is None:
+        return ""
+    event = f"{report.log}:{stuck.line}, {stuck.name}"
+    return f"{event} at {stuck.node}" if stuck.node else event
+
+
+def document(report: LogCheckReport) -> dict[str, Any]:
+    """A validated log as JSON data."""
+    found = report.found
+    stuck = found.stuck
+    return {
+        "log": report.log,
+        "model": report.model.name,
+        "parameters": report.parameters,
+        "flaws": list(report.instance.flaws),
+        "verdict": found.verdict.value,
+        "limit": found.limit,
+        "events": found.events,
+        "passed": found.passed,
+        "order": found.order.value,
+        "unlogged": list(found.unlogged),
+        "seconds": round(report.seconds, 3),
+        "possible_states": len(found.states),
+        "states": _states(report),
+        "next": stuck and {"line": stuck.line, "event": stuck.name, "node": stuck.node},
+        "why_not": [_reason(reason) for reason in found.reasons],
+        "not_checked": list(sentences(report.omissions)),
+    }
+
+
+def _reason(reason: validation.EventMismatch) -> dict[str, Any]:
+    guards = [
+        {"guard": guard.text, "place": guard.place, "values": dict(guard.values)}
+        for guard in reason.guards
+    ]
+    return {"step": reason.step, "guards": guards, "differences": list(reason.differences)}
+
+
+def _states(report: LogCheckReport) -> list[dict[str, str]]:
+    names = [variable.name for variable in report.instance.ir.variables]
+    return [validation.shown_state(names, state) for state in report.found.states[:STATES]]
+
+
+def explanation(
+    report: LogCheckReport, heading: Callable[[str], Heading], *, with_states: bool
+) -> Iterator[str | Heading]:
+    """The lines below the verdict. `heading` makes the first line of a section."""
+    found = report.found
+    settings = assignments(non_defaults(report.model, report.parameters))
+    yield " ".join([report.model.name, *settings, *(f"+{flaw}" for flaw in report.instance.flaws)])
+    if found.unlogged:
+        yield f"unlogged steps are inferred: {', '.join(found.unlogged)}"
+    rate = found.passed / max(report.seconds, 1e-9)
+    yield f"{report.covered}, {report.seconds:.2f} s ({rate:,.0f}/s)"
+    if found.stuck is not None:
+        yield heading(f"next is {_next_event(report)}")
+        yield from (f"  {line}" for reason in found.reasons for line in reason.lines())
+        if with_states or not found.states:
+            yield from _possible(_states(report), len(found.states), heading)
+    if notes := sentences(omission for omission in report.omissions if not omission.is_doubt):
+        yield heading("not checked")
+        yield from (f"  {note}" for note in notes)
+
+
+def _possible(
+    states: Sequence[Mapping[str, str]], count: int, heading: Callable[[str], Heading]
+) -> Iterator[str | Heading]:
+    """The possible states, shared variables first."""
+    if not states:
+        yield "\nthe spec has no initial state"
+        return
+    yield heading(f"{count:,} state{'s are' if count > 1 else ' is'} possible there")
+    width = max(map(len, states[0]), default=0)
+    common = [name for name in states[0] if len({state[name] for state in states}) == 1]
+    yield from (f"  {name:<{width}}  {states[0][name]}" for name in common)
+    for number, state in enumerate(states if len(common) < len(states[0]) else (), 1):
+        yield f"  state {number}"
+        yield from (f"    {name:<{width}}  {state[name]}" for name in state if name not in common)
