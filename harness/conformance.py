@@ -30,7 +30,7 @@ def _walks(
     # Walks share their first states, and return to recent ones.
     enabled = lru_cache(maxsize=512)(partial(steps_from, semantics=semantics))
     names = tuple(variable.name for variable in ir.variables)
-    initial = [one for one in semantics.initial_states() if not isinstance(one, Trap)]
+    initial = [state for state in semantics.initial_states() if not isinstance(state, Trap)]
     for chance in map(random.Random, seeds):
         states = [chance.choice(initial)]
         labels: list[Label] = []

@@ -169,5 +169,5 @@ def same_end(one: ReplayResult, other: ReplayResult) -> bool:
 
 def _end(result: ReplayResult) -> tuple[object, ...]:
     """Return a comparison key for a replay's end. Reasons may contain addresses and times."""
-    fields = tuple(one.field for one in result.differences)
+    fields = tuple(difference.field for difference in result.differences)
     return result.outcome, result.step, result.label, fields

@@ -59,7 +59,7 @@ def consistent_cut(lines: Iterable[tuple[int, dict[str, Any]]]) -> list[tuple[in
     ends = [time for time, sender, sent in heard if sent > last[sender]]
     # After a cut, a missing line may reach others through a node that logs nothing of it.
     end = min([*ends, *(x["time"] + 1 for _, x in found if x["event"] == "Cut")], default=None)
-    kept = [one for one in found if end is None or one[1]["time"] < end]
+    kept = [item for item in found if end is None or item[1]["time"] < end]
     if len(kept) < len(found) or any(line["event"] == "Cut" for _, line in found):
         omit(OmissionKind.CUT_LOG.of(f"{len(kept):,}"))
     return kept

@@ -16,7 +16,8 @@ from ..support.omissions import Omission, OmissionKind
 from ..support.stalls import Stack, WorkerStalled, hearing_of_stalls
 from .user_errors import is_own, is_quorates, place
 
-_SLOTS, _SLOT = 256, 256  # notes, and the bytes of each
+_SLOTS = 256  # the number of notes
+_SLOT = 256  # the bytes of each
 _NAMED = 6  # places in a doubt
 
 _record: OutsideRecord | None = None

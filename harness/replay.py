@@ -168,7 +168,15 @@ def replay(
         told = changed(ended, on=IMPLEMENTATION, step=0, label=None, reason=reason)
         return changed(told, outcome=Outcome.INCONCLUSIVE)
     chosen = trace.meta.flaws if flaws is None else flaws
-    code = _CodeReplay(trace, ir, adapter, judge, step_limit, semantics, universe)
+    code = _CodeReplay(
+        trace=trace,
+        ir=ir,
+        adapter=adapter,
+        judge=judge,
+        limit=step_limit,
+        semantics=semantics,
+        universe=universe,
+    )
     with outside.recording() as record:
         result = code.replay(chosen, LONG_WAIT)
     result = omitting(result, record.doubts([outside.Contact.REFUSED]))
@@ -199,7 +207,9 @@ def follow(
     With `semantics`, a forbidden step may trigger another step that the spec allows.
     """
     chosen = trace.meta.flaws if flaws is None else flaws
-    return _CodeReplay(trace, ir, adapter, judge, step_limit, semantics).replay(chosen, 0)
+    return _CodeReplay(
+        trace=trace, ir=ir, adapter=adapter, judge=judge, limit=step_limit, semantics=semantics
+    ).replay(chosen, 0)
 
 
 # -- on the spec ----------------------------------------------------------------------------------
@@ -220,7 +230,7 @@ class _SpecReplay:
                 return self._not_initial(initial)
         for index, label in enumerate(self.trace.labels, start=1):
             taken = self.semantics.taken(states[index - 1], label)
-            targets = (one.target for one in taken if one.label.is_told_as(label))
+            targets = (step.target for step in taken if step.label.is_told_as(label))
             if states[index] not in targets:
                 return self._diverged(index, label, taken)
         shown = verify_claim(self.trace, self.semantics, self.ir, self.universe)
@@ -229,27 +239,44 @@ class _SpecReplay:
     def _ended(self, outcome: Outcome, step: int, reason: str) -> ReplayResult:
         label = self.trace.labels[step - 1] if step else None
         expected = self.trace.meta.outcome
-        return ReplayResult(outcome, SPEC, step, label, reason, expected, steps=step)
+        return ReplayResult(
+            outcome=outcome,
+            on=SPEC,
+            step=step,
+            label=label,
+            reason=reason,
+            expected=expected,
+            steps=step,
+        )
 
     def _not_initial(self, initial: list[State | Trap]) -> ReplayResult:
         several = "an initial state" if len(initial) != 1 else "the initial state"
-        found = self._nearest(0, [one for one in initial if not isinstance(one, Trap)])
+        found = self._nearest(0, [state for state in initial if not isinstance(state, Trap)])
         reason = f"the trace's first state is not {several} of {self.ir.name}"
         return changed(self._ended(Outcome.DIVERGED_ON_SPEC, 0, reason), differences=found)
 
     def _diverged(self, index: int, label: Label, taken: Sequence[Transition]) -> ReplayResult:
-        same = [one.target for one in taken if one.label.is_told_as(label)]
-        traps = [one for one in same if isinstance(one, Trap)]
+        same = [step.target for step in taken if step.label.is_told_as(label)]
+        traps = [target for target in same if isinstance(target, Trap)]
         found: tuple[FieldDiff, ...] = ()
         reasons: DisabledReason | None = None
         if traps:
             reason = f"the step fails: {traps[0].message}"
         elif same:
             reason = "the step now has a different effect"
-            found = self._nearest(index, [one for one in same if not isinstance(one, Trap)])
+            found = self._nearest(
+                index, [target for target in same if not isinstance(target, Trap)]
+            )
         else:
             reason = "the step is not possible here"
-            reasons = why_not(label, self.trace, index - 1, self.semantics, self.ir, self.universe)
+            reasons = why_not(
+                label=label,
+                trace=self.trace,
+                index=index - 1,
+                semantics=self.semantics,
+                ir=self.ir,
+                universe=self.universe,
+            )
         ended = self._ended(Outcome.DIVERGED_ON_SPEC, index, reason)
         return changed(ended, steps=index - 1, differences=found, why_not=reasons)
 
@@ -257,7 +284,10 @@ class _SpecReplay:
         """The differences from the candidate that has the fewest."""
         ours = self.trace.named(index)
         names = self.trace.variables
-        every = [state_differences(ours, dict(zip(names, one, strict=True))) for one in candidates]
+        every = [
+            state_differences(ours, dict(zip(names, candidate, strict=True)))
+            for candidate in candidates
+        ]
         return min(every, key=len, default=())
 
 
@@ -366,7 +396,7 @@ class _CodeReplay:
         if result.outcome is not Outcome.REPRODUCED:
             return result
         reason = f"{agree}, and the implementation has no further step that fairness demands"
-        unseen = [one for one in trace.variables if not shows_anything(shown.get(one, IGNORE))]
+        unseen = [name for name in trace.variables if not shows_anything(shown.get(name, IGNORE))]
         doubts = [OmissionKind.HIDDEN_PROGRESS.of(name) for name in unseen]
         return omitting(changed(result, reason=reason), doubts)
 
@@ -387,7 +417,7 @@ class _CodeReplay:
         here = self.trace.named(last)
         semantics = self.semantics
         steps = steps_from(state, semantics) if semantics and label.kind in UNAIMED else ()
-        targets = [self._named(target) for one, target in steps if one.kind is label.kind]
+        targets = [self._named(target) for other, target in steps if other.kind is label.kind]
         try:
             run.attempt(label, here, lambda s: any(not state_differences(t, s) for t in targets))
         except ReplayStopped as stopped:
@@ -441,14 +471,14 @@ class _CodeReplay:
         """Decide the claim from equal states, if the property's variables are visible."""
         name = self.trace.meta.property
         read = variables_read(name, self.ir) or frozenset(self.trace.variables)
-        unseen = sorted(one for one in read if not shows_anything(shown.get(one, IGNORE)))
+        unseen = sorted(name for name in read if not shows_anything(shown.get(name, IGNORE)))
         hidden = ", ".join(unseen)
         if len(unseen) == len(read):
             reason = f"all steps agree, but the adapter shows nothing that {name} reads: {hidden}"
             return self._agreed(Outcome.INCONCLUSIVE, last, reason)
         reason = f"all steps agree, and {name} is judged in the last state as on the spec"
         result = self._agreed(Outcome.REPRODUCED, last, reason)
-        parts = (part for one in read for part in run.compared.hidden.get(one, ()))
+        parts = (part for name in read for part in run.compared.hidden.get(name, ()))
         if hidden := ", ".join([*unseen, *sorted(parts)]):
             return omitting(result, [OmissionKind.HIDDEN_INPUT.of(name, hidden)])
         return result
@@ -467,7 +497,15 @@ class _CodeReplay:
         label = self.trace.labels[index - 1] if index else None
         expected = self.trace.meta.outcome
         steps = max(0, index - 1)
-        ended = ReplayResult(outcome, IMPLEMENTATION, index, label, reason, expected, steps)
+        ended = ReplayResult(
+            outcome=outcome,
+            on=IMPLEMENTATION,
+            step=index,
+            label=label,
+            reason=reason,
+            expected=expected,
+            steps=steps,
+        )
         return changed(ended, control=self.adapter.control)
 
 

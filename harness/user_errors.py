@@ -18,7 +18,9 @@ from .adapter import AnyAdapter, Control
 
 _OURS = Path(__file__).parents[1]
 _PACKAGES = tuple(f"{mark.parent}/" for mark in _OURS.glob("*/py.typed"))
-_CALLERS = tuple(f"{_OURS}/harness/{one}/" for one in ("coroutines", "lockstep", "event_loop"))
+_CALLERS = tuple(
+    f"{_OURS}/harness/{folder}/" for folder in ("coroutines", "lockstep", "event_loop")
+)
 """Places whose frames only forward an adapter's exceptions."""
 _PYTHON = f"{sysconfig.get_path('stdlib')}/"
 _INSTALLED = {"site-packages", "dist-packages", f"{sys.implementation.cache_tag}-{sys.platform}"}
@@ -63,8 +65,8 @@ def raised_by_code(error: BaseException, adapter: AnyAdapter) -> bool:
     is_apart = adapter.control in (Control.PROCESS_NETWORK, Control.CLIENT_ONLY)
     if isinstance(error, ImportError) or (is_apart and isinstance(error, OSError)):
         return False  # The code is not installed, or cannot be reached.
-    modules = [one.f_globals for one in frames if _is_projects(one.f_code.co_filename)]
-    adapters = [one for one in modules if _is_adapters(one)]
+    modules = [frame.f_globals for frame in frames if _is_projects(frame.f_code.co_filename)]
+    adapters = [module for module in modules if _is_adapters(module)]
     # An adapter that imports no code of the project has it in its own file, or in a library.
     is_alone = not is_apart and not any(map(_imports_code, adapters))
     in_library = False
@@ -113,19 +115,21 @@ def _is_driving(kind: type) -> bool:
 
 def _is_adapters(module: dict[str, Any]) -> bool:
     """True for the globals of a module that has a session or a spec, or uses the harness."""
-    classes = (one for one in module.values() if issubclass(type(one), type))
+    classes = (value for value in module.values() if issubclass(type(value), type))
     return any(map(_is_driving, classes)) or uses_harness(module)
 
 
 def uses_harness(module: dict[str, Any]) -> bool:
     """True for the globals of a module that imports from the harness."""
-    return any(one.__name__.startswith(__package__) for one in _imported(module))
+    return any(imported.__name__.startswith(__package__) for imported in _imported(module))
 
 
 def _imports_code(module: dict[str, Any]) -> bool:
     """True if a module imports one of the project that is neither an adapter's nor a spec's."""
-    others = (vars(one) for one in _imported(module))
-    return any(_is_projects(one.get("__file__") or "<") and not _is_adapters(one) for one in others)
+    others = (vars(imported) for imported in _imported(module))
+    return any(
+        _is_projects(other.get("__file__") or "<") and not _is_adapters(other) for other in others
+    )
 
 
 def _imported(module: dict[str, Any]) -> Iterator[ModuleType]:

@@ -52,10 +52,14 @@ def size_attributes(spec: type | None) -> SizeAttributes:
     """The node sets and the bounds of a spec, in the order of the class bodies."""
     attributes = written_attributes(spec) if spec else ()
     names = bound_names(spec) if spec else BoundNames(frozenset(), frozenset())
-    node_sets = [one.name for one in attributes if node_class_of(one.annotation)]
-    others = [one for one in attributes if one.name not in node_sets]
-    bounds = [one.name for one in others if names.is_bound(one.name) or one.name in names.in_counts]
-    plain = {one.name: one.value for one in others if type(one.value) is int}
+    node_sets = [attribute.name for attribute in attributes if node_class_of(attribute.annotation)]
+    others = [attribute for attribute in attributes if attribute.name not in node_sets]
+    bounds = [
+        other.name
+        for other in others
+        if names.is_bound(other.name) or other.name in names.in_counts
+    ]
+    plain = {other.name: other.value for other in others if type(other.value) is int}
     plain = {name: value for name, value in plain.items() if names.is_bound(name)}
     return SizeAttributes(node_sets, bounds, plain, names)
 
@@ -64,7 +68,7 @@ def bound_names(spec: type) -> BoundNames:
     """Read the bounds of a spec from its source, through helpers and computed constants."""
     nodes = list(_syntax(with_flaws(spec)))
     definitions: dict[str, list[ast.AST]] = {}
-    for owner in (one for one in nodes if isinstance(one, ast.ClassDef)):
+    for owner in (node for node in nodes if isinstance(node, ast.ClassDef)):
         for member in owner.body:
             match member:
                 case ast.FunctionDef(name):
@@ -91,7 +95,7 @@ def lists_combinations(spec: type) -> bool:
 
 
 def _fixed_bounds(nodes: list[ast.AST]) -> Iterator[str]:
-    for node in (one for call in _calls(nodes, "within") for one in ast.walk(call)):
+    for node in (node for call in _calls(nodes, "within") for node in ast.walk(call)):
         match node:
             case ast.Compare(_, [*_, ast.Lt() | ast.LtE()], [*_, end]) if (
                 isinstance(end, ast.Constant) or getattr(end, "id", "").isupper()
@@ -101,7 +105,7 @@ def _fixed_bounds(nodes: list[ast.AST]) -> Iterator[str]:
 
 def _upper_ends(nodes: list[ast.AST]) -> Iterator[ast.AST]:
     yield from (part for call in _calls(nodes, "range") for part in call.args[:2][-1:])
-    for node in (one for call in _calls(nodes, "require") for one in ast.walk(call)):
+    for node in (node for call in _calls(nodes, "require") for node in ast.walk(call)):
         match node:
             case ast.Compare(_, [*_, ast.Lt() | ast.LtE()], [*_, ast.Attribute() as end]):
                 yield end
@@ -110,13 +114,13 @@ def _upper_ends(nodes: list[ast.AST]) -> Iterator[ast.AST]:
 def _syntax(spec: type) -> Iterator[ast.AST]:
     """All syntax of the modules that a spec uses, without the classes that it does not use."""
     classes = {*spec.__mro__, *ReachableCode(spec, ()).classes}
-    used = {one.__name__ for one in classes}
-    for module in {one.__module__ for one in classes}:
+    used = {cls.__name__ for cls in classes}
+    for module in {cls.__module__ for cls in classes}:
         path = getattr(sys.modules.get(module), "__file__", None) or ""
         with suppress(OSError, SyntaxError, ValueError):
-            for one in syntax_tree(path, read_source(path)).body:
-                if not isinstance(one, ast.ClassDef) or one.name in used:
-                    yield from ast.walk(one)
+            for statement in syntax_tree(path, read_source(path)).body:
+                if not isinstance(statement, ast.ClassDef) or statement.name in used:
+                    yield from ast.walk(statement)
 
 
 def _calls(nodes: Iterable[ast.AST], *functions: str) -> Iterator[ast.Call]:
@@ -136,5 +140,5 @@ def _unquoted(node: ast.AST) -> ast.AST:
 
 def _names(parts: Iterable[ast.AST]) -> set[str]:
     nodes = (node for part in parts for node in ast.walk(part))
-    named = (one for one in nodes if isinstance(one, ast.Name | ast.Attribute))
-    return {one.id if isinstance(one, ast.Name) else one.attr for one in named}
+    named = (node for node in nodes if isinstance(node, ast.Name | ast.Attribute))
+    return {node.id if isinstance(node, ast.Name) else node.attr for node in named}

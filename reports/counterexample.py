@@ -104,7 +104,9 @@ class CounterexampleView:
     @builtins.property
     def why(self) -> Explanation | None:
         """The values that make its claim false at the end."""
-        return next((one for one in self.steps[-1].why if one.claim == self.property), None)
+        return next(
+            (reason for reason in self.steps[-1].why if reason.claim == self.property), None
+        )
 
 
 def counterexample(
@@ -127,7 +129,7 @@ def counterexample(
     sent = sent_in(trace, labels)
     found = events_of(trace)
     properties = property_values(trace, semantics, ir, universe)
-    nodes = dict.fromkeys(one for at in range(len(trace)) for one in _nodes(trace.named(at)))
+    nodes = dict.fromkeys(node for at in range(len(trace)) for node in _nodes(trace.named(at)))
     rows = _steps(trace, labels, found, sent, properties)
     return CounterexampleView(
         property=trace.meta.property,
@@ -139,7 +141,9 @@ def counterexample(
         nodes=tuple(nodes),
         properties=properties,
         steps=tuple(_explained(rows, trace, properties, instance) if instance else rows),
-        lanes=tuple(_lane(name, one, (readings or {}).get(name)) for name, one in replays.items()),
+        lanes=tuple(
+            _lane(name, replay, (readings or {}).get(name)) for name, replay in replays.items()
+        ),
         trapped="" if trace.meta.trap is None else trace.meta.trap.trap.message,
         loop=trace.loop,
         reasons=tuple(trace.meta.note.splitlines()) if trace.is_lasso else (),
@@ -163,7 +167,16 @@ def _steps(
         told = move_text(move) if (move := trace.move(number)) else ""
         message = message_text(label, event) if event.source else ""
         text = step_text(label)
-        yield TraceRow(number, text, event, changes, truth, sent[number - 1], told, message)
+        yield TraceRow(
+            number=number,
+            text=text,
+            event=event,
+            changes=changes,
+            truth=truth,
+            sent=sent[number - 1],
+            move=told,
+            message=message,
+        )
 
 
 def _explained(
@@ -174,11 +187,13 @@ def _explained(
 ) -> Iterator[TraceRow]:
     """The rows with their reasons. The trace's claim, and the changes that break it, are first."""
     last = explain_violation(trace, instance)
-    claims = sorted(properties, key=lambda one: one.name != trace.meta.property)
+    claims = sorted(properties, key=lambda claim: claim.name != trace.meta.property)
     for row in rows:
         at = row.number
-        false = (one for one in claims if row.truth and one.values[at] is False)
-        found = (explain(one.name, trace, at, instance) for one in false if one.kind in EXPLAINED)
+        false = (claim for claim in claims if row.truth and claim.values[at] is False)
+        found = (
+            explain(claim.name, trace, at, instance) for claim in false if claim.kind in EXPLAINED
+        )
         changes = tuple(marked_first(row.changes, last)) if at else row.changes
         yield replace(row, changes=changes, why=tuple(filter(None, found)))
 
@@ -189,7 +204,7 @@ def _is_map(value: Value) -> bool:
 
 def _truth(properties: Sequence[PropertyOnTrace], number: int) -> str:
     words = {True: TRUE, False: FALSE, None: NONE}
-    return "".join(words[one.values[number]] for one in properties)
+    return "".join(words[claim.values[number]] for claim in properties)
 
 
 def _cells(state: Named) -> Iterator[tuple[str, Value]]:
@@ -206,9 +221,9 @@ def _elements(value: Value) -> tuple[str, ...] | None:
     """The parts of a collection that have no order, each by itself; None for other values."""
     match value:
         case frozenset():
-            return tuple(show(one) for one in sorted_values(value))
+            return tuple(show(item) for item in sorted_values(value))
         case FrozenBag():
-            return tuple(f"{value[one]} x {show(one)}" for one in sorted_values(value))
+            return tuple(f"{value[item]} x {show(item)}" for item in sorted_values(value))
         case Mapping() if _is_map(value):
             return tuple(f"{show(key)}: {show(value[key])}" for key in sorted_values(value))
     return None
@@ -219,7 +234,7 @@ def _first(state: Named) -> Iterator[FieldDiff]:
     for name, value in state.items():
         held = list(value.values()) if _is_map(value) else []
         of_nodes = len(held) > 1 and all(isinstance(key, Node) for key in value)
-        if of_nodes and all(one == held[0] for one in held):
+        if of_nodes and all(item == held[0] for item in held):
             nodes = " ".join(show(key) for key in sorted_values(value))
             yield _there(f"{name}[{nodes}]", held[0])
         elif _is_map(value) and not value:
@@ -253,8 +268,8 @@ def changes_of(before: Named, after: Named) -> Iterator[FieldDiff]:
         if here is None or there is None:
             yield FieldDiff(name, (show(earlier),), (show(value),))
             continue
-        gone = tuple(one for one in here if one not in there)
-        new = tuple(one for one in there if one not in here)
+        gone = tuple(item for item in here if item not in there)
+        new = tuple(item for item in there if item not in here)
         yield FieldDiff(name, gone, new, elements=True)
 
 

@@ -50,7 +50,7 @@ class ReportedFinding:
     @property
     def places(self) -> tuple[SourceLine, ...]:
         """Candidate locations, best first; the last is the manifest entry."""
-        return tuple(one for one in (self.place, self.judged.described) if one is not None)
+        return tuple(place for place in (self.place, self.judged.described) if place is not None)
 
     @property
     def command(self) -> str:
@@ -69,24 +69,25 @@ class ReportedFinding:
 def findings(judged: Iterable[JobResult]) -> Iterator[ReportedFinding]:
     """The findings of some instances, in their order."""
     judged = list(judged)
-    broken = {one.model for one in judged if is_broken(one)}
-    for one in judged:
-        about = one.implementation or INSTANCE
-        match one.ci_verdict:
+    broken = {case.model for case in judged if is_broken(case)}
+    for case in judged:
+        about = case.implementation or INSTANCE
+        match case.ci_verdict:
             case CiVerdict.FAILED:
-                yield ReportedFinding(one, about, f"cannot be judged: {one.problem}", one.place)
+                yield ReportedFinding(case, about, f"cannot be judged: {case.problem}", case.place)
             case CiVerdict.INCONCLUSIVE:
-                reason = f"inconclusive: {one.reason}"
-                if names := one.result.growing:
-                    reason += f"\n{growth_note(names, one.result.growth_limits)}"
-                place = one.place if one.implementation else _place(one, one.violates)
-                yield ReportedFinding(one, about, reason, place, open=True)
-            case CiVerdict.SURPRISING if one.implementation:
-                lines = [*one.surprises, *_cause(one), *one.details]
-                lines += [SPEC_FIRST] * (one.model in broken)
-                yield _shown_by(about, ReportedFinding(one, about, "\n".join(lines), one.place))
+                reason = f"inconclusive: {case.reason}"
+                if names := case.result.growing:
+                    reason += f"\n{growth_note(names, case.result.growth_limits)}"
+                place = case.place if case.implementation else _place(case, case.violates)
+                yield ReportedFinding(case, about, reason, place, open=True)
+            case CiVerdict.SURPRISING if case.implementation:
+                lines = [*case.surprises, *_cause(case), *case.details]
+                if case.model in broken:
+                    lines.append(SPEC_FIRST)
+                yield _shown_by(about, ReportedFinding(case, about, "\n".join(lines), case.place))
             case CiVerdict.SURPRISING:
-                yield from _surprising(one)
+                yield from _surprising(case)
 
 
 def is_broken(judged: JobResult) -> bool:
@@ -103,7 +104,7 @@ def code_violates(name: str, assumed: Sequence[str]) -> str:
 
 def _cause(judged: JobResult) -> Iterator[str]:
     """The claims that the code's state breaks, and the lines of code."""
-    yield from (code_violates(*one) for one in judged.breaks.items())
+    yield from (code_violates(*broken) for broken in judged.breaks.items())
     for line in judged.lines:
         yield from line.described()
 

@@ -13,17 +13,64 @@ from .summaries import CheckSummary, ConformanceSummary, ReplayPair, ReplaySumma
 Json = dict[str, Any]
 
 _OF_CHECK = (
-    *("engine", "not_compiled", "verdict", "covered", "distinct_states", "generated_states"),
-    *("depth", "levels", "seconds", "peak_memory_bytes", "engine_bytes", "disk_bytes"),
-    *("exchanged_bytes", "properties", "assumptions", "assumed", "fair_runs", "other_sizes"),
-    *("obligations", "events", "queries", "witnesses", "coverage", "reach", "unreduced"),
-    *("skipped_steps", "unskipped", "left_out", "proposed_bounds", "growing", "growth_limits"),
-    *("would_help", "state_bits"),
+    "engine",
+    "not_compiled",
+    "verdict",
+    "covered",
+    "distinct_states",
+    "generated_states",
+    "depth",
+    "levels",
+    "seconds",
+    "peak_memory_bytes",
+    "engine_bytes",
+    "disk_bytes",
+    "exchanged_bytes",
+    "properties",
+    "assumptions",
+    "assumed",
+    "fair_runs",
+    "other_sizes",
+    "obligations",
+    "events",
+    "queries",
+    "witnesses",
+    "coverage",
+    "reach",
+    "unreduced",
+    "skipped_steps",
+    "unskipped",
+    "left_out",
+    "proposed_bounds",
+    "growing",
+    "growth_limits",
+    "would_help",
+    "state_bits",
 )
 _OF_CONFORMANCE = (
-    *("control", "cover", "reasons", "not_driven", "not_checked", "states", "edges", "wanted"),
-    *("covered", "steps", "sessions", "attempts", "bounded", "excused", "refused", "compared"),
-    *("never_shown", "pending", "graph_seconds", "stages", "instances", "larger", "tried"),
+    "control",
+    "cover",
+    "reasons",
+    "not_driven",
+    "not_checked",
+    "states",
+    "edges",
+    "wanted",
+    "covered",
+    "steps",
+    "sessions",
+    "attempts",
+    "bounded",
+    "excused",
+    "refused",
+    "compared",
+    "never_shown",
+    "pending",
+    "graph_seconds",
+    "stages",
+    "instances",
+    "larger",
+    "tried",
     "cancellations",
 )
 
@@ -33,9 +80,9 @@ def as_json(value: Any) -> Any:
     if is_dataclass(value):
         return _without(value)
     if isinstance(value, Mapping):
-        return {key: as_json(one) for key, one in value.items()}
+        return {key: as_json(item) for key, item in value.items()}
     if isinstance(value, tuple | list):
-        return [as_json(one) for one in value]
+        return [as_json(item) for item in value]
     return value.value if isinstance(value, Enum) else value
 
 
@@ -44,7 +91,7 @@ def _attributes(value: object, *names: str) -> Json:
 
 
 def _without(value: Any, *names: str) -> Json:
-    return _attributes(value, *(one.name for one in fields(value) if one.name not in names))
+    return _attributes(value, *(field.name for field in fields(value) if field.name not in names))
 
 
 def _inputs(inputs: RunInputs) -> Json:
@@ -78,7 +125,7 @@ def conformance_json(test: ConformanceSummary) -> Json:
     return {
         **_inputs(test.inputs),
         **_attributes(test, "against", "verdict", "about_the_spec", "divergences", "seconds"),
-        "groups": [_without(one, "happened") for one in test.groups],
+        "groups": [_without(group, "happened") for group in test.groups],
         **_attributes(result, *_OF_CONFORMANCE),
         "stage": as_json(result.failed_stage),
         "never_ran": [
@@ -103,7 +150,9 @@ def conformance_json(test: ConformanceSummary) -> Json:
 
 def replay_json(replay: ReplaySummary) -> Json:
     """The object of one trace in `quorate replay`."""
-    left_out = "omissions", *["lifted"] * (replay.lifted is None)
+    left_out = ["omissions"]
+    if replay.lifted is None:
+        left_out.append("lifted")
     return _without(replay, *left_out) | omission_keys(replay.omissions)
 
 

@@ -50,34 +50,37 @@ def problems(protocols: Sequence[ProtocolReport]) -> list[ReportedProblem]:
     """The problems of all protocols, the gravest first."""
     once: dict[tuple[str, ...], ReportedProblem] = {}
     for protocol in protocols:
-        for one in (*_of_design(protocol), *_of_code(protocol)):
-            once.setdefault((protocol.name, one.weight, one.claim or one.text), one)
+        for problem in (*_of_design(protocol), *_of_code(protocol)):
+            once.setdefault((protocol.name, problem.weight, problem.claim or problem.text), problem)
     order = (WRONG, OPEN, KNOWN)
-    return sorted(once.values(), key=lambda one: (order.index(one.weight), not one.has_run))
+    return sorted(
+        once.values(), key=lambda problem: (order.index(problem.weight), not problem.has_run)
+    )
 
 
 def assurance(protocols: Sequence[ProtocolReport]) -> str:
     """The sentence for a report in which nothing is wrong."""
-    claims = [one for protocol in protocols for one in protocol.claims if not one.is_witness]
-    kept = sum(one.verdict == "holds" for one in claims)
+    claims = [claim for protocol in protocols for claim in protocol.claims if not claim.is_witness]
+    kept = sum(claim.verdict == "holds" for claim in claims)
     if not kept:
         return "No promise of the design was found to hold."
-    held = sum(case.holds and not case.flaws for one in protocols for case in one.clean)
+    held = sum(case.holds and not case.flaws for protocol in protocols for case in protocol.clean)
     design = "The design keeps" if len(protocols) == 1 else "The designs keep"
     told = f"{design} {counted(kept, 'promise')} in {counted(held, 'small configuration')}"
-    if any(one.verdict == "holds" and len(one.unflawed) < held for one in claims):
+    if any(claim.verdict == "holds" and len(claim.unflawed) < held for claim in claims):
         told += ", each in those that check it"
-    if unchecked := sum(one.verdict == "not checked" for one in claims):
+    if unchecked := sum(claim.verdict == "not checked" for claim in claims):
         told += f"; {counted(unchecked, 'more was', 'more were')} not checked"
-    if broken := sum(one.verdict in ("violated", "limited") for one in claims):
+    if broken := sum(claim.verdict in ("violated", "limited") for claim in claims):
         told += f"; {counted(broken, 'more is', 'more are')} known to be broken in some"
-    if any(one.weight == KNOWN for protocol in protocols for one in _of_code(protocol)):
+    if any(problem.weight == KNOWN for protocol in protocols for problem in _of_code(protocol)):
         return f"{told}. Some code is known to differ from it."
-    driven = [one for protocol in protocols for one in protocol.conformed]
+    driven = [test for protocol in protocols for test in protocol.conformed]
     if not driven:
         return f"{told}. No code was compared with it."
-    agrees = all(one.answer == "conforms" for one in driven)
-    return f"{told}." + " The code does what the design says in every step that was tried." * agrees
+    if all(test.answer == "conforms" for test in driven):
+        return f"{told}. The code does what the design says in every step that was tried."
+    return f"{told}."
 
 
 def promise(protocol: ProtocolReport, name: str) -> str:
@@ -99,8 +102,8 @@ def _of_design(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
         elif judged.ci_verdict is CiVerdict.SURPRISING:
             yield from _surprises(protocol, case, link)
         elif not case.flaws:
-            for one in judged.check.violations:
-                yield _violation(protocol, case, one, KNOWN, link)
+            for violation in judged.check.violations:
+                yield _violation(protocol, case, violation, KNOWN, link)
     yield from _of_review(protocol)
 
 
@@ -127,9 +130,9 @@ def _surprises(
 ) -> Iterator[ReportedProblem]:
     judged = case.judged
     violations = judged.check.violations
-    new = [one for one in violations if one.property != judged.violates]
-    for one in new:
-        yield _violation(protocol, case, one, WRONG, link)
+    new = [violation for violation in violations if violation.property != judged.violates]
+    for violation in new:
+        yield _violation(protocol, case, violation, WRONG, link)
     if new:
         return
     if judged.violates and not violations:
@@ -162,9 +165,11 @@ def _violation(
     elif violation.loop is not None:
         told = f"breaks its promise {said} in a run that never ends"
     else:
-        told = f"breaks its promise {said}" + f" {steps}" * bool(length)
+        told = f"breaks its promise {said}"
+        if length:
+            told += f" {steps}"
     flawed = f", with t{_mistake(case)[1:]}," if case.flaws else ""
-    claim = next((one for one in case.judged.claims if one.name == name and one.file), None)
+    claim = next((claim for claim in case.judged.claims if claim.name == name and claim.file), None)
     place = SourceLine(claim.file, claim.line) if claim else None
     has_run = case.shown is not None and case.shown.property == name
     text = f"The design{flawed} {told} (in the configuration {case.judged.instance})."
@@ -173,7 +178,7 @@ def _violation(
 
 
 def _mistake(case: ReportedInstance) -> str:
-    return f"The known mistake “{'; '.join(one.text for one in case.flaws)}”"
+    return f"The known mistake “{'; '.join(flaw.text for flaw in case.flaws)}”"
 
 
 def _of_code(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
@@ -191,7 +196,7 @@ def _of_code(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
 
 
 def _case_of(protocol: ProtocolReport, judged: JobResult) -> ReportedInstance | None:
-    return next((one for one in protocol.cases if one.judged.instance == judged.instance), None)
+    return next((case for case in protocol.cases if case.judged.instance == judged.instance), None)
 
 
 def _undecided(protocol: ProtocolReport, judged: JobResult, subject: str) -> str:
@@ -199,7 +204,7 @@ def _undecided(protocol: ProtocolReport, judged: JobResult, subject: str) -> str
     case = _case_of(protocol, judged)
     if not (judged.readings and case and case.flaws):
         return f"{subject} was compared only in part: {reason}."
-    why = next(one.detail for one in judged.readings if one.mark is CodeGrade.OPEN)
+    why = next(reading.detail for reading in judged.readings if reading.mark is CodeGrade.OPEN)
     return f"It cannot be told if t{subject[1:]} makes t{_mistake(case)[1:]}: {why}."
 
 
@@ -237,7 +242,8 @@ def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> Re
         test = judged.evidence
         if isinstance(test, ConformanceSummary) and (race := test.race) is not None:
             told = f"{subject} {test.result.fault_inside_steps}: {race.reason}."
-        told += f" {SPEC_FIRST}" * any(is_broken(case.judged) for case in protocol.cases)
+        if any(is_broken(case.judged) for case in protocol.cases):
+            told += f" {SPEC_FIRST}"
         link = f"{protocol.name}/code/{judged.implementation}"
         return ReportedProblem(weight, told, link, judged.place, has_run=True)
     case = _case_of(protocol, judged)
@@ -247,30 +253,36 @@ def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> Re
         if isinstance(judged.evidence, ReplayPair) and judged.evidence.fails_without_flaws:
             name = case.judged.violates or ""  # the design's own problem says it all
             return ReportedProblem(weight, f"{told}, as does the design.", link, claim=name)
-        told += "".join(f": {one.text}" for one in case.flaws)
+        told += "".join(f": {flaw.text}" for flaw in case.flaws)
         has_run = case.shown is not None
         return ReportedProblem(weight, f"{told}.", link, judged.place, has_run=has_run)
-    why = judged.surprises or [one.text for one in judged.readings] or ["it differs"]
+    why = judged.surprises or [reading.text for reading in judged.readings] or ["it differs"]
     told = f"{subject} does not behave as expected in {judged.instance}: {why[0]}."
     return ReportedProblem(weight, told, link, judged.place, has_run=bool(case and case.shown))
 
 
 def _parting(shown: CounterexampleView) -> str:
     """The step at which the code leaves a run, and the first values that differ there."""
-    lane = next((one for one in shown.lanes if one.parts is not None), None)
+    lane = next((lane for lane in shown.lanes if lane.parts is not None), None)
     if lane is None or lane.parts is None:
         return ""
     step = shown.steps[min(lane.parts, len(shown.steps) - 1)]
     where = f"in step {lane.parts}, {step.text}" if lane.parts else "at the very start"
-    values = [_difference(one) for one in lane.differences]
-    reason = "it refuses: " * (lane.outcome is Outcome.STEP_REFUSED) + lane.reason.removesuffix(".")
+    values = [_difference(difference) for difference in lane.differences]
+    reason = lane.reason.removesuffix(".")
+    if lane.outcome is Outcome.STEP_REFUSED:
+        reason = f"it refuses: {reason}"
     return f": {where}, {', and '.join(values[:2]) or reason}"
 
 
-def _difference(one: FieldDiff) -> str:
-    ours = ", ".join(one.left)
-    theirs = ", ".join(one.right)
-    if one.elements:
-        parts = [f"lacks {ours}"] * bool(ours) + [f"also has {theirs}"] * bool(theirs)
-        return f"{one.field} {' and '.join(parts)}"
-    return f"{one.field} is {theirs or 'missing'} where it should be {ours or 'absent'}"
+def _difference(difference: FieldDiff) -> str:
+    ours = ", ".join(difference.left)
+    theirs = ", ".join(difference.right)
+    if difference.elements:
+        parts = []
+        if ours:
+            parts.append(f"lacks {ours}")
+        if theirs:
+            parts.append(f"also has {theirs}")
+        return f"{difference.field} {' and '.join(parts)}"
+    return f"{difference.field} is {theirs or 'missing'} where it should be {ours or 'absent'}"

@@ -56,7 +56,15 @@ class ViolationSummary:
         path = saved.get(violation.property)
         length, loop = (None, None) if trace is None else (len(trace), trace.loop)
         file = None if path is None else str(path)
-        return cls(violation.property, violation.kind, length, loop, file, violation.message, why)
+        return cls(
+            property=violation.property,
+            kind=violation.kind,
+            length=length,
+            loop=loop,
+            trace=file,
+            message=violation.message,
+            why=why,
+        )
 
 
 @dataclass(frozen=True)
@@ -74,7 +82,16 @@ class CheckSummary:
         """A check that ended without a verdict."""
         states = 0 if engine == "explore" else None
         result = CheckResult(
-            engine, Verdict.INCONCLUSIVE, reason, 0, 0.0, 0, {}, (), states, states
+            engine=engine,
+            verdict=Verdict.INCONCLUSIVE,
+            reason=reason,
+            depth=0,
+            seconds=0.0,
+            peak_memory_bytes=0,
+            properties={},
+            violations=(),
+            distinct_states=states,
+            generated_states=states,
         )
         result = replace(result, covered="nothing was checked", stopped_by=reason)
         return cls(inputs, result, (OmissionKind.STOPPED.of("everything", reason),))
@@ -82,7 +99,9 @@ class CheckSummary:
     def saved_in(self, traces: Mapping[str, Path]) -> Self:
         """Return the summary with other files for its counterexamples, or with none."""
         files = {name: str(path) for name, path in traces.items()}
-        moved = (replace(one, trace=files.get(one.property)) for one in self.violations)
+        moved = (
+            replace(violation, trace=files.get(violation.property)) for violation in self.violations
+        )
         return replace(self, violations=tuple(moved))
 
 

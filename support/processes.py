@@ -109,7 +109,7 @@ class ProcessPool:
                     yield done.pop(due)
                     yielded += 1
                 elif any(worker.busy for worker in workers):
-                    done.update((one.number, one) for one in self._collect(workers))
+                    done.update((ended.number, ended) for ended in self._collect(workers))
                 else:
                     return
         finally:
@@ -119,7 +119,7 @@ class ProcessPool:
     def _assign(
         self, workers: list[_WorkerProcess], work: Callable[[Any], Any], number: int, task: Any
     ) -> None:
-        worker = next((one for one in workers if not one.busy), None)
+        worker = next((worker for worker in workers if not worker.busy), None)
         if worker is None:
             self.prepare()
             # An interrupt must wait until the worker has its handlers and is on the list.
@@ -249,7 +249,7 @@ class _WorkerProcess:
     def _death(self) -> ProcessDied:
         self._process.join()
         code = self._process.exitcode or 0
-        signals = {-one: f"signal {one.name}" for one in signal.Signals}
+        signals = {-known: f"signal {known.name}" for known in signal.Signals}
         died = ProcessDied(signals.get(code, f"exit status {code}"))
         if self._output is not None:
             self._output.seek(0)
@@ -314,13 +314,13 @@ def shared(work: Callable[[int], Result], number: int, workers: int) -> Iterator
     with contextlib.closing(
         ProcessPool(workers, ordered=True, reuse=True).run(work, range(number))
     ) as run:
-        yield from (one.result() for one in run)
+        yield from (ended.result() for ended in run)
 
 
 def apart(
     work: Callable[[Task], Result], given: Sequence[Task], workers: int
 ) -> Iterator[tuple[int, Result | ProcessDied]]:
     """Run each task in its own process; yield its index with its result or its failure."""
-    for one in ProcessPool(workers).run(work, given):
-        failure = None if one.error is None else ProcessDied(f"its process ended ({one.error})")
-        yield one.number, failure or one.result()
+    for ended in ProcessPool(workers).run(work, given):
+        failure = None if ended.error is None else ProcessDied(f"its process ended ({ended.error})")
+        yield ended.number, failure or ended.result()

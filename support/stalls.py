@@ -33,7 +33,9 @@ OVERTIME = 4.0
 """The seconds beyond the limit of a call or a run that a process gets to end it by itself."""
 _ASK = signal.SIGURG  # It is ignored where no handler is set.
 _FRAME = re.compile(r'^  File "(.*)", line (\d+) in ', re.MULTILINE)
-_FIRST_BYTE, _NEXT_BYTE = 2.0, 0.2  # seconds to wait for the stacks
+# The seconds to wait for the stacks.
+_FIRST_BYTE = 2.0
+_NEXT_BYTE = 0.2
 _SECOND_LOOK = 1.0  # seconds that an overdue worker gets to renew its promise
 _EVERY = 0.5  # seconds between two looks at a process that is no worker
 

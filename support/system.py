@@ -81,11 +81,10 @@ def usable_cores() -> int:
     affinity = getattr(os, "sched_getaffinity", None)
     cores = [64, len(affinity(0)) if affinity else os.cpu_count() or 1]
     for file in _group_limits({"": "cpu.max", "cpu": "cpu.cfs_quota_us"}):
-        quota, period, *_ = (
-            *(_read(file) + _read(file.with_name("cpu.cfs_period_us"))).split(),
-            "",
-            "",
-        )
+        words = (_read(file) + _read(file.with_name("cpu.cfs_period_us"))).split()
+        if len(words) < 2:
+            continue
+        quota, period = words[:2]
         if quota.isdigit() and period.isdigit():
             cores.append(max(1, int(quota) // int(period)))
     return min(cores)
@@ -100,7 +99,7 @@ def _group_limits(names: Mapping[str, str]) -> Iterator[Path]:
     for controller, name in names.items():
         own = (path for _, controllers, path in groups if controller in controllers.split(","))
         group = Path(next(own, "").lstrip("/"))
-        yield from (_GROUPS / controller / one / name for one in (group, *group.parents))
+        yield from (_GROUPS / controller / folder / name for folder in (group, *group.parents))
 
 
 def free_addresses() -> int | None:

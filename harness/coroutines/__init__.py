@@ -135,7 +135,7 @@ class AsyncCaller:
 def lacks_loop(error: BaseException) -> bool:
     """Return True if a plain function has failed because it needs an event loop."""
     words = "no running event loop", "no current event loop"
-    return isinstance(error, RuntimeError) and any(one in str(error) for one in words)
+    return isinstance(error, RuntimeError) and any(phrase in str(error) for phrase in words)
 
 
 def with_loop(function: Callable[[], Any]) -> Any:

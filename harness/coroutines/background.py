@@ -62,10 +62,10 @@ class BackgroundTasks:
         for future in (*self._futures, *self._promises):
             if future._log_traceback:
                 future.exception()  # it was reported, so asyncio need not print it
-        tasks = (one for one in self._futures if isinstance(one, asyncio.Task))
-        for one in (*tasks, *filter(_timer, self._timers)):
-            if one not in self._kept and not (one._loop.is_running() or one._loop.is_closed()):
-                one.cancel()
+        tasks = (future for future in self._futures if isinstance(future, asyncio.Task))
+        for work in (*tasks, *filter(_timer, self._timers)):
+            if work not in self._kept and not (work._loop.is_running() or work._loop.is_closed()):
+                work.cancel()
 
     @property
     def is_empty(self) -> bool:
@@ -75,19 +75,21 @@ class BackgroundTasks:
     def raised(self) -> str:
         """Describe the first exception that nobody has handled so far; else return ""."""
         # asyncio clears this flag when a future's exception is read.
-        _prune(self._futures, lambda one: not one.done() or one._log_traceback)
+        _prune(self._futures, lambda future: not future.done() or future._log_traceback)
         failed = [
-            ("thread" if type(one) is asyncio.Future else "task", one._exception)
-            for one in self._futures
-            if one._log_traceback
+            ("thread" if type(future) is asyncio.Future else "task", future._exception)
+            for future in self._futures
+            if future._log_traceback
         ]
-        _prune(self._promises, lambda one: not one.done() or one._log_traceback)
-        failed += [("task", one._exception) for one in self._promises if one._log_traceback]
+        _prune(self._promises, lambda future: not future.done() or future._log_traceback)
+        failed += [
+            ("task", promise._exception) for promise in self._promises if promise._log_traceback
+        ]
         _prune(
             self._jobs,
-            lambda one: not one.done() or (one._exception is not None and one not in _read),
+            lambda job: not job.done() or (job._exception is not None and job not in _read),
         )
-        failed += [("thread", one._exception) for one in self._jobs if one._exception is not None]
+        failed += [("thread", job._exception) for job in self._jobs if job._exception is not None]
         for kind, error in (*self._errors, *failed):
             if not isinstance(error, self._excused):
                 return f"a {kind} raised {error_line(error)}"
@@ -99,34 +101,38 @@ class BackgroundTasks:
 
     def pending(self) -> list[str]:
         """Name each unfinished task, timer and thread, with the line at which it stands."""
-        _prune(self._timers, lambda one: one._scheduled and not one.cancelled())
+        _prune(self._timers, lambda timer: timer._scheduled and not timer.cancelled())
         _prune(self._threads, threading.Thread.is_alive)
-        tasks = (one for one in self._futures if isinstance(one, asyncio.Task) and not one.done())
+        tasks = (
+            future
+            for future in self._futures
+            if isinstance(future, asyncio.Task) and not future.done()
+        )
         names = [*map(_task, tasks), *map(_timer, self._timers), *map(_thread, self._threads)]
         return list(dict.fromkeys(filter(None, names)))
 
     def is_due(self, seconds: float) -> bool:
         """True if a callback is ready to run, or a timer fires within this time."""
-        loops = (one._loop for one in self._futures if not one.done())
+        loops = (future._loop for future in self._futures if not future.done())
         return any(getattr(loop, "_ready", False) for loop in loops) or bool(self.delays(seconds))
 
     def delays(self, seconds: float) -> list[float]:
         """The times left until the timers fire, those of sleeping tasks too, up to a limit."""
-        running = (one for one in self._timers if one._scheduled and not one.cancelled())
-        return [left for one in running if (left := one.when() - one._loop.time()) < seconds]
+        running = (timer for timer in self._timers if timer._scheduled and not timer.cancelled())
+        return [left for work in running if (left := work.when() - work._loop.time()) < seconds]
 
     def may_wake(self) -> bool:
         """True if a thread or a socket may cause more work at any time."""
-        loops = {one._loop for one in self._futures if not one.done()}
-        jobs = [one for one in self._futures if type(one) is asyncio.Future]
-        busy = not all(one.done() for one in jobs) or not all(one.done() for one in self._jobs)
+        loops = {future._loop for future in self._futures if not future.done()}
+        jobs = [future for future in self._futures if type(future) is asyncio.Future]
+        busy = not all(job.done() for job in jobs) or not all(job.done() for job in self._jobs)
         return busy or any(map(_listens, loops)) or any(map(_thread, self._threads))
 
 
 def _prune(items: list[Any], keep: Callable[[Any], bool]) -> None:
     """Filter a list in place, while other threads may append to it."""
     count = len(items)
-    items[:count] = [one for one in items[:count] if keep(one)]
+    items[:count] = [item for item in items[:count] if keep(item)]
 
 
 @contextmanager
@@ -145,11 +151,12 @@ def watching() -> Iterator[None]:
         (ThreadPoolExecutor, "submit", _on_job),
         (Future, "result", _on_read),
         (Future, "exception", _on_read),
-        *[(Future, "_get_snapshot", _on_read)] * hasattr(Future, "_get_snapshot"),  # asyncio's way
         (logging.getLogger("concurrent.futures"), "exception", _on_callback_error),
         (threading.Thread, "start", _on_thread),
         (threading, "excepthook", _on_thread_error),
     ]
+    if hasattr(Future, "_get_snapshot"):  # asyncio reads a result through it
+        hooks.append((Future, "_get_snapshot", _on_read))
     with ExitStack() as undo:
         for owner, name, hook in hooks:
             original = getattr(owner, name)
@@ -266,8 +273,8 @@ def _on_thread_error(owner: BackgroundTasks, call: Callable[[], None], raised: A
 def by_function(pending: Iterable[str]) -> list[str]:
     """Group names from `BackgroundTasks.pending`: each function once, with all its lines."""
     places: dict[str, list[str]] = {}
-    for one in sorted(set(pending)):
-        name, _, where = one.partition(" (")
+    for description in sorted(set(pending)):
+        name, _, where = description.partition(" (")
         places.setdefault(name, []).append(where.removesuffix(")"))
     lines = {name: ", ".join(filter(None, where)) for name, where in places.items()}
     return [f"{name} ({where})" if where else name for name, where in lines.items()]
@@ -305,7 +312,7 @@ def _thread(thread: threading.Thread) -> str:
 
 def _location(frames: list[FrameType]) -> str:
     """The outermost function and the innermost line of the user's code, if there is any."""
-    own = [one for one in frames if is_users(one.f_code.co_filename)]
+    own = [frame for frame in frames if is_users(frame.f_code.co_filename)]
     if not own:
         return ""
     name = own[0].f_code.co_qualname.rpartition("<locals>.")[2]

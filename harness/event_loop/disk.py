@@ -47,7 +47,7 @@ class Inode:
             yield from self.parent.lineage()
 
     def __str__(self) -> str:
-        return "/".join([one.name for one in self.lineage()][-3::-1]) or self.name
+        return "/".join([inode.name for inode in self.lineage()][-3::-1]) or self.name
 
 
 Entry = tuple[Inode, str]
@@ -94,12 +94,12 @@ class Naming(Change):
     replaced: Inode | None = None
 
     def __post_init__(self) -> None:
-        entries = [one for one in (self.source, self.target) if one]
+        entries = [end for end in (self.source, self.target) if end]
         self.folders = {folder for folder, _ in entries}
         self.touched: set[Hashable] = {*entries, self.inode}
         """Two changes keep their order if they share one of these."""
         if len(self.folders) > 1:  # a file that moves must not vanish with either folder
-            self.touched |= {one for folder in self.folders for one in folder.lineage()}
+            self.touched |= {ancestor for folder in self.folders for ancestor in folder.lineage()}
 
 
 class Disk:
@@ -140,17 +140,17 @@ class Disk:
 
     def paths(self) -> dict[Inode, str]:
         """A path for each inode that has a name."""
-        found = [(one, one.path) for one in self._roots]
+        found = [(root, root.path) for root in self._roots]
         for folder, path in found:
-            found += [(one, os.path.join(path, name)) for name, one in folder.entries.items()]
+            found += [(entry, os.path.join(path, name)) for name, entry in folder.entries.items()]
         return dict(found)
 
     def content(self, inode: Inode) -> bytearray:
         """The bytes that a reader of a file gets."""
         content = inode.data.copy()
-        for one in self.unsynced:
-            if one.inode is inode and isinstance(one, Write):
-                one.apply(content)
+        for change in self.unsynced:
+            if change.inode is inode and isinstance(change, Write):
+                change.apply(content)
         return content
 
     # -- changes -----------------------------------------------------------------------------------
@@ -165,9 +165,9 @@ class Disk:
                 _bind(change.target, change.inode)
             used = {change.replaced or change.inode, *used, *change.inode.lineage()}
         self.unsynced.append(change)
-        in_old_folder = isinstance(change, Naming) and all(one.path for one in change.folders)
-        self.settle(lambda one: one is change and (one.host is None or in_old_folder))
-        self.settle(lambda one: one.host is not change.host and _is_under(one, change, used))
+        in_old_folder = isinstance(change, Naming) and all(folder.path for folder in change.folders)
+        self.settle(lambda other: other is change and (other.host is None or in_old_folder))
+        self.settle(lambda other: other.host is not change.host and _is_under(other, change, used))
 
     def sync(self, inode: Inode) -> None:
         """Make a file's content last, or the names in a folder."""
@@ -175,9 +175,9 @@ class Disk:
 
     def sync_write(self, write: Write) -> None:
         """Make the latest write last. The file's others follow only if it builds on one of them."""
-        others = [one for one in self.unsynced if one is not write]
+        others = [change for change in self.unsynced if change is not write]
         data = write.inode.data
-        if any(_builds_on(write, one, len(data)) for one in others):
+        if any(_builds_on(write, other, len(data)) for other in others):
             self.sync(write.inode)
         else:
             self.unsynced = others
@@ -189,16 +189,16 @@ class Disk:
         writes = []
         touched = set[Hashable]()
         files = set[Inode]()
-        for one in reversed(self.unsynced):
-            if isinstance(one, Naming) and (lasts(one) or touched & one.touched):
-                touched |= one.touched
-            elif isinstance(one, Write) and (lasts(one) or one.inode in files):
-                files.add(one.inode)
-                writes.append(one)
+        for change in reversed(self.unsynced):
+            if isinstance(change, Naming) and (lasts(change) or touched & change.touched):
+                touched |= change.touched
+            elif isinstance(change, Write) and (lasts(change) or change.inode in files):
+                files.add(change.inode)
+                writes.append(change)
             else:
-                left.append(one)
-        for one in reversed(writes):
-            one.apply(one.inode.data)
+                left.append(change)
+        for write in reversed(writes):
+            write.apply(write.inode.data)
         self.unsynced = left[::-1]
 
     def verify(self, inode: Inode, path: str) -> None:
@@ -227,9 +227,9 @@ class Disk:
     def with_dependents(self, is_wanted: Callable[[Change], bool]) -> list[Change]:
         """Some of the unsynced changes, and those that cannot stay without them."""
         found: list[Change] = []
-        for one in self.unsynced:
-            if is_wanted(one) or any(_builds_on(one, earlier, 0) for earlier in found):
-                found.append(one)
+        for change in self.unsynced:
+            if is_wanted(change) or any(_builds_on(change, earlier, 0) for earlier in found):
+                found.append(change)
         return found
 
     def lose(self, changes: Sequence[Change], kept: Mapping[str, int]) -> dict[str, str]:
@@ -238,24 +238,28 @@ class Disk:
         Return the words for each loss, by key. One that an earlier loss implies is left out.
         """
         causes: dict[Change, Change] = {}
-        contents = {one.inode: one.inode.data.copy() for one in changes if isinstance(one, Write)}
-        for one in changes:
-            size = len(contents.get(one.inode, b""))
-            cause = next((causes[x] for x in causes if _builds_on(one, x, size)), None)
-            if cause is not None or one.key in kept:
-                causes[one] = cause or one
-            if isinstance(one, Write) and cause is None and kept.get(one.key) != 0:
-                one.apply(contents[one.inode], kept.get(one.key))
-        self.unsynced = [one for one in self.unsynced if one not in changes]
+        contents = {
+            change.inode: change.inode.data.copy()
+            for change in changes
+            if isinstance(change, Write)
+        }
+        for change in changes:
+            size = len(contents.get(change.inode, b""))
+            cause = next((causes[x] for x in causes if _builds_on(change, x, size)), None)
+            if cause is not None or change.key in kept:
+                causes[change] = cause or change
+            if isinstance(change, Write) and cause is None and kept.get(change.key) != 0:
+                change.apply(contents[change.inode], kept.get(change.key))
+        self.unsynced = [change for change in self.unsynced if change not in changes]
         paths = self.paths()
         for inode, content in contents.items():
             inode.data = content
-            if inode in paths and any(one.inode is inode for one in causes):
+            if inode in paths and any(cause.inode is inode for cause in causes):
                 _overwrite(paths[inode], inode)
-        for one in reversed(causes):
-            if isinstance(one, Naming):
-                self._undo(one)
-        chains = {x: [one for one in causes if causes[one] is x] for x in causes.values()}
+        for undone in reversed(causes):
+            if isinstance(undone, Naming):
+                self._undo(undone)
+        chains = {x: [cause for cause in causes if causes[cause] is x] for x in causes.values()}
         return {first.key: _told(chain, kept[first.key]) for first, chain in chains.items()}
 
     def _undo(self, change: Naming) -> None:
@@ -281,7 +285,7 @@ class Disk:
         return os.path.join(folder, entry[1]) if entry and folder else ""
 
     def _restore(self, path: str, inode: Inode) -> None:
-        others = [x for one, x in self.paths().items() if one is inode and os.path.lexists(x)]
+        others = [x for other, x in self.paths().items() if other is inode and os.path.lexists(x)]
         if others:
             os.link(others[0], path, follow_symlinks=False)
         elif stat.S_ISLNK(inode.mode):
@@ -332,8 +336,12 @@ def _builds_on(change: Change, earlier: Change, size: int) -> bool:
 def _told(chain: list[Change], kept: int) -> str:
     change, *later = chain
     fate = f"is torn after {counted(kept, 'byte')}" if kept else "is lost"
-    texts = (one.text.replace("the ", "a later ", one.text == change.text) for one in later[:2])
-    shown = [*texts, *[f"{len(later) - 2:,} more"] * bool(later[2:])]
-    more = f", and with it {' and '.join(shown)}" * bool(later)
+    texts = (
+        other.text.replace("the ", "a later ", other.text == change.text) for other in later[:2]
+    )
+    shown = list(texts)
+    if len(later) > 2:
+        shown.append(f"{len(later) - 2:,} more")
+    more = f", and with it {' and '.join(shown)}" if later else ""
     unsynced = "file" if isinstance(change, Write) else "folder"
     return f"{change.text} {fate}{more}: the {unsynced} was not synced"

@@ -31,7 +31,9 @@ class FaultTargets:
         self._network = network
         self.loop = loop
         self._scheduler = network.scheduler
-        self._asked = [one.partition("=")[::2] for one in self._scheduler.chooser.schedule.faults]
+        self._asked = [
+            fault.partition("=")[::2] for fault in self._scheduler.chooser.schedule.faults
+        ]
         self._hosts: dict[str, tuple[TaskGroup, asyncio.Future[None]]] = {}  # those that are up
         self._up: dict[str, tuple[TaskGroup, asyncio.Future[None]]] = {}  # the last life of each
         self._first_life: asyncio.Task[Any] | None = None  # of the host that is being started
@@ -83,8 +85,8 @@ class FaultTargets:
 
     def enter(self, group: TaskGroup, loop: Any) -> None:
         """Note that a life of a host begins. It inherits what a killed one has not synced."""
-        for one in self._scheduler.files.disk.unsynced if group.name in self._up else ():
-            one.host = group if one.host is self._up[group.name][0] else one.host
+        for change in self._scheduler.files.disk.unsynced if group.name in self._up else ():
+            change.host = group if change.host is self._up[group.name][0] else change.host
         self._up[group.name] = group, loop.create_future()
 
     async def _supervise(self, call: Call, name: str, life: Any) -> Any:
@@ -127,9 +129,13 @@ class FaultTargets:
         if kind == CANCEL:
             return {task.label: task for task in self.loop.tasks if self._cancellable(task)}
         if kind == RESET:
-            return {one.name.removesuffix(" peer"): one for one in sockets if one.peer is not None}
+            return {
+                endpoint.name.removesuffix(" peer"): endpoint
+                for endpoint in sockets
+                if endpoint.peer is not None
+            }
         if kind == PARTITION and not self._hosts:
-            return {one.home: one for one in sockets if one.home}
+            return {endpoint.home: endpoint for endpoint in sockets if endpoint.home}
         return self._hosts
 
     def _cancellable(self, task: Any) -> bool:
@@ -182,7 +188,7 @@ class FaultTargets:
 
     def offer_last(self, group: TaskGroup) -> None:
         """Let a host crash as it returns, if it has anything to lose."""
-        if any(one.host is group for one in self._scheduler.files.disk.unsynced):
+        if any(change.host is group for change in self._scheduler.files.disk.unsynced):
             self._offer(group, "as it returns")
 
     def _crash(self, decision: ScheduleDecision, moment: str) -> None:

@@ -93,8 +93,8 @@ class FileWatcher:
 
     def awaiting(self) -> list[Line]:
         """The lines of the task that waits for the running job, or none outside a job."""
-        tasks = (one for one in self._loop.tasks if local.thread and one.label == actor())
-        return next((await_stack(one.get_coro()) for one in tasks), [])
+        tasks = (task for task in self._loop.tasks if local.thread and task.label == actor())
+        return next((await_stack(task.get_coro()) for task in tasks), [])
 
     def line(self) -> str:
         """The program's line. For a library's job in a thread, that of the task which awaits it."""
@@ -343,8 +343,10 @@ class FileWatcher:
 
     def release(self, host: TaskGroup) -> str:
         """Take its files and their locks from a dead host. Describe what it had buffered."""
-        mine = self._descriptors(lambda one: one.host is host)
-        self._abandoned += [one.stream() for one in mine.values() if one.stream]
+        mine = self._descriptors(lambda descriptor: descriptor.host is host)
+        self._abandoned += [
+            descriptor.stream() for descriptor in mine.values() if descriptor.stream
+        ]
         buffered = _diverted(mine)  # a number stays taken until its file is closed
         for fd in mine:
             self._dead[fd] = self._open.pop(fd)._replace(status=os.fstat(fd))
@@ -356,7 +358,9 @@ class FileWatcher:
 
     def empty_buffers(self, is_wanted: Callable[[Inode], bool]) -> str:
         """Drop what Python has buffered for some files, which stay open. Describe it."""
-        some = self._descriptors(lambda one: bool(one.stream) and is_wanted(one.inode))
+        some = self._descriptors(
+            lambda descriptor: bool(descriptor.stream) and is_wanted(descriptor.inode)
+        )
         copies = {fd: os.dup(fd) for fd in some}
         buffered = _diverted(some)
         for fd, copy in copies.items():
@@ -390,9 +394,15 @@ class FileWatcher:
     def forget(self, changes: list[Change], chooser: DelayChooser) -> None:
         """Lose those of the changes that are chosen. The others last."""
         scheduler = self._scheduler
-        sizes = {one.key: len(one.data) if isinstance(one, Write) else 0 for one in changes}
-        chosen = {one.at: one for one in chooser.losses(sizes)} if sizes else {}
-        kept = {key: one.kept for key, one in chosen.items() if one.kept < max(sizes[key], 1)}
+        sizes = {
+            change.key: len(change.data) if isinstance(change, Write) else 0 for change in changes
+        }
+        chosen = {decision.at: decision for decision in chooser.losses(sizes)} if sizes else {}
+        kept = {
+            key: decision.kept
+            for key, decision in chosen.items()
+            if decision.kept < max(sizes[key], 1)
+        }
         with unscheduled():
             told = self.disk.lose(changes, kept)
         for key, text in told.items():
@@ -405,8 +415,8 @@ class FileWatcher:
         for stream in filter(None, self._abandoned):
             with suppress(OSError, RuntimeError, ValueError):
                 stream.close()
-        for fd, one in self._dead.items():
-            if one.stream is None and _is_open(fd, one.status):
+        for fd, descriptor in self._dead.items():
+            if descriptor.stream is None and _is_open(fd, descriptor.status):
                 os.close(fd)
 
 
@@ -441,9 +451,13 @@ def file_functions() -> dict[Any, Callable[..., Any]]:
         "unlink remove rmdir": FileWatcher.remove,
         "rename replace": FileWatcher.rename,
     }
-    found = {getattr(os, x, None): one for names, one in methods.items() for x in names.split()}
+    found = {
+        getattr(os, x, None): method for names, method in methods.items() for x in names.split()
+    }
     found |= {open: FileWatcher.stream, fcntl.fcntl: FileWatcher.control}
-    return {real: partial(_routed, real, one) for real, one in found.items() if real}
+    return {
+        real: partial(_routed, real, replacement) for real, replacement in found.items() if real
+    }
 
 
 def _routed(real: Any, method: Any, scheduler: Scheduler, /, *args: Any, **options: Any) -> Any:
@@ -488,9 +502,11 @@ def _flushed(stream: Any) -> int:
 def _diverted(descriptors: dict[int, _Descriptor]) -> str:
     """Let descriptors lead nowhere, and Python's buffers with them. Describe what those held."""
     lost = []
-    for fd, one in descriptors.items():
+    for fd, descriptor in descriptors.items():
         with unscheduled(), open(os.devnull, "r+b", buffering=0) as null:
             os.dup2(null.fileno(), fd, inheritable=False)
-            if size := one.stream and _flushed(one.stream()):
-                lost.append(f"{counted(size, 'byte')} for {one.inode} (opened at {one.line})")
-    return f", with {' and '.join(lost)} still in Python's buffer" * bool(lost)
+            if size := descriptor.stream and _flushed(descriptor.stream()):
+                lost.append(
+                    f"{counted(size, 'byte')} for {descriptor.inode} (opened at {descriptor.line})"
+                )
+    return f", with {' and '.join(lost)} still in Python's buffer" if lost else ""

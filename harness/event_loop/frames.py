@@ -54,12 +54,14 @@ def program_frames(frame: FrameType | None) -> Iterator[FrameType]:
 
 def program_lines(lines: Iterable[Line]) -> list[Line]:
     """The lines of the program itself."""
-    return [one for one in lines if is_own(one[0].f_code.co_filename)]
+    return [line for line in lines if is_own(line[0].f_code.co_filename)]
 
 
 def innermost_line(lines: list[Line]) -> str:
     """The innermost line of the program, or else of a library."""
-    found = program_lines(lines) or [one for one in lines if is_foreign(one[0].f_code.co_filename)]
+    found = program_lines(lines) or [
+        line for line in lines if is_foreign(line[0].f_code.co_filename)
+    ]
     return place(found[-1][0].f_code.co_filename, found[-1][1]) if found else IN_PYTHON
 
 

@@ -129,8 +129,11 @@ def _install() -> None:
             "run_forever",
             partial(run_loop, asyncio.BaseEventLoop.run_forever),
         ),
-        *((socket.socket, one, real_socket) for one in ("connect", "send", "sendall", "sendto")),
-        *((socket.socket, one, real_socket) for one in ("accept", "recv", "recv_into", "recvfrom")),
+        *((socket.socket, name, real_socket) for name in ("connect", "send", "sendall", "sendto")),
+        *(
+            (socket.socket, name, real_socket)
+            for name in ("accept", "recv", "recv_into", "recvfrom")
+        ),
     ]
     for owner, name, virtual in methods:
         _set(owner, name, _routed(getattr(owner, name), virtual))
@@ -217,23 +220,33 @@ def _put(holder: dict[Any, Any], key: Any, value: Any) -> None:
     holder[key] = value
 
 
-def _replace(new: dict[int, Any], old: Collection[Any], *spared: object) -> bool:
+def _replace(new: dict[int, Any], old: Collection[Any], spared: Collection[object] = ()) -> bool:
     """Replace objects in all variables, attributes, closures and default arguments.
 
     Return True if any of these held one.
     """
     ours = {id(globals()), id(vars(threads)), *map(id, spared)}
-    ours |= {id(cell) for one in new.values() for cell in getattr(one, "__closure__", None) or ()}
+    ours |= {
+        id(cell)
+        for replacement in new.values()
+        for cell in getattr(replacement, "__closure__", None) or ()
+    }
     ours |= {id(x._virtual.args) for x in new.values() if type(vars(x).get("_virtual")) is partial}
-    ours |= {id(part) for one in new.values() for part in (one, vars(one), *vars(one).values())}
-    holders = [one for one in _referrers(old) if id(one) not in ours and one is not old]
-    tuples = [one for one in holders if type(one) is tuple]
+    ours |= {
+        id(part)
+        for replacement in new.values()
+        for part in (replacement, vars(replacement), *vars(replacement).values())
+    }
+    holders = [
+        referrer for referrer in _referrers(old) if id(referrer) not in ours and referrer is not old
+    ]
+    tuples = [holder for holder in holders if type(holder) is tuple]
     was_held = False
     for holder in (*holders, *_referrers(tuples)):
         replaced = []
         for value, put in [*_contents(holder)]:
-            if type(value) is tuple and any(id(one) in new for one in value):
-                put(now := tuple(new.get(id(one), one) for one in value))
+            if type(value) is tuple and any(id(item) in new for item in value):
+                put(now := tuple(new.get(id(item), item) for item in value))
             elif id(value) in new:
                 put(now := new[id(value)])
             else:
@@ -251,7 +264,9 @@ def _referrers(objects: Collection[Any]) -> list[Any]:
         return gc.get_referrers(*objects) if objects else []
     wanted = set(map(id, objects))
     return [
-        one for one in gc.get_objects() if not wanted.isdisjoint(map(id, gc.get_referents(one)))
+        candidate
+        for candidate in gc.get_objects()
+        if not wanted.isdisjoint(map(id, gc.get_referents(candidate)))
     ]
 
 
@@ -279,15 +294,20 @@ def _contents(holder: Any) -> Iterator[tuple[Any, Callable[[Any], object]]]:
     elif kind is partial:
         yield (
             holder.func,
-            lambda one: holder.__setstate__((one, holder.args, holder.keywords, vars(holder))),
+            lambda function: holder.__setstate__(
+                (function, holder.args, holder.keywords, vars(holder))
+            ),
         )
     elif kind.__flags__ & _HEAP_TYPE and not isinstance(holder, type):
         if kind.__dictoffset__:
             yield from _contents(object.__getattribute__(holder, "__dict__"))
         slots = (
-            one for base in kind.__mro__ if "__slots__" in vars(base) for one in vars(base).values()
+            member
+            for base in kind.__mro__
+            if "__slots__" in vars(base)
+            for member in vars(base).values()
         )
-        for slot in (one for one in slots if type(one) is MemberDescriptorType):
+        for slot in (slot for slot in slots if type(slot) is MemberDescriptorType):
             with suppress(AttributeError):
                 yield slot.__get__(holder), partial(slot.__set__, holder)
 
@@ -300,15 +320,19 @@ def _forget_methods() -> None:
 def _replace_locks() -> None:
     """Wrap the locks that the program made on import, in its modules and their objects."""
     wrapped: dict[int, Any] = {}
-    modules = [vars(one) for one in [*sys.modules.values()] if type(one) is ModuleType]
+    modules = [vars(module) for module in [*sys.modules.values()] if type(module) is ModuleType]
     for space in modules:
         if space.get("Lock") is _lock:  # `from threading import Lock`
             _put(space, "Lock", threads.SimulatedLock)
-    spaces = [one for one in modules if is_own(one.get("__file__") or "<")]
+    spaces = [space for space in modules if is_own(space.get("__file__") or "<")]
     names = {space.get("__name__") for space in spaces}
-    inner = (one for space in spaces for one in space.values())
-    inner = (one for one in inner if (one if type(one) is type else type(one)).__module__ in names)
-    for space in (*spaces, *(_dictionary(one) for one in [*inner])):
+    inner = (value for space in spaces for value in space.values())
+    inner = (
+        value
+        for value in inner
+        if (value if type(value) is type else type(value)).__module__ in names
+    )
+    for space in (*spaces, *(_dictionary(value) for value in [*inner])):
         for key, value in [*space.items()]:
             if type(value) in _LOCKS:
                 wrapped.setdefault(id(value), threads.SimulatedLock(value))
@@ -333,17 +357,19 @@ def wrap_all_locks() -> None:
     methods = list[Any]()
     kinds = dict.fromkeys(map(id, _LOCKS), locks)
     kinds |= {id(threads.SimulatedLock): wrappers, id(BuiltinFunctionType): methods}
-    for one in gc.get_objects():
-        if id(type(one)) in kinds:
-            kinds[id(type(one))].append(one)
-    new: dict[int, Any] = {id(one): threads.SimulatedLock(one) for one in locks}
-    new |= {id(one._real): one for one in wrappers}
+    for candidate in gc.get_objects():
+        if id(type(candidate)) in kinds:
+            kinds[id(type(candidate))].append(candidate)
+    new: dict[int, Any] = {id(lock): threads.SimulatedLock(lock) for lock in locks}
+    new |= {id(wrapper._real): wrapper for wrapper in wrappers}
     # A condition keeps the methods of its lock.
-    methods = [one for one in methods if id(one.__self__) in new and one.__name__ in _TAKING]
-    new |= {id(one): getattr(new[id(one.__self__)], one.__name__) for one in methods}
+    methods = [
+        method for method in methods if id(method.__self__) in new and method.__name__ in _TAKING
+    ]
+    new |= {id(method): getattr(new[id(method.__self__)], method.__name__) for method in methods}
     new[id(_lock)] = threads.SimulatedLock  # as a `default_factory`
-    spared = vars(_thread), locks, methods, *wrappers, *map(vars, wrappers)
-    if _replace(new, [*locks, *methods, _lock], *spared):
+    spared = [vars(_thread), locks, methods, *wrappers, *map(vars, wrappers)]
+    if _replace(new, [*locks, *methods, _lock], spared):
         _forget_methods()
 
 
@@ -396,13 +422,18 @@ def _replace_now() -> None:
     def utcnow(scheduler: Scheduler, cls: Any) -> Any:
         return now(scheduler, cls, UTC).replace(tzinfo=None)
 
-    held = [one for one in gc.get_referrers(datetime) if type(one) is BuiltinFunctionType]
-    held = [one for one in held if one.__name__ in ("now", "utcnow")]
+    held = [
+        referrer for referrer in gc.get_referrers(datetime) if type(referrer) is BuiltinFunctionType
+    ]
+    held = [method for method in held if method.__name__ in ("now", "utcnow")]
     methods = _dictionary(datetime)
     for name, virtual in (("now", now), ("utcnow", utcnow)):
         _put(methods, name, classmethod(_routed(methods[name], virtual)))
     if held:
-        _replace({id(one): partial(methods[one.__name__].__func__, datetime) for one in held}, held)
+        _replace(
+            {id(method): partial(methods[method.__name__].__func__, datetime) for method in held},
+            held,
+        )
 
 
 def _seeded(scheduler: Scheduler, chance: random.Random, a: Any = None, version: int = 2) -> None:
@@ -411,12 +442,16 @@ def _seeded(scheduler: Scheduler, chance: random.Random, a: Any = None, version:
 
 def _in_order(_: Scheduler, fs: Any, **options: Any) -> Any:
     """`as_completed` starts coroutines in the order of their addresses, which no run repeats."""
-    return _as_completed([asyncio.ensure_future(one) for one in dict.fromkeys(fs)], **options)
+    return _as_completed(
+        [asyncio.ensure_future(awaitable) for awaitable in dict.fromkeys(fs)], **options
+    )
 
 
 def _living_tasks(_: Scheduler, loop: Any = None) -> set[Any]:
     """`all_tasks` without those of dead hosts, for which `asyncio.run` would wait at its end."""
-    return {one for one in _all_tasks(loop) if not getattr(getattr(one, "group", None), "dead", 0)}
+    return {
+        task for task in _all_tasks(loop) if not getattr(getattr(task, "group", None), "dead", 0)
+    }
 
 
 def _new_socket(cls: Any, family: int = -1, type: int = -1, *args: Any, **options: Any) -> Any:  # noqa: A002
@@ -479,7 +514,10 @@ def _select(scheduler: Scheduler, read: Any, write: Any, _: Any, timeout: Any = 
     poll = _SimulatedPoll(scheduler)
     lists = ((read, select.POLLIN), (write, select.POLLOUT))
     for files, flag in lists:
-        for one in files:
-            poll.register(one, poll.wanted.get(_number(one), 0) | flag)
+        for file in files:
+            poll.register(file, poll.wanted.get(_number(file), 0) | flag)
     ready = dict(poll.poll(timeout and timeout * 1000))
-    return (*([one for one in files if ready.get(_number(one), 0) & f] for files, f in lists), [])
+    return (
+        *([file for file in files if ready.get(_number(file), 0) & f] for files, f in lists),
+        [],
+    )

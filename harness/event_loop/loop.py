@@ -120,9 +120,9 @@ class SimulatedSelector(selectors.SelectSelector):
     def among(self, sockets: dict[int, SocketEndpoint]) -> list[tuple[selectors.SelectorKey, int]]:
         """The sockets that are ready. The others are removed."""
         found = []
-        for fd, one in tuple(sockets.items()):
+        for fd, endpoint in tuple(sockets.items()):
             key = self._keys.get(fd)
-            flags = one.readiness()
+            flags = endpoint.readiness()
             read = flags & POLLIN and selectors.EVENT_READ
             write = flags & POLLOUT
             if key and (events := key.events & (read | (write and selectors.EVENT_WRITE))):
@@ -296,8 +296,10 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         timers = list[Any](self._scheduled)
         for other in self.loops or ():
             timers += other._scheduled if other is not self and other.is_running() else ()
-        timers = [one for one in timers if group is None or one._context.get(TASK_GROUP) is group]
-        return [one.when() for one in timers if not one.cancelled() and one.when() < last]
+        timers = [
+            timer for timer in timers if group is None or timer._context.get(TASK_GROUP) is group
+        ]
+        return [timer.when() for timer in timers if not timer.cancelled() and timer.when() < last]
 
     # -- asyncio's interface -----------------------------------------------------------------------
 
@@ -339,7 +341,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         function = function_name(getattr(coro, "__qualname__", "task"))
         factory = self._task_factory
         number = self._made = self._made + 1
-        label, parent = self.scheduler.numbered(f"{function}#"), asyncio.current_task(self)
+        label = self.scheduler.numbered(f"{function}#")
+        parent = asyncio.current_task(self)
         is_main = number == 1 or not self.is_running()
         known = {"number": number, "label": label, "has_parent": bool(parent), "is_main": is_main}
         coro = self.faults.hosted(coro, label, self)
@@ -375,10 +378,12 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         task = context.get("future") or context.get("task")
         if error is None or isinstance(error, asyncio.CancelledError):
             return
-        failed = (one for one in (*self._failed, *self.tasks) if _has_raised(one))
-        holder: Any = next((one for one in failed if one._exception is error), None)
+        failed = (future for future in (*self._failed, *self.tasks) if _has_raised(future))
+        holder: Any = next((future for future in failed if future._exception is error), None)
         if holder is not None and "future" not in context:  # it may yet be retrieved
-            self._logged[holder] = {one.f_code for one, _ in traceback.walk_stack(sys._getframe())}
+            self._logged[holder] = {
+                frame.f_code for frame, _ in traceback.walk_stack(sys._getframe())
+            }
         else:
             kind = "a future" if asyncio.isfuture(task) else "a callback"
             self.raised(task_name(task) if isinstance(task, asyncio.Task) else kind, error)
@@ -449,9 +454,9 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
 
         With `by_function`, those that run the same function have the same name.
         """
-        alive = (one for one in self.tasks if not one.done() and self.faults.lives(one))
+        alive = (task for task in self.tasks if not task.done() and self.faults.lives(task))
         named = attrgetter("label") if by_function else task_name
-        lines = {named(one): await_stack(one.get_coro()) for one in alive}
+        lines = {named(task): await_stack(task.get_coro()) for task in alive}
         mine = {name: found for name, found in lines.items() if program_lines(found)}
         mine = mine or {name: at for name, at in lines.items() if innermost_line(at) != IN_PYTHON}
         tasks = [f"{name} ({innermost_line(found)})" for name, found in mine.items()]
@@ -464,15 +469,15 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
 
     async def cancel_all(self) -> None:
         """Wind up as `asyncio.run` does."""
-        mine = (one for one in self.tasks if one.get_loop() is self)
-        others = (one for one in mine if one is not asyncio.current_task())
-        cancelled = [one for one in others if not one.done() and self.faults.lives(one)]
+        mine = (task for task in self.tasks if task.get_loop() is self)
+        others = (task for task in mine if task is not asyncio.current_task())
+        cancelled = [task for task in others if not task.done() and self.faults.lives(task)]
         for task in cancelled:
             task.cancel()
         if cancelled:
             await asyncio.wait(cancelled)
         await self.shutdown_asyncgens()
-        if jobs := [asyncio.wrap_future(one) for one in self.threads.jobs if not one.done()]:
+        if jobs := [asyncio.wrap_future(job) for job in self.threads.jobs if not job.done()]:
             await asyncio.gather(*jobs, return_exceptions=True)
 
     def close(self) -> None:
@@ -550,7 +555,16 @@ def _described(who: str, error: BaseException, *, handled: bool) -> AbortReason:
     text += f" ({innermost_line(lines)})" if lines else ""
     text += "" if handled else ", and nobody retrieved it"
     details = (*(line[:200] for line in more[:12]), *library)
-    after_time_out = any(isinstance(one, TimeoutError) for one in causes)
+    after_time_out = any(isinstance(cause, TimeoutError) for cause in causes)
     timed_out = after_time_out and not isinstance(error, AssertionError)
     signature = f"{kind} {innermost_line(lines)}"
-    return AbortReason(AbortKind.RAISED, text, signature, details, timed_out, None, kind, first)
+    return AbortReason(
+        kind=AbortKind.RAISED,
+        text=text,
+        signature=signature,
+        details=details,
+        timed_out=timed_out,
+        data=None,
+        exception=kind,
+        message=first,
+    )

@@ -32,9 +32,9 @@ class StepMoments:
         self._service = loop.threads.service
         self._around = loop.threads.around
         self._callbacks: list[asyncio.TimerHandle] = []
-        self._idle = {one: _places(one) for one in (*loop.tasks, *self._threads())}
+        self._idle = {worker: _places(worker) for worker in (*loop.tasks, *self._threads())}
         self._stopped: set[ScheduledThread] = set()
-        self._timers = {id(one): one for one in loop._scheduled}
+        self._timers = {id(timer): timer for timer in loop._scheduled}
         self._sockets = {*loop.network.open}
         self._woken: dict[Any, None] = {}
         self._held: dict[Any, None] = {}
@@ -122,7 +122,7 @@ class StepMoments:
             self.has_run = bool(due)
         self._stopped.clear()
         ready = self._loop._ready
-        turns = [at for at, one in enumerate(ready) if task_of(one) in due]
+        turns = [at for at, handle in enumerate(ready) if task_of(handle) in due]
         for at in reversed(turns[1:]):
             ready.insert(at, asyncio.Handle(self._within_turn, (), self._loop))
 
@@ -144,17 +144,25 @@ class StepMoments:
 
     def _due(self) -> Iterator[Any]:
         tasks = map(task_of, self._loop._ready)
-        return (one for one in tasks if one is not None and one not in self.others)
+        return (task for task in tasks if task is not None and task not in self.others)
 
     def working(self) -> list[Any]:
         """The tasks and threads that the step has started or woken, and that are not yet done."""
         due = set(self._due())
         idle = self._idle
-        alive = (one for one in self._loop.tasks if not one.done() and one not in self.others)
-        woken = (one for one in alive if one not in idle or one in self._woken)
+        alive = (task for task in self._loop.tasks if not task.done() and task not in self.others)
+        woken = (thread for thread in alive if thread not in idle or thread in self._woken)
         threads = self._threads()
-        due |= {one for one in threads if one in self._stopped or (one.until and one.until())}
-        return [one for one in (*woken, *threads) if one in due or _places(one) != idle.get(one)]
+        due |= {
+            thread
+            for thread in threads
+            if thread in self._stopped or (thread.until and thread.until())
+        }
+        return [
+            worker
+            for worker in (*woken, *threads)
+            if worker in due or _places(worker) != idle.get(worker)
+        ]
 
     def is_serving(self, task: Any) -> bool:
         """True for a task that is older than the step, or that a connection has started."""
@@ -163,13 +171,16 @@ class StepMoments:
     def stacks(self) -> list[list[Line]]:
         """The lines of the program and its libraries at which each working task waits."""
         stacks = map(_stack, self.working())
-        return [[one for one in stack if is_foreign(one[0].f_code.co_filename)] for stack in stacks]
+        return [
+            [frame for frame in stack if is_foreign(frame[0].f_code.co_filename)]
+            for stack in stacks
+        ]
 
     def hold(self) -> None:
         """Let the working tasks wait for ever, with their locks. Their timers do not fire."""
         loop = self._loop
         working = self.working()
-        tasks = [one for one in working if isinstance(one, asyncio.Task)]
+        tasks = [worker for worker in working if isinstance(worker, asyncio.Task)]
         for thread in {*working} - {*tasks}:
             thread.is_held = True
         detach(loop, tasks)
@@ -218,9 +229,9 @@ def _is_hosts_own(thread: ScheduledThread) -> bool:
     return not is_job and thread.group is not None and thread.group.is_called
 
 
-def _stack(one: Any) -> list[Line]:
-    return one.stack() if isinstance(one, ScheduledThread) else await_stack(one.get_coro())
+def _stack(worker: Any) -> list[Line]:
+    return worker.stack() if isinstance(worker, ScheduledThread) else await_stack(worker.get_coro())
 
 
-def _places(one: Any) -> list[tuple[object, int]]:
-    return [(frame.f_code, line) for frame, line in _stack(one)]
+def _places(worker: Any) -> list[tuple[object, int]]:
+    return [(frame.f_code, line) for frame, line in _stack(worker)]

@@ -25,7 +25,7 @@ __tracebackhide__ = True  # for pytest
 def named(function: object, faults: Sequence[str]) -> set[str]:
     """The names by which crashes were asked for a function."""
     name = f".{getattr(function, '__qualname__', '')}"
-    return {one for one in mortal_functions(faults) if name.endswith(f".{one}")}
+    return {function for function in mortal_functions(faults) if name.endswith(f".{function}")}
 
 
 def host_plain_functions(faults: Sequence[str]) -> None:
@@ -35,16 +35,25 @@ def host_plain_functions(faults: Sequence[str]) -> None:
     """
     if not mortal_functions(faults):
         return
-    modules = [one for one in [*sys.modules.values()] if type(one) is ModuleType]
-    owners: list[Any] = [one for one in modules if is_own(vars(one).get("__file__") or "<")]
-    names = {one.__name__ for one in owners}
+    modules = [module for module in [*sys.modules.values()] if type(module) is ModuleType]
+    owners: list[Any] = [
+        module for module in modules if is_own(vars(module).get("__file__") or "<")
+    ]
+    names = {owner.__name__ for owner in owners}
     classes = (
-        one for owner in owners for one in vars(owner).values() if issubclass(type(one), type)
+        value for owner in owners for value in vars(owner).values() if issubclass(type(value), type)
     )
-    owners += [one for one in classes if one.__module__ in names]
-    members = ((owner, *one) for owner in owners for one in vars(owner).items())
-    found = [one for one in members if type(one[2]) is FunctionType and named(one[2], faults)]
-    taken = {x for *_, one in found if inspect.iscoroutinefunction(one) for x in named(one, faults)}
+    owners += [cls for cls in classes if cls.__module__ in names]
+    members = ((owner, *member) for owner in owners for member in vars(owner).items())
+    found = [
+        member for member in members if type(member[2]) is FunctionType and named(member[2], faults)
+    ]
+    taken = {
+        x
+        for *_, function in found
+        if inspect.iscoroutinefunction(function)
+        for x in named(function, faults)
+    }
     for owner, name, function in found:
         if named(function, faults) - taken:
             setattr(owner, name, as_host(function))
@@ -88,7 +97,7 @@ def _supervise(scheduler: Scheduler, name: str, call: Callable[[], Any]) -> Any:
 
 def _has_no_threads(group: TaskGroup) -> bool:
     alive = threads.local.threads.alive.values()
-    return not any(one.name and one.group is group for one in alive)
+    return not any(thread.name and thread.group is group for thread in alive)
 
 
 @contextmanager

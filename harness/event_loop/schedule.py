@@ -64,16 +64,18 @@ class Schedule:
     @property
     def delay(self) -> float:
         """The seconds of all decisions together."""
-        return sum(one.seconds for one in self.decisions)
+        return sum(decision.seconds for decision in self.decisions)
 
     @property
     def size(self) -> int:
         """The number of decisions. A crash counts as one with its first loss."""
-        return len(self.decisions) - any(one.kind == FORGET for one in self.decisions)
+        return len(self.decisions) - any(decision.kind == FORGET for decision in self.decisions)
 
     def document(self) -> dict[str, Any]:
         """The schedule as JSON."""
-        decisions = [{k: v for k, v in asdict(one).items() if v} for one in self.decisions]
+        decisions = [
+            {k: v for k, v in asdict(decision).items() if v} for decision in self.decisions
+        ]
         fields = {k: v for k, v in asdict(self).items() if v is not False}
         return {**fields, "faults": list(self.faults), "decisions": decisions}
 
@@ -81,30 +83,33 @@ class Schedule:
     def read(cls, document: Any) -> Self:
         """The inverse of `document`. Raises ValueError."""
         try:
-            decisions = tuple(ScheduleDecision(**one) for one in document["decisions"])
+            decisions = tuple(ScheduleDecision(**entry) for entry in document["decisions"])
             made = cls(**{**document, "decisions": decisions, "faults": (*document["faults"],)})
         except (KeyError, TypeError) as error:
             raise ValueError(f"a field is missing or unknown ({error})") from None
-        texts = [*made.faults, *(text for one in decisions for text in (one.at, one.target))]
-        whole = [made.seed, made.wall, made.monotonic, *(one.turns for one in decisions)]
-        whole += [one.kept for one in decisions]
-        if not all(type(one) is str for one in texts):
+        texts = [
+            *made.faults,
+            *(text for decision in decisions for text in (decision.at, decision.target)),
+        ]
+        whole = [made.seed, made.wall, made.monotonic, *(decision.turns for decision in decisions)]
+        whole += [decision.kept for decision in decisions]
+        if not all(type(text) is str for text in texts):
             raise ValueError("`at`, `target` and `faults` must be strings")
-        if not all(type(one) is int and 0 <= one < 1 << 63 for one in whole):
+        if not all(type(number) is int and 0 <= number < 1 << 63 for number in whole):
             raise ValueError("`seed`, the clocks, `turns` and `kept` must be whole numbers from 0")
         if not (type(made.lines) is type(made.stepwise) is bool):
             raise ValueError("`lines` and `stepwise` must be true or false")
-        for one in decisions:
-            if one.kind not in (LATE, STALL, SWITCH, FORGET, *FAULTS):
-                raise ValueError(f"unknown kind of decision {one.kind!r}")
-            if type(one.seconds) not in (int, float) or not 0 <= one.seconds < 1e9:
-                raise ValueError(f"{one.seconds!r} is not a number of seconds")
+        for decision in decisions:
+            if decision.kind not in (LATE, STALL, SWITCH, FORGET, *FAULTS):
+                raise ValueError(f"unknown kind of decision {decision.kind!r}")
+            if type(decision.seconds) not in (int, float) or not 0 <= decision.seconds < 1e9:
+                raise ValueError(f"{decision.seconds!r} is not a number of seconds")
         return made
 
 
 def mortal_functions(faults: Iterable[str]) -> list[str]:
     """The names of the functions whose hosts can die."""
-    return [name for kind, _, name in (one.partition("=") for one in faults) if kind in DEATHS]
+    return [name for kind, _, name in (fault.partition("=") for fault in faults) if kind in DEATHS]
 
 
 def duration(seconds: float) -> str:

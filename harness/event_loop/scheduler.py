@@ -117,7 +117,7 @@ class DelayChooser:
 
     def __init__(self, schedule: Schedule) -> None:
         self.schedule = schedule
-        self._listed = {one.at: one for one in schedule.decisions}
+        self._listed = {decision.at: decision for decision in schedule.decisions}
 
     def event(self, event: PendingEvent, /) -> ScheduleDecision | None:
         """The delay or loss of an event."""

@@ -63,7 +63,7 @@ class SessionDriver:
         made: Any = adapter.start(dict(parameters), flaws)
         self.session = await made if _is_awaitable(made) else made
         if (service := self.loop.threads.service) is not None:
-            service.atomic = tuple(f"{one.__qualname__}." for one in type(self.session).__mro__)
+            service.atomic = tuple(f"{base.__qualname__}." for base in type(self.session).__mro__)
 
     def has(self, method: str) -> bool:
         """True if the session has a method."""
@@ -171,7 +171,7 @@ class SessionDriver:
     async def finished(self, tasks: Collection[asyncio.Task[Any]]) -> None:
         """Wait until tasks are done or blocked, or one has raised."""
         await self.loop.idle()
-        if not all(one.done() for one in tasks):
+        if not all(task.done() for task in tasks):
             far = max(self.loop.deadlines(), default=0) - self.loop.time()
             seconds = max(PATIENCE, far + 1)
             await asyncio.wait(tasks, timeout=seconds, return_when=asyncio.FIRST_EXCEPTION)
@@ -188,7 +188,7 @@ class SessionDriver:
         task = self.spawn(self.call("apply", label, dict(before), dict(after)), label.action)
         await self.loop.idle(task)
         if not task.done():
-            own = [one for one in self.loop.threads.alive.values() if one.task is task]
+            own = [thread for thread in self.loop.threads.alive.values() if thread.task is task]
             line = innermost_line(own[0].stack() if own else await_stack(task.get_coro()))
             task.cancel()
             await self.loop.idle()
@@ -221,12 +221,12 @@ def _snapshot(value: Any) -> Any:
     kind = type(value)
     if kind is dict:
         copied = value.copy()
-        for key, one in value.items():
-            if type(one) not in _ATOMS:
-                copied[key] = _snapshot(one)
+        for key, item in value.items():
+            if type(item) not in _ATOMS:
+                copied[key] = _snapshot(item)
         return copied
     if kind in (list, tuple, set, frozenset):
-        return kind([one if type(one) in _ATOMS else _snapshot(one) for one in value])
+        return kind([item if type(item) in _ATOMS else _snapshot(item) for item in value])
     if isinstance(value, (tuple, Node, Enum)) or is_frozen(kind):
         with suppress(TypeError):
             hash(value)

@@ -38,9 +38,9 @@ class NumberedFuture(asyncio.Future[Any]):
 def hash_by_number(assign: Callable[[type, str, Any], None] = setattr) -> None:
     """Change the classes of asyncio and of the program. An object keeps its number for life."""
     classes = set(filter(_is_plain, _subclasses(object)))
-    for one in _instances(classes):
-        if id(one) not in _hashes:  # it may be in a set already
-            _keep(one, object.__hash__(one))
+    for instance in _instances(classes):
+        if id(instance) not in _hashes:  # it may be in a set already
+            _keep(instance, object.__hash__(instance))
     for cls in classes:
         # A spec may share the class, and a plain function would be read as its own method.
         assign(cls, "__hash__", partialmethod(_hash_of(cls, classes)))
@@ -49,7 +49,11 @@ def hash_by_number(assign: Callable[[type, str, Any], None] = setattr) -> None:
 def _subclasses(base: type) -> Iterator[Any]:
     found: list[Any] = [base]
     for parent in found:
-        found += [one for one in list[Any](type.__subclasses__(parent)) if one.__base__ is parent]
+        found += [
+            subclass
+            for subclass in list[Any](type.__subclasses__(parent))
+            if subclass.__base__ is parent
+        ]
     return iter(found[1:])
 
 
@@ -61,7 +65,7 @@ def _instances(classes: set[type]) -> Iterator[object]:
     """
     if classes:
         near = gc.get_referrers(*classes) if len(classes) <= _FEW else gc.get_objects()
-        yield from (one for one in near if type(one) in classes)
+        yield from (candidate for candidate in near if type(candidate) in classes)
 
 
 def _is_plain(cls: Any) -> bool:
@@ -98,7 +102,8 @@ def _hash_of(cls: Any, classes: set[type]) -> Any:
     return numbered
 
 
-def _keep(one: object, number: int) -> None:
-    key, tables = id(one), (_hashes, _references)  # At exit, the globals may go first.
+def _keep(instance: object, number: int) -> None:
+    key = id(instance)
+    tables = (_hashes, _references)  # At exit, the globals may go first.
     _hashes[key] = number
-    _references[key] = weakref.ref(one, lambda _: [table.pop(key) for table in tables])
+    _references[key] = weakref.ref(instance, lambda _: [table.pop(key) for table in tables])

@@ -25,7 +25,8 @@ FIRST_FD = 1 << 24
 """Above any real descriptor."""
 _WINDOW = 4 << 20  # bytes that a connection holds, which is Linux's largest send buffer
 _SEGMENT = 1 << 16
-_PEEK, _DONTWAIT = int(socket.MSG_PEEK), int(socket.MSG_DONTWAIT)  # enumerations are slow
+_PEEK = int(socket.MSG_PEEK)  # Enumerations are slow.
+_DONTWAIT = int(socket.MSG_DONTWAIT)
 _FLAGS = _PEEK | _DONTWAIT | int(getattr(socket, "MSG_NOSIGNAL", 0))
 _ANY: dict[int, str] = {socket.AF_INET: "0.0.0.0", socket.AF_INET6: "::"}
 _LOOPBACK: dict[int, str] = {socket.AF_INET: "127.0.0.1", socket.AF_INET6: "::1"}
@@ -103,20 +104,20 @@ class SimulatedNetwork:
 
     def remove_files(self) -> None:
         """Remove the files of Unix sockets."""
-        for one in self.files:
+        for file in self.files:
             with suppress(OSError):
-                os.unlink(one)
+                os.unlink(file)
 
     def pair(self, family: int = socket.AF_UNIX, kind: int = socket.SOCK_STREAM) -> tuple[Any, Any]:
         """`socket.socketpair`."""
-        one = SocketEndpoint(self, family, kind)
+        first = SocketEndpoint(self, family, kind)
         other = SocketEndpoint(self, family, kind)
-        one.peer = other
-        other.peer = one
-        one.remote = ""
+        first.peer = other
+        other.peer = first
+        first.remote = ""
         other.remote = ""
-        one.is_pair = other.is_pair = True
-        return one.socket(), other.socket()
+        first.is_pair = other.is_pair = True
+        return first.socket(), other.socket()
 
 
 class SimulatedSocket(socket.socket):
@@ -172,7 +173,8 @@ class SocketEndpoint:
         self._listens = self._connecting = self._eof = self._shut = self._broken = False
         self.is_pair = self._is_accepted = False
         self._finished = False  # the peer has sent all
-        self._data, self._queue = bytearray(), deque[Any]()  # bytes; datagrams or connections
+        self._data = bytearray()
+        self._queue = deque[Any]()  # datagrams or connections
         self._unread = self._sent = self._error = 0
         self._timeout = socket.getdefaulttimeout()
         self._options: dict[tuple[int, int], Any] = {}
@@ -209,7 +211,8 @@ class SocketEndpoint:
             action()
             return
         self._sent += 1
-        key, stream = f"{self.name} #{self._sent}", self.kind == socket.SOCK_STREAM
+        key = f"{self.name} #{self._sent}"
+        stream = self.kind == socket.SOCK_STREAM
         sender = self.name.removesuffix(" peer")
         event = PendingEvent(key, sender, f"{text} from {self.name} arrives", action)
         lossy = not stream and LOSS in self.network.scheduler.chooser.schedule.faults

@@ -30,7 +30,9 @@ _LEGACY = -1  # `Connection.autocommit`, from Python 3.12
 
 _Transaction = tuple[str, ...]
 """The start of a transaction, and then its savepoints and writes. Empty if there is none."""
-_BEGIN, _CHANGE = " begin", " change"  # no savepoint has such a name
+# No savepoint has such a name.
+_BEGIN = " begin"
+_CHANGE = " change"
 
 
 class CommitWatcher:
@@ -50,11 +52,11 @@ class CommitWatcher:
 
     def unfinished(self) -> list[Any]:
         """The connections with a transaction that the code has worked in, and has not ended."""
-        return [one for one in self._transactions if is_in_transaction(one)]
+        return [connection for connection in self._transactions if is_in_transaction(connection)]
 
     def has_uncommitted_writes(self) -> bool:
         """True if one of those transactions is not empty."""
-        return any(_CHANGE in self._transactions[one] for one in self.unfinished())
+        return any(_CHANGE in self._transactions[connection] for connection in self.unfinished())
 
     def forget(self, connection: Any) -> None:
         """Note that a transaction was rolled back from outside."""
@@ -91,7 +93,7 @@ class CommitWatcher:
         except sqlite_module().Error:
             if connection in self._transactions and is_in_transaction(connection):
                 has_changed = connection.total_changes > rows
-                self._transactions[connection] = before + (_CHANGE,) * has_changed
+                self._transactions[connection] = (*before, _CHANGE) if has_changed else before
             raise
         finally:
             if not is_in_transaction(connection):
@@ -185,11 +187,12 @@ def _after(transaction: _Transaction, sql: str) -> _Transaction:
         return (*transaction, _CHANGE) if is_change else transaction
     verb = found[1].upper()
     name = found[2].lower().lstrip("\"'`[ ")
-    at = max((at for at, one in enumerate(transaction) if one == name), default=0)
+    at = max((at for at, mark in enumerate(transaction) if mark == name), default=0)
     if verb in ("BEGIN", "SAVEPOINT"):
         return *transaction, _BEGIN if verb == "BEGIN" else name
     if verb == "RELEASE" and at:
-        return transaction[:at] + (_CHANGE,) * (_CHANGE in transaction[at:])
+        outer = transaction[:at]
+        return (*outer, _CHANGE) if _CHANGE in transaction[at:] else outer
     return transaction[: at + 1] if verb.endswith("TO") else ()
 
 
@@ -199,7 +202,8 @@ def _statements(script: str) -> Iterator[str]:
         if sqlite_module().complete_statement(begun := begun + piece):
             yield begun
             begun = ""
-    yield from [begun] * bool(begun.strip())
+    if begun.strip():
+        yield begun
 
 
 def sqlite_methods() -> Iterator[tuple[type, str, object]]:

@@ -20,7 +20,8 @@ from .scheduler import TaskGroup, here, unscheduled
 _Sleep = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_int)
 _CommitHook = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p)
 _Extension = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_void_p, ctypes.c_void_p)
-_FIRST_SLEEP, _LONG_WAIT = 1000, 1_000_000  # microseconds
+_FIRST_SLEEP = 1000  # microseconds
+_LONG_WAIT = 1_000_000  # microseconds
 _waited = threading.local()
 
 
@@ -63,7 +64,8 @@ def _file_system() -> tuple[Any, Any] | None:
     def sleep(layer: int, microseconds: int) -> int:
         if (scheduler := here.scheduler) is None:
             return int(real(layer, microseconds))
-        _waited.total = microseconds + getattr(_waited, "total", 0) * (microseconds > _FIRST_SLEEP)
+        so_far = getattr(_waited, "total", 0) if microseconds > _FIRST_SLEEP else 0
+        _waited.total = so_far + microseconds
         scheduler.has_waited_long |= _waited.total >= _LONG_WAIT
         host = threads.current_group() or TaskGroup("")
         host.sleepers += 1

@@ -69,11 +69,15 @@ class StepwiseOrder:
     def _ready(self) -> list[Contender]:
         now = self._scheduler.now
         every = (self.main, *self._others)
-        return [one for one in every if one.until is None or one.deadline <= now or one.until()]
+        return [
+            contender
+            for contender in every
+            if contender.until is None or contender.deadline <= now or contender.until()
+        ]
 
     def _awaited(self) -> list[Contender]:
         while not (ready := self._ready()):
-            deadline = min(one.deadline for one in (self.main, *self._others))
+            deadline = min(contender.deadline for contender in (self.main, *self._others))
             if deadline < self._scheduler.now + NEVER:
                 self._scheduler.now = deadline + SLACK
             elif not gc.collect(1):  # a finalizer may yet release something
@@ -88,7 +92,7 @@ class StepwiseOrder:
             self.give_up()
         key = scheduler.numbered(f"{current.label} point ")
         usual = current if goes_on else ready[0]
-        others = {one.label: one for one in ready if one is not usual}
+        others = {contender.label: contender for contender in ready if contender is not usual}
         decision = scheduler.chooser.switch(key, tuple(others), goes_on) if others else None
         if decision is None or decision.target not in others:
             return usual

@@ -52,15 +52,51 @@ _STORES = {
     for what in ("ATTR", "SUBSCR", "SLICE", "GLOBAL", "DEREF")
 }
 _CHANGING = {
-    *("add", "append", "appendleft", "clear", "discard", "extend", "insert", "pop", "popitem"),
-    *("popleft", "remove", "setdefault", "update", "move_to_end", "heappush", "heappop"),
-    *("open", "close", "write", "flush", "dump", "truncate", "read_text", "read_bytes", "touch"),
-    *("write_text", "write_bytes", "rename", "replace", "unlink", "mkdir", "makedirs", "rmdir"),
+    "add",
+    "append",
+    "appendleft",
+    "clear",
+    "discard",
+    "extend",
+    "insert",
+    "pop",
+    "popitem",
+    "popleft",
+    "remove",
+    "setdefault",
+    "update",
+    "move_to_end",
+    "heappush",
+    "heappop",
+    "open",
+    "close",
+    "write",
+    "flush",
+    "dump",
+    "truncate",
+    "read_text",
+    "read_bytes",
+    "touch",
+    "write_text",
+    "write_bytes",
+    "rename",
+    "replace",
+    "unlink",
+    "mkdir",
+    "makedirs",
+    "rmdir",
 }
 """The functions and methods by which a line changes a collection, or reaches a file."""
 _PRIVATE = (
-    *("POP_", "STORE_FAST", "RETURN_", "JUMP_", "TO_BOOL", "NOT_TAKEN"),
-    *("LOAD_CONST", "LOAD_COMMON_CONSTANT", "LOAD_SMALL_INT"),
+    "POP_",
+    "STORE_FAST",
+    "RETURN_",
+    "JUMP_",
+    "TO_BOOL",
+    "NOT_TAKEN",
+    "LOAD_CONST",
+    "LOAD_COMMON_CONSTANT",
+    "LOAD_SMALL_INT",
 )
 """The beginnings of the instructions that no other thread can notice."""
 _REWRITING = {
@@ -147,18 +183,22 @@ def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], A
 
 @cache
 def _lines(code: CodeType, _file: str, *, every: bool) -> frozenset[int | None]:
-    def changes(one: dis.Instruction) -> bool:
-        is_call = one.opname in ("LOAD_ATTR", "LOAD_METHOD", "LOAD_GLOBAL")
-        return one.opname in _STORES or (is_call and one.argval in _CHANGING)
+    def changes(instruction: dis.Instruction) -> bool:
+        is_call = instruction.opname in ("LOAD_ATTR", "LOAD_METHOD", "LOAD_GLOBAL")
+        return instruction.opname in _STORES or (is_call and instruction.argval in _CHANGING)
 
-    found = (one.positions for one in dis.get_instructions(code) if every or changes(one))
-    return frozenset(one.lineno for one in found if one)
+    found = (
+        instruction.positions
+        for instruction in dis.get_instructions(code)
+        if every or changes(instruction)
+    )
+    return frozenset(position.lineno for position in found if position)
 
 
 @cache
 def _goes_on(code: CodeType, offset: int) -> bool:
     """True if a line does more after the instruction at an offset than keep or drop its result."""
     steps = [(x, x.positions and x.positions.lineno) for x in dis.get_instructions(code)]
-    at = sum(one.offset <= offset for one, _ in steps)
+    at = sum(instruction.offset <= offset for instruction, _ in steps)
     rest = takewhile(lambda step: step[1] == steps[at - 1][1], steps[at:])
-    return not all(one.opname.startswith(_PRIVATE) for one, _ in rest)
+    return not all(instruction.opname.startswith(_PRIVATE) for instruction, _ in rest)

@@ -170,7 +170,7 @@ class ThreadScheduler:
         if (decision := scheduler.chooser.point(key, thread is None)) is not None:
             scheduler.take(decision, f"{who} is preempted ({caller()}), and goes on")
         elif self.streak > _SLICE:
-            late = min((one.due for one in scheduler.pending), default=0) - scheduler.now
+            late = min((event.due for event in scheduler.pending), default=0) - scheduler.now
             decision = ScheduleDecision(key, LATE, max(late, 0.001))
         else:
             return
@@ -201,10 +201,10 @@ class ThreadScheduler:
 
     def waiting(self) -> list[str]:
         """Describe the threads that are in the middle of something."""
-        busy = (one for one in self.alive.values() if one.name and not one.is_held)
+        busy = (thread for thread in self.alive.values() if thread.name and not thread.is_held)
         line = caller() if self.is_plain and self.is_main_waiting else IN_PYTHON
-        main = [f"{Contender.label} ({line})"] * (line != IN_PYTHON)
-        return [*main, *(f"{one.name} ({innermost_line(one.stack())})" for one in busy)]
+        main = [f"{Contender.label} ({line})"] if line != IN_PYTHON else []
+        return [*main, *(f"{thread.name} ({innermost_line(thread.stack())})" for thread in busy)]
 
     def find_unretrieved(self) -> None:
         """Report the exceptions of jobs that nobody has asked for. Python drops them silently."""
@@ -219,7 +219,8 @@ class ThreadScheduler:
         """
         self.ended = True
         log = logging.getLogger("concurrent.futures")
-        disabled, log.disabled = log.disabled, True  # a pool would report its unwound threads
+        disabled = log.disabled
+        log.disabled = True  # a pool would report its unwound threads
         while (thread := self._next_to_unwind()) is not None:
             thread.resume()
         for thread in self.left_behind:
@@ -490,9 +491,11 @@ def join_remaining() -> None:
     threads = local.threads
 
     def have_ended() -> bool:
-        alive = [one for one in threads.alive.values() if not (one.group and one.group.held)]
-        is_busy = any(one.name and not one.real.daemon for one in alive)
-        return not is_busy and all(one.done() for one in threads.jobs)
+        alive = [
+            thread for thread in threads.alive.values() if not (thread.group and thread.group.held)
+        ]
+        is_busy = any(thread.name and not thread.real.daemon for thread in alive)
+        return not is_busy and all(job.done() for job in threads.jobs)
 
     call_plain(lambda: wait(threads.scheduler, have_ended, None))
 
@@ -615,7 +618,7 @@ def submit(
                 thread.pause("is reported done", acts=False)
             thread.name = ""
 
-    if not any(one in threads.alive for one in pool._threads):  # it may be older than the run
+    if not any(thread in threads.alive for thread in pool._threads):  # it may be older than the run
         pool._threads = set()
         pool._idle_semaphore = threading.Semaphore(0)
         pool._work_queue = sys.modules["queue"].SimpleQueue()
@@ -624,10 +627,10 @@ def submit(
         future = _submit(pool, job)
     finally:
         threads.pooling = False
-    for one in threads.jobs:
-        if one.done() and one._exception is None:
-            threads.unheeded.pop(one, None)  # its result is to be freed
-    threads.jobs = [*(one for one in threads.jobs if not one.done()), future]
+    for submitted in threads.jobs:
+        if submitted.done() and submitted._exception is None:
+            threads.unheeded.pop(submitted, None)  # its result is to be freed
+    threads.jobs = [*(job for job in threads.jobs if not job.done()), future]
     threads.unheeded[future] = name, side
     return future
 

@@ -110,9 +110,9 @@ def shows_anything(value: Value) -> bool:
     if isinstance(value, AnyOf):
         return all(map(shows_anything, value.values))
     if isinstance(value, Mapping) and value:
-        return any(shows_anything(one) for one in value.values())
+        return any(shows_anything(item) for item in value.values())
     if fields := record_fields(value):
-        return any(shows_anything(one) for _, one in fields)
+        return any(shows_anything(item) for _, item in fields)
     return value is not IGNORE
 
 
@@ -126,12 +126,12 @@ def hidden_parts(value: Value, place: str) -> Iterator[str]:
         else:
             yield from hidden_parts(value.values[0], place)
     elif isinstance(value, tuple | list | deque):
-        for position, one in enumerate(value):
-            yield from hidden_parts(one, f"{place}[{position}]")
+        for position, item in enumerate(value):
+            yield from hidden_parts(item, f"{place}[{position}]")
     elif isinstance(value, Mapping):
-        for key, one in value.items():
-            if not isinstance(one, int):  # It hides nothing, and to show its key takes time.
-                yield from hidden_parts(one, f"{place}[{show(key)}]")
+        for key, item in value.items():
+            if not isinstance(item, int):  # It hides nothing, and to show its key takes time.
+                yield from hidden_parts(item, f"{place}[{show(key)}]")
     else:
-        for name, one in record_fields(value):
-            yield from hidden_parts(one, f"{place}.{name}")
+        for name, item in record_fields(value):
+            yield from hidden_parts(item, f"{place}.{name}")

@@ -49,7 +49,7 @@ class LassoExitTester:
                     _require_none(due)
                 owed[fairness] = due
             if at == first or timers:
-                timers = [one for one in self._timers(at) if at == first or one in timers]
+                timers = [timer for timer in self._timers(at) if at == first or timer in timers]
             if not trace.stops:
                 self._step(at)
         for due in owed.values():
@@ -81,7 +81,7 @@ class LassoExitTester:
             return obligation not in met and (so_far is None or obligation in so_far)
 
         enabled = obligations_of(fairness, self.loop.enabled[at])
-        due = {one: (so_far or {}).get(one, "") for one in enabled if is_open(one)}
+        due = {label: (so_far or {}).get(label, "") for label in enabled if is_open(label)}
         for label in self._candidates(fairness, at):
             (obligation,) = obligations_met((fairness,), label)
             if is_open(obligation) and obligation not in due and self._moves(label, at):
@@ -95,7 +95,7 @@ class LassoExitTester:
         for action in self.loop.ir.actions:
             if action.name not in fairness.actions or {action.name, action.kind} & left_out:
                 continue
-            names = [one.name for one in action.parameters]
+            names = [parameter.name for parameter in action.parameters]
             for values in self.evaluator.bindings(action.name, state):
                 label = Label(action.name, action.kind, tuple(zip(names, values, strict=True)))
                 taken = self.evaluator.taken(state, label)
@@ -134,7 +134,7 @@ class LassoExitTester:
     def _invisible(self) -> set[str]:
         """The actions that write only variables which the adapter has never shown."""
         unshown = set(self.run.compared.never_shown(self.loop.trace.variables))
-        written = {one.name: state_written(one.body) for one in self.loop.ir.actions}
+        written = {action.name: state_written(action.body) for action in self.loop.ir.actions}
         return {name for name, variables in written.items() if variables and variables <= unshown}
 
     def _is_other(self, kind: Kind, at: int, shown: Named) -> bool:
@@ -151,11 +151,15 @@ class LassoExitTester:
         trace = self.loop.trace
         if Kind.TIMEOUT in self.trusted:
             return
-        cut = [one for one in self.evaluator.cut(trace.states[at]) if one.kind is Kind.TIMEOUT]
+        cut = [
+            label for label in self.evaluator.cut(trace.states[at]) if label.kind is Kind.TIMEOUT
+        ]
         for timer in self.run.running():
             idle = not state_differences(trace.named(at), timer.shown)
             known = idle or self._is_other(Kind.TIMEOUT, at, timer.shown)
-            if not (known or self._is_round(at, timer) or any(_is_of(timer, one) for one in cut)):
+            if not (
+                known or self._is_round(at, timer) or any(_is_of(timer, label) for label in cut)
+            ):
                 yield f"the timer {timer.name} of {timer.site}"
 
     def _is_round(self, at: int, timer: RunningTimer) -> bool:

@@ -60,10 +60,15 @@ class Mismatch(NamedTuple):
 def mismatches(expected: Named, shown: Named) -> frozenset[Mismatch]:
     """The differences of two states, element by element."""
     found = set()
-    for one in state_differences(expected, shown):
-        found |= {Mismatch(one.field, text, one.elements) for text in one.right}
-        lacking = one.left if one.elements or not one.right else ()
-        found |= {Mismatch(one.field, text, one.elements, is_lacking=True) for text in lacking}
+    for difference in state_differences(expected, shown):
+        found |= {
+            Mismatch(difference.field, text, difference.elements) for text in difference.right
+        }
+        lacking = difference.left if difference.elements or not difference.right else ()
+        found |= {
+            Mismatch(difference.field, text, difference.elements, is_lacking=True)
+            for text in lacking
+        }
     return frozenset(found)
 
 
@@ -241,7 +246,8 @@ class LineTracer:
         while outer is not None and not isinstance(outer.f_trace, _TracedCall):
             outer = outer.f_back
         around: Any = outer and outer.f_trace
-        caller = around.last if around else self._starters.get(task) if task else None
+        starter = self._starters.get(task) if task else None
+        caller = around.last if around else starter
         self._frames += 1
         number = id(task) if task else threading.get_ident()
         call = _TracedCall(self._within, self._frames, number, caller, is_outermost=not around)
@@ -264,7 +270,14 @@ class LineTracer:
 
     def _note(self, call: _TracedCall, frame: FrameType, how: LineEventKind) -> ExecutedLine:
         line = frame.f_lineno or frame.f_code.co_firstlineno
-        found = ExecutedLine(frame.f_code, line, how, call.number, call.task, call.caller)
+        found = ExecutedLine(
+            code=frame.f_code,
+            line=line,
+            how=how,
+            frame=call.number,
+            task=call.task,
+            caller=call.caller,
+        )
         if (step := self._step) is not None and len(step) < _MOST:
             step.append(found)
         return found

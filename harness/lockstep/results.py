@@ -41,30 +41,30 @@ class SpecResults:
             return None
         machine: SpecMachine | None = getattr(semantics, "machine", None)
         actions = machine.rules.actions.values() if machine else ()
-        returning = frozenset(one.name for one in actions if not one.is_silent)
+        returning = frozenset(action.name for action in actions if not action.is_silent)
         return cls(machine, returning) if machine and returning else None
 
     def start(self, initial: Named) -> list[Snapshot]:
         """The snapshots of an initial state."""
-        return [one for one in self._starts if self._shows(one, initial)]  # type: ignore[misc]
+        return [start for start in self._starts if self._shows(start, initial)]  # type: ignore[misc]
 
     def step(
         self, snapshots: Iterable[Snapshot], label: Label, after: Named, result: object
     ) -> tuple[list[Snapshot], tuple[FieldDiff, ...]]:
         """The snapshots after a step, and the differences of the code's result from the spec's."""
         steps: Sequence[tuple[MachineStep, Value]]
-        steps = [one for snapshot in snapshots for one in self._steps(snapshot, label)]
-        steps = [one for one in steps if self._shows(one[0].target, after)]
-        ends = dict.fromkeys(one.target for one, _ in steps if not isinstance(one.target, Trap))
+        steps = [step for snapshot in snapshots for step in self._steps(snapshot, label)]
+        steps = [step for step in steps if self._shows(step[0].target, after)]
+        ends = dict.fromkeys(step.target for step, _ in steps if not isinstance(step.target, Trap))
         wanted = [value for _, value in steps if label.action in self._returning]
-        found = (result_differences(one, result) for one in wanted)
+        found = (result_differences(expected, result) for expected in wanted)
         return list(ends), min(found, key=len, default=())
 
     def _shows(self, snapshot: Snapshot | Trap, state: Named) -> bool:
         if isinstance(snapshot, Trap):
             return False
         own = zip(self._machine.program.names, self._machine.objects.state(snapshot), strict=True)
-        return not state_differences({name: one for name, one in own if name in state}, state)
+        return not state_differences({name: value for name, value in own if name in state}, state)
 
 
 def result_differences(expected: Value, result: object) -> tuple[FieldDiff, ...]:

@@ -186,12 +186,14 @@ class _ReplayAttempt:
         """Kill the processes that another's step has ended or restarted."""
         assert step.label is not None
         crashes = step.label.kind is StepKind.CRASH
-        targets = [one for _, one in step.label.parameters]
+        targets = [value for _, value in step.label.parameters]
         mover = step.move and (step.move.process.name, step.move.arguments)
-        for name, arguments in [one for one in self.processes if one != mover]:
-            table = next(one for one in tables if one.name == name)
-            was, now = (table.read(one, arguments) for one in (step.before, step.after))
-            is_its = not (targets and arguments) or any(one in targets for one in arguments)
+        for name, arguments in [process for process in self.processes if process != mover]:
+            table = next(table for table in tables if table.name == name)
+            was, now = (table.read(state, arguments) for state in (step.before, step.after))
+            is_its = not (targets and arguments) or any(
+                argument in targets for argument in arguments
+            )
             if was != now or (crashes and is_its and now == table.initial):
                 self.loop.hosts.crash(self.processes.pop((name, arguments))[0])
 
@@ -308,8 +310,8 @@ class ScheduledSession:
             return []
         steered = tuple(f"{group.name} " for group, _ in self._now.processes.values())
         every = self._now.loop.waiting(by_function=True)
-        waiting = (one for one in every if not one.startswith(steered))
-        return [one if one.startswith("thread ") else f"task {one}" for one in waiting]
+        waiting = (name for name in every if not name.startswith(steered))
+        return [name if name.startswith("thread ") else f"task {name}" for name in waiting]
 
     def linger(self) -> None:
         """Let pending work run on after the last step."""
@@ -360,13 +362,13 @@ class ScheduledSession:
     def _extended(self, step: _ReplayedSpecStep) -> bool:
         """Take one more step, with other choices for the earlier ones if need be."""
         self._steps.append(step)
-        if not any(one.move for one in self._steps):
+        if not any(earlier.move for earlier in self._steps):
             return self._take(step, 0)
         with suppress(StepRefused):
             if self._take(step, self._learnt.get(step.label.action, 0) if step.label else 0):
                 return True
         moved = self._first_try = tuple(self._now.moved)
-        first = tuple(extra * self._is_open(at) for at, extra in enumerate(moved))
+        first = tuple(extra if self._is_open(at) else 0 for at, extra in enumerate(moved))
         failed = len(first) - 1 if first == moved else self._again(first)
         return failed is None or self._searched(first, failed)
 
@@ -405,8 +407,8 @@ class ScheduledSession:
     def _is_open(self, at: int) -> bool:
         """True for a step that may end at several awaits: the next one is another's."""
         move = self._steps[at].move
-        following = [one.move for one in self._steps[at + 1 : at + 2]]
-        return move is not None and not any(one and one[:2] == move[:2] for one in following)
+        following = [step.move for step in self._steps[at + 1 : at + 2]]
+        return move is not None and not any(later and later[:2] == move[:2] for later in following)
 
     def _again(self, choices: tuple[int, ...], *, refusing: bool = False) -> int | None:
         """Start anew with these extra moves. Return the step that fails, if one does."""

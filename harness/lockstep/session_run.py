@@ -303,7 +303,7 @@ class SessionRun:
         if self._scheduled is not None:
             self._session = made
             own = self._scheduled.session
-        if missing := [one for one in needed if not callable(getattr(own, one, None))]:
+        if missing := [name for name in needed if not callable(getattr(own, name, None))]:
             reason = f"start returned {own!r}, which has no {', '.join(missing)}"
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
         self._hold(made)
@@ -371,7 +371,7 @@ class SessionRun:
 
     def _require_same(self, last: Named, pending: str) -> None:
         if found := state_differences(last, self.project()):
-            fields = ", ".join(one.field for one in found)
+            fields = ", ".join(difference.field for difference in found)
             reason = f"{fields} changed after the step had ended; still pending then: {pending}"
             raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, reason, found)
 
@@ -383,7 +383,7 @@ class SessionRun:
         """
         session = self._tears
         self.compared.can_tear |= session is not None
-        if session is None or not (crashes := [one for one in steps if one.kind is Kind.CRASH]):
+        if session is None or not (crashes := [step for step in steps if step.kind is Kind.CRASH]):
             return 0
         tears = self._call("tears", lambda: tuple(session.tears(crashes)))
         for tear in tears:
@@ -429,7 +429,7 @@ class SessionRun:
             if partly:
                 self.compared.halfway[label.action] += 1
                 return False
-            fields = ", ".join(one.field for one in found)
+            fields = ", ".join(difference.field for difference in found)
             raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, f"{told} {fields}{anyway}", found)
         if effects := self.effects():
             reason = f"the spec does not allow {text} here; it did: {', '.join(effects)}"
@@ -512,7 +512,12 @@ class SessionRun:
         session = self._session
         assert isinstance(session, ForkableSession)
         copied = SessionRun(
-            self._adapter, self._variables, self.calls, self._patience, self.compared, self._texts
+            adapter=self._adapter,
+            variables=self._variables,
+            calls=self.calls,
+            patience=self._patience,
+            compared=self.compared,
+            texts=self._texts,
         )
         copied.background.enter()
         copied._hold(self._call("fork", session.fork))
@@ -659,7 +664,7 @@ class SessionRun:
             reason = f"beyond the spec's step it did: {', '.join(effects)}"
             raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, reason, found)
         if found:
-            fields = ", ".join(one.field for one in found)
+            fields = ", ".join(difference.field for difference in found)
             parts = ReasonParts(f"the states differ in {fields}", only_states=True)
             raise ReplayStopped(Outcome.STATE_MISMATCH, parts, found)
         return shown
@@ -710,13 +715,20 @@ def threaded_run(
     """
     processes = trace.meta.processes
     calls = ThreadExecutor(call_limit(seconds, adapter, processes))
-    about = with_strings(ir), processes, SpecResults.of(semantics, adapter)
-    return SessionRun(adapter, trace.variables, calls, seconds, None, *about)
+    return SessionRun(
+        adapter,
+        trace.variables,
+        calls,
+        seconds,
+        texts=with_strings(ir),
+        processes=processes,
+        results=SpecResults.of(semantics, adapter),
+    )
 
 
 def is_passive(ir: SpecIR) -> bool:
     """Return True if a spec has no step that the code could take by itself."""
-    return all(one.kind in (Kind.REQUEST, *BY_ENVIRONMENT) for one in ir.actions)
+    return all(action.kind in (Kind.REQUEST, *BY_ENVIRONMENT) for action in ir.actions)
 
 
 def with_strings(ir: SpecIR) -> frozenset[str]:

@@ -17,7 +17,7 @@ from ..adapter import TornStep
 def steps_from(state: State, semantics: Semantics) -> list[tuple[Label, State]]:
     """The steps out of a state that have a next state."""
     steps = semantics.successors(state)
-    return [(one.label, one.target) for one in steps if not isinstance(one.target, Trap)]
+    return [(step.label, step.target) for step in steps if not isinstance(step.target, Trap)]
 
 
 def may_replace(other: Label, struck: Label) -> bool:
@@ -44,9 +44,9 @@ def ends_after_crash(
     """The same, given the `steps` out of a state. It may leave out those of other kinds."""
 
     def ends(state: State, kind: Kind) -> Iterator[State]:
-        return (to for one, to in steps(state, kind) if one.kind is kind)
+        return (to for label, to in steps(state, kind) if label.kind is kind)
 
-    first = (to for one, to in steps(state, None) if struck is None or may_replace(one, struck))
+    first = (to for label, to in steps(state, None) if struck is None or may_replace(label, struck))
     for near in dict.fromkeys((state, *first)):
         for down in ends(near, Kind.CRASH):
             yield down
@@ -61,9 +61,10 @@ def is_covered(crash: TornStep, states: Iterable[Named]) -> bool:
     if crash.shown in crash.after or (not crash.sent and crash.shown in crash.before):
         return True
     whole = (*crash.before, *crash.after)
-    torn = {n: v for n, v in crash.shown.items() if any(one.get(n) != v for one in whole)}
+    torn = {n: v for n, v in crash.shown.items() if any(state.get(n) != v for state in whole)}
     return any(
-        not state_differences(state, torn) and all(holds_message(state, one) for one in crash.sent)
+        not state_differences(state, torn)
+        and all(holds_message(state, message) for message in crash.sent)
         for state in states
     )
 
@@ -81,5 +82,5 @@ def described(crash: TornStep) -> tuple[str, tuple[FieldDiff, ...]]:
 def holds_message(value: Value, message: Value) -> bool:
     """True if a message is anywhere in a value: a set, a bag, channels."""
     if isinstance(value, Mapping):
-        return message in value or any(holds_message(one, message) for one in value.values())
+        return message in value or any(holds_message(item, message) for item in value.values())
     return isinstance(value, frozenset | tuple) and message in value

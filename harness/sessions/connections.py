@@ -32,9 +32,10 @@ class ConnectedSession(CoreSession[FifoNetwork]):
     def step(self, given: StepArguments) -> None:
         """Take the step of `self.label`. A drop breaks the connection and reopens it."""
         if self.label.kind is Kind.DROP:
-            ends = given["sender"].name, given["to"].name
-            self.disconnect(*ends)
-            self.connect(*ends)
+            sender = given["sender"].name
+            receiver = given["to"].name
+            self.disconnect(sender, receiver)
+            self.connect(sender, receiver)
         else:
             super().step(given)
 
@@ -45,7 +46,7 @@ class ConnectedSession(CoreSession[FifoNetwork]):
 
     def disconnect(self, name: str, peer: str) -> None:
         """Drop the messages between two sites, and notify each end that is up."""
-        self.network.lose_where(lambda one: {one.sender, one.to} == {name, peer})
+        self.network.lose_where(lambda letter: {letter.sender, letter.to} == {name, peer})
         for site, other in ((name, peer), (peer, name)):
             if self.sites[site].up:
                 self.feed(site, self.disconnected(other))
@@ -68,4 +69,4 @@ class ConnectedSession(CoreSession[FifoNetwork]):
 
     def others(self, name: str) -> list[str]:
         """The other running sites."""
-        return [one for one in self.names if one != name and self.sites[one].up]
+        return [other for other in self.names if other != name and self.sites[other].up]

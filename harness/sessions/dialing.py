@@ -49,7 +49,7 @@ class DialingSession(CoreSession[FifoNetwork]):
     def hang_up(self, name: str, peer: str) -> None:
         """Close a connection, lose its messages, and tell the peer."""
         self.open.discard(frozenset((name, peer)))
-        self.network.lose_where(lambda one: {one.sender, one.to} == {name, peer})
+        self.network.lose_where(lambda letter: {letter.sender, letter.to} == {name, peer})
         self.feed(peer, self.disconnected(name))
 
     def sever(self, name: str, peer: str) -> None:

@@ -123,14 +123,14 @@ class UnorderedNetwork:
 
     def lose_where(self, lost: Callable[[Envelope], bool]) -> None:
         """See `Network`."""
-        self._flying = {image: one for image, one in self._flying.items() if not lost(one)}
+        self._flying = {image: letter for image, letter in self._flying.items() if not lost(letter)}
 
     def translate(self, image: Callable[[str, str, Any], Value]) -> None:
         """Give each message in flight a new image, made of sender, receiver and message."""
         flying = self._flying
         self._flying = {}
-        for one in flying.values():
-            self.send(replace(one, image=image(one.sender, one.to, one.message)))
+        for letter in flying.values():
+            self.send(replace(letter, image=image(letter.sender, letter.to, letter.message)))
 
     def variables(self, names: Iterable[str]) -> Mapping[str, Value]:
         """See `Network`."""
@@ -138,7 +138,7 @@ class UnorderedNetwork:
 
     def contents(self, *kinds: type) -> frozenset[Value]:
         """The set in the spec; with `kinds`, only its messages of these classes."""
-        return frozenset(one for one in self._flying if not kinds or isinstance(one, kinds))
+        return frozenset(image for image in self._flying if not kinds or isinstance(image, kinds))
 
 
 class GrowingNetwork(UnorderedNetwork):
@@ -151,7 +151,9 @@ class GrowingNetwork(UnorderedNetwork):
 
     def sent(self, kind: type[T], **fields: Value) -> tuple[T, ...]:
         """The spec's messages of a class with these fields, in the order of their first sending."""
-        return tuple(one for one in self._flying if isinstance(one, kind) and has(one, fields))
+        return tuple(
+            image for image in self._flying if isinstance(image, kind) and has(image, fields)
+        )
 
 
 class CountingNetwork:
@@ -192,7 +194,10 @@ class CountingNetwork:
 
     def lose_where(self, lost: Callable[[Envelope], bool]) -> None:
         """See `Network`."""
-        kept = {i: [one for one in copies if not lost(one)] for i, copies in self._flying.items()}
+        kept = {
+            i: [letter for letter in copies if not lost(letter)]
+            for i, copies in self._flying.items()
+        }
         self._flying = {image: copies for image, copies in kept.items() if copies}
 
     def variables(self, names: Iterable[str]) -> Mapping[str, Value]:

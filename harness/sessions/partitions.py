@@ -44,7 +44,7 @@ class PartitionedSession(CoreSession[N]):
         """Install a new view on a site's side, drop the messages within it, and return it."""
         members = frozenset(other for other in self.names if self.reaches(name, other))
         self.changed -= members
-        self.network.lose_where(lambda one: {one.sender, one.to} <= members)
+        self.network.lose_where(lambda letter: {letter.sender, letter.to} <= members)
         return members
 
     def cut_off(self, name: str) -> None:
@@ -65,4 +65,4 @@ class PartitionedSession(CoreSession[N]):
     def disturb(self) -> None:
         """Outdate all views, and drop the messages between separated sites."""
         self.changed = set(self.names)
-        self.network.lose_where(lambda one: not self.reaches(one.sender, one.to))
+        self.network.lose_where(lambda letter: not self.reaches(letter.sender, letter.to))

@@ -87,12 +87,12 @@ class ServedLogMap:
     def _survey(
         cls, numbered: Numbered, given: Mapping[str, Setting]
     ) -> tuple[Numbered, Mapping[str, Setting]]:
-        lines = [one for one in consistent_cut(numbered) if one[1].keys() - _STAMPS]
+        lines = [entry for entry in consistent_cut(numbered) if entry[1].keys() - _STAMPS]
         try:
             for _, line in lines:
                 if line["event"] == "Start":  # A core reads its clock before the node is up.
                     line["time"] -= line.pop("lag", 0)
-            lines.sort(key=lambda one: one[1]["time"])
+            lines.sort(key=lambda entry: entry[1]["time"])
             log = cls([line for _, line in lines])
             steps = list(log._translate(lines))
         except (LookupError, TypeError, AttributeError, ArithmeticError) as error:

@@ -168,7 +168,7 @@ class CoreSession(Generic[N]):
     def project(self, wanted: Collection[str] | None = None) -> Named:
         """The state in the spec's variables and values: all, or those `wanted`."""
         known = self.translation.shape.variables
-        around = {name: one for name, one in self.environment().items() if name in known}
+        around = {name: value for name, value in self.environment().items() if name in known}
         shown = {**around, **self.state()}
         names = (name for name in shown if wanted is None or name in wanted)
         return {name: self.translation.variable(name, shown[name]) for name in names}
@@ -200,7 +200,7 @@ class CoreSession(Generic[N]):
         """The state if a site had just recovered from this log. Nothing changes."""
         # An adapter may count restarts, or note something else in `recover`. The cores of
         # other sites are only read, and take long to copy.
-        copied = deepcopy(self, {id(one.core): one.core for one in self.sites.values()})
+        copied = deepcopy(self, {id(site.core): site.core for site in self.sites.values()})
         site = copied.sites[name]
         site.log = log
         site.core, effects = copied.recover(name, log)
@@ -373,8 +373,8 @@ class CoreSession(Generic[N]):
             if not rest or vars(site.log) != vars(log):
                 self._outputs.add(site.name, RecordWritten(effect, log))
                 log = site.log.copy()
-            for one in rest:
-                self.carry_out_one(site, one)
+            for remaining in rest:
+                self.carry_out_one(site, remaining)
         self.observe(site)
         for effect in effects:
             if answer := self.vocabulary.answers.get(type(effect)):
@@ -424,7 +424,7 @@ class CoreSession(Generic[N]):
     def past(self, kind: type[T]) -> Iterator[tuple[str, T]]:
         """All events or effects of a class that sites ever had, with their names, oldest first."""
         self._effect_usage.read.add(kind)
-        return ((name, one) for name, one in self.chronicle if isinstance(one, kind))
+        return ((name, entry) for name, entry in self.chronicle if isinstance(entry, kind))
 
     def in_flight(self, *variables: str) -> dict[str, frozenset[Value]]:
         """Split the messages in flight among these set variables, by record type."""
@@ -457,7 +457,7 @@ class CoreSession(Generic[N]):
 
         def field_of(name: str) -> dict[Node, Any]:
             names = self.translation.names_in(name) or self.names
-            sites = [self.sites[one] for one in names]
+            sites = [self.sites[name] for name in names]
             nodes = self.translation.nodes
             return {nodes[s.name]: getattr(value(s), name, defaults[name]) for s in sites}
 

@@ -75,8 +75,8 @@ class NodeUnderTest:
 
     def __deepcopy__(self, memo: dict[int, Any]) -> NodeUnderTest:
         """An independent copy with the same history."""
-        for one in (*self.history, *self.outbox):
-            memo[id(one)] = one
+        for entry in (*self.history, *self.outbox):
+            memo[id(entry)] = entry
         copied = {f.name: getattr(self, f.name) for f in fields(self)}
         copied["log"] = memo.setdefault(id(self.log), self.log.copy())
         copied["core"] = deepcopy(self.core, memo)
@@ -133,14 +133,16 @@ class NodeUnderTest:
     def past(self, kind: type[T]) -> tuple[T, ...]:
         """All events or effects of a class that the site ever had, oldest first."""
         self.read.add(kind)
-        return tuple(one for one in self.history if isinstance(one, kind))
+        return tuple(entry for entry in self.history if isinstance(entry, kind))
 
     def sent(self, kind: type[T], **fields: Any) -> tuple[T, ...]:
         """All messages of a class, with these fields, that the site ever sent, oldest first."""
         self.read.add(kind)
-        return tuple(one for one in self.outbox if isinstance(one, kind) and has(one, fields))
+        return tuple(
+            message for message in self.outbox if isinstance(message, kind) and has(message, fields)
+        )
 
 
 def ever(kind: type[Any], name: str) -> Callable[[NodeUnderTest], set[Any]]:
     """A function of sites: all values that a field of the events or effects of a class ever had."""
-    return lambda site: {getattr(one, name) for one in site.past(kind)}
+    return lambda site: {getattr(entry, name) for entry in site.past(kind)}

@@ -59,7 +59,7 @@ class StepWritesAndSends:
                 return True
 
         for name, done in self._by_site.items():
-            if RecordWritten in map(type, done[1:]) and any(hits(one, name) for one in crashes):
+            if RecordWritten in map(type, done[1:]) and any(hits(crash, name) for crash in crashes):
                 with suppress(StepRefused):  # it never restarts, so its log does not matter
                     yield from torn_steps_of(name, done, sites[name].log, partial(restarted, name))
 
@@ -76,7 +76,7 @@ def torn_steps_of(
     after a restart from a log. A crash before the first record or message is one before the step.
     A crash after the last record is one after the step, whose other messages never arrive.
     """
-    writes = [(at, one) for at, one in enumerate(done) if isinstance(one, RecordWritten)]
+    writes = [(at, entry) for at, entry in enumerate(done) if isinstance(entry, RecordWritten)]
     if not writes or writes[-1][0] == 0:
         return
     first = writes[0][1].log
@@ -84,9 +84,16 @@ def torn_steps_of(
     if first.durable() == last.durable() and last.unforced() > first.unforced():
         after = (*before, *after)  # nothing was forced: a later crash may lose the whole step
     for at, write in writes:
-        sent = tuple(one.image for one in done[:at] if isinstance(one, MessageSent))
+        sent = tuple(earlier.image for earlier in done[:at] if isinstance(earlier, MessageSent))
         for log in _survivors(write.log) if at else ():
-            yield TornStep(name, repr(write.effect), sent, restarted(log), before, after)
+            yield TornStep(
+                site=name,
+                unwritten=repr(write.effect),
+                sent=sent,
+                shown=restarted(log),
+                before=before,
+                after=after,
+            )
 
 
 def _survivors(log: MemoryLog) -> Iterator[MemoryLog]:

@@ -84,9 +84,9 @@ def _translation(
 ) -> ValueTranslator:
     """Cached, since thousands of sessions share the same parameters."""
     given = dict(parameters)
-    for one in parameter_attributes(spec):
-        if isinstance(given.get(one.name), str):
-            given[one.name] = one.annotation[given[one.name].upper()]
+    for attribute in parameter_attributes(spec):
+        if isinstance(given.get(attribute.name), str):
+            given[attribute.name] = attribute.annotation[given[attribute.name].upper()]
     return ValueTranslator(shape_of(spec, given), number, name)
 
 
@@ -119,7 +119,7 @@ class ValueTranslator:
     def nodes(self) -> dict[str, Node]:
         """All nodes by name, those of a sort in order."""
         every = self.shape.universe.nodes.values()
-        return {n.name: n for one in every for n in sorted(one, key=lambda node: node.index)}
+        return {n.name: n for nodes in every for n in sorted(nodes, key=lambda node: node.index)}
 
     def names(self, *sets: str) -> tuple[str, ...]:
         """The names of the nodes of some node sets, or of all. KeyError where one is unknown."""
@@ -149,7 +149,7 @@ class ValueTranslator:
         shape = self.shape.variables[variable]
         match shape.type:
             case types.SetType(types.UnionType(variants)):
-                return tuple(self.shape.universe.records[one.name] for one in variants)
+                return tuple(self.shape.universe.records[variant.name] for variant in variants)
             case types.SetType(types.RecordType(name)):
                 return (self.shape.universe.records[name],)
             case _:
@@ -166,7 +166,7 @@ class ValueTranslator:
         ends = {"sender": sender, "to": to}
         if isinstance(wire, tuple):
             strange = {name for name, end in ends.items() if end not in self.nodes}
-            fitting = (one for one in wire if not strange & annotations_of(one).keys())
+            fitting = (cls for cls in wire if not strange & annotations_of(cls).keys())
             wire = next(fitting, LookupError)
         if wire is None:
             return None
@@ -230,10 +230,14 @@ class ValueTranslator:
                 member = self.shape.universe.enums[name]
                 return lambda value: member(value.value if isinstance(value, Enum) else value)
             case types.NodeType():
-                return lambda one: one if isinstance(one, Node) else self.nodes[self.name(one)]
+                return lambda value: (
+                    value if isinstance(value, Node) else self.nodes[self.name(value)]
+                )
             case types.OptionType(inner):
                 some = self._converter(inner)
-                return lambda one: None if one is None or self._nobody(inner, one) else some(one)
+                return lambda value: (
+                    None if value is None or self._nobody(inner, value) else some(value)
+                )
             case types.DictType():
                 left = self._converter(kind.key)
                 right = self._converter(kind.value)
@@ -249,7 +253,7 @@ class ValueTranslator:
             case types.UnionType() if is_mixed(kind):
                 return freeze
             case types.UnionType(variants):
-                by_name = {one.name: self._converter(one) for one in variants}
+                by_name = {variant.name: self._converter(variant) for variant in variants}
                 return lambda value: by_name[type(value).__name__](value)
             case types.SetType(element) | types.SeqType(element):
                 item = self._converter(element)
@@ -257,7 +261,7 @@ class ValueTranslator:
                 return lambda value: collect(map(item, value))
             case types.BagType(element):
                 item = self._converter(element)
-                return lambda value: FrozenBag((item(one), n) for one, n in value.items())
+                return lambda value: FrozenBag((item(element), n) for element, n in value.items())
             case types.MapType(key, inner):
                 return self._map_converter(key, inner)
             case _:

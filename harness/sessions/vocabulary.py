@@ -109,7 +109,7 @@ class Vocabulary:
     @cached_property
     def variables(self) -> tuple[str, ...]:
         """The names of the spec's variables."""
-        return tuple(one.name for one in variable_attributes(self.spec))
+        return tuple(attribute.name for attribute in variable_attributes(self.spec))
 
     def write_records(self, site: NodeUnderTest, effects: tuple[Any, ...]) -> tuple[Any, ...]:
         """Write the records among some effects to a site's log, and return the rest."""
@@ -128,7 +128,7 @@ class Vocabulary:
 
         Steps of other specs are allowed, since vocabularies extend one another.
         """
-        steps = [one.name for one in shape.methods if one.mark.role == "action"]
+        steps = [method.name for method in shape.methods if method.mark.role == "action"]
         wordless = [name for name in steps if name not in self._steps]
         for name in self._steps:
             near = "" if name in steps else suggestion(name, wordless)
@@ -159,4 +159,6 @@ class Vocabulary:
 
 def _is_defined(name: str, spec: type[Spec]) -> bool:
     """True if a spec, or any that derives from it, has a method of this name."""
-    return name in vars(spec) or any(_is_defined(name, one) for one in spec.__subclasses__())
+    return name in vars(spec) or any(
+        _is_defined(name, subclass) for subclass in spec.__subclasses__()
+    )

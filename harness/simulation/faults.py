@@ -43,11 +43,11 @@ class Faults:
 
     def __post_init__(self) -> None:
         """Raise ValueError for a probability or rate that is out of range."""
-        for one in fields(self):
-            value = getattr(self, one.name)
-            most = 1000 if one.name in self.RATES else 1
+        for rate in fields(self):
+            value = getattr(self, rate.name)
+            most = 1000 if rate.name in self.RATES else 1
             if not 0 <= value <= most:
-                raise ValueError(f"{one.name}={value}: allowed is 0 to {most}")
+                raise ValueError(f"{rate.name}={value}: allowed is 0 to {most}")
 
     def some(self, random: Random) -> Faults:
         """These faults as one run has them: some of them off, others more or less frequent.
@@ -55,10 +55,10 @@ class Faults:
         A run without crashes comes further than one with them, and finds other things.
         """
         changed = {}
-        for one in fields(self):
+        for rate in fields(self):
             factor = random.choice((0, 0, 1, 1, 3, 10))
-            most = 1000 if one.name in self.RATES else 0.5
-            changed[one.name] = min(getattr(self, one.name) * factor, most)
+            most = 1000 if rate.name in self.RATES else 0.5
+            changed[rate.name] = min(getattr(self, rate.name) * factor, most)
         return replace(self, **changed)
 
     def keeping(self, needs: Iterable[NetworkGuarantee]) -> Faults:
@@ -74,4 +74,4 @@ _EXCLUDED = {
 }
 
 ALL_FAULTS = Faults(stale=0.02)
-NO_FAULTS = Faults(**dict.fromkeys((one.name for one in fields(Faults)), 0.0))
+NO_FAULTS = Faults(**dict.fromkeys((rate.name for rate in fields(Faults)), 0.0))

@@ -72,7 +72,7 @@ def _shown(session: SimulatedSessionMixin) -> Named:
 def _without(value: Any, nodes: set[Node]) -> Any:
     if not isinstance(value, Mapping) or not nodes:
         return value
-    return {key: IGNORE if key in nodes else one for key, one in value.items()}
+    return {key: IGNORE if key in nodes else item for key, item in value.items()}
 
 
 def _holds_messages(kind: Type) -> bool:

@@ -14,7 +14,10 @@ from .session import SimulatedSessionMixin
 from .steps import DeliveryStep, RestartStep, Step
 
 _AHEAD = 200  # events by which the other cluster is older
-_WRONG_ADDRESS, _WRONG_FOLDER, _MENDED = 0.2, 0.3, 0.1  # chances in each turn
+# The chances in each turn.
+_WRONG_ADDRESS = 0.2
+_WRONG_FOLDER = 0.3
+_MENDED = 0.1
 
 
 class _ClusterIdentities:
@@ -39,14 +42,16 @@ class _ClusterIdentities:
         """Greet for each new delivery between two sites of the cluster, and return those."""
         new = steps[self._read :]
         self._read = len(steps)
-        own = [one for _, one in new if type(one) is DeliveryStep and not one.foreign]
-        own = [one for one in own if one.sender != one.to and one.sender in self.nodes]
+        own = [step for _, step in new if type(step) is DeliveryStep and not step.foreign]
+        own = [
+            letter for letter in own if letter.sender != letter.to and letter.sender in self.nodes
+        ]
         for sender, to, *_ in own:
             ends = self.nodes[sender], self.nodes[to]
-            for one, other in (ends, ends[::-1]):
-                greeting = other.greeting(one.node)
-                assert one.objection(greeting) is None, f"{one} refuses {other}"
-                one.accept(greeting)
+            for end, other in (ends, ends[::-1]):
+                greeting = other.greeting(end.node)
+                assert end.objection(greeting) is None, f"{end} refuses {other}"
+                end.accept(greeting)
             self.heard_of[sender] = self.heard_of[to] = self.heard_of[sender] | self.heard_of[to]
             self.met.add(frozenset((sender, to)))
         return own
@@ -67,7 +72,9 @@ class SimulatedOperator:
         self._other = other
         self._random = random
         self._count = count
-        self._ours, self._theirs = (_ClusterIdentities(session, one) for one in ("own", "other"))
+        self._ours, self._theirs = (
+            _ClusterIdentities(session, cluster) for cluster in ("own", "other")
+        )
         self._crossed = set[tuple[str, str]]()
         """The links of the other cluster that end in this one."""
 
@@ -84,7 +91,7 @@ class SimulatedOperator:
             sender, to = self._random.sample(names, 2)
             self._crossed.add((sender, to))
             self._count("wrong addresses")
-        for name in (one for one in down if not self._sites[one].up):
+        for name in (site for site in down if not self._sites[site].up):
             if (roll := chance()) < _WRONG_FOLDER / 2:
                 self._crossed.update((name, to) for to in names)
                 self._count("starts with a foreign folder")
@@ -99,8 +106,8 @@ class SimulatedOperator:
     def _is_taken_back_empty(self, name: str) -> bool:
         self._count("starts with an empty folder")
         empty = self._ours.new_node(name, "empty")
-        witnesses = [one for one in self._sites if frozenset((one, name)) in self._ours.met]
-        return any(self._admits(one, empty) for one in witnesses)
+        witnesses = [site for site in self._sites if frozenset((site, name)) in self._ours.met]
+        return any(self._admits(witness, empty) for witness in witnesses)
 
     def _admits(self, site: str, stranger: NodeIdentity) -> bool:
         refuses = self._ours.nodes[site].objection(stranger.greeting(site)) is not None

@@ -162,9 +162,9 @@ class ProjectedState:
         new = with_placeholders(value)
         old = self.now[variable]
         if isinstance(new, list) and isinstance(old, list):
-            for node, one in enumerate(new):
-                if _differ(one, old[node]):
-                    old[node] = list(one) if isinstance(one, tuple) else one
+            for node, item in enumerate(new):
+                if _differ(item, old[node]):
+                    old[node] = list(item) if isinstance(item, tuple) else item
                     changes.append((variable, node, None))
         elif _differ(new, old):
             self.now[variable] = new
@@ -190,9 +190,9 @@ def reader(kind: Type, translation: ValueTranslator) -> Callable[[Any], Any]:
 
             def listed(value: Any) -> Any:
                 found = [value.get(name) for name in names]
-                plain = all(type(one) in (bool, int) or one is IGNORE for one in found)
+                plain = all(type(item) in (bool, int) or item is IGNORE for item in found)
                 if plain and len(value) == len(names):
-                    return [UNSEEN if one is IGNORE else one for one in found]
+                    return [UNSEEN if item is IGNORE else item for item in found]
                 return translated(value)
 
             return listed
@@ -203,7 +203,7 @@ def _apart(value: Any) -> Any:
     """Copy a value as deeply as `refresh` modifies it."""
     if not isinstance(value, list):
         return value if value is UNSEEN else copy(value)
-    return [list(one) if isinstance(one, tuple | list) else one for one in value]
+    return [list(item) if isinstance(item, tuple | list) else item for item in value]
 
 
 def _rewrite(image: list[Value], new: MappedSequence, old: MappedSequence) -> int:
@@ -225,7 +225,7 @@ def _may_be_live(new: Any, old: Any) -> bool:
         return False
     if new is not old and isinstance(new, dict | set | list):
         inner = new.values() if isinstance(new, dict) else new
-        return not all(type(one) in _PLAIN or is_fixed(one) for one in inner)
+        return not all(type(item) in _PLAIN or is_fixed(item) for item in inner)
     return not is_fixed(new)
 
 

@@ -78,7 +78,9 @@ class ScheduleReplay:
         if not step.again:
             del self.letters[at]
         if NetworkGuarantee.ORDER in self.session.vocabulary.needs:
-            self.letters[:at] = [one for one in self.letters[:at] if one[:2] != step[:2]]
+            self.letters[:at] = [
+                earlier for earlier in self.letters[:at] if earlier[:2] != step[:2]
+            ]
 
     def _fitting(self, step: Step) -> Step | None:
         """The step as it can be taken here; None if it cannot."""
@@ -136,8 +138,8 @@ class ScheduleShrinker:
             return found  # leaving out a delivery would break the contract
         while True:
             before = found
-            for one in (self._shrink_steps, self._shrink_nodes, self._shrink_faults):
-                found = one(found)
+            for shrinker in (self._shrink_steps, self._shrink_nodes, self._shrink_faults):
+                found = shrinker(found)
             if _size(found) >= _size(before):
                 return found
 
@@ -181,7 +183,9 @@ class ScheduleShrinker:
         before = failure.instance.universe
         after = instance.universe
         renaming = _NodeRenaming(before, after, sort, index, hosted)
-        steps = tuple(one for step in failure.steps if (one := renaming.step(step)) is not None)
+        steps = tuple(
+            renamed for step in failure.steps if (renamed := renaming.step(step)) is not None
+        )
         return self.tried(FailingSchedule(instance, steps, failure.violated))
 
     def _shrink_faults(self, failure: FailingSchedule) -> FailingSchedule:
@@ -214,11 +218,11 @@ class _NodeRenaming:
                     return None
                 return step._replace(label=replace(label, parameters=tuple(values)), answer=None)
             case DeliveryStep(sender, to):
-                one = self._name(sender)
+                new_sender = self._name(sender)
                 other = self._name(to)
-                if one is None or other is None:
+                if new_sender is None or other is None:
                     return None
-                return step._replace(sender=one, to=other)
+                return step._replace(sender=new_sender, to=other)
             case CrashStep(site) | RestartStep(site) | TimeoutStep(site) | ClockStep(site):
                 name = self._name(site)
                 return None if name is None else step._replace(site=name)
@@ -278,5 +282,5 @@ def _simpler(step: Step) -> Iterator[tuple[Step, ...]]:
 def _sites(step: Step) -> list[str]:
     """The sites at which a step may take place."""
     if isinstance(step, RequestStep):
-        return [one.name for _, one in step.label.parameters if isinstance(one, Node)]
+        return [value.name for _, value in step.label.parameters if isinstance(value, Node)]
     return [step.to if isinstance(step, DeliveryStep) else step.site]

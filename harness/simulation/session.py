@@ -81,7 +81,7 @@ class SimulatedSessionMixin(CoreSession[Any]):
         self.by_shares = kind.state is CoreSession.state and kind.share is not CoreSession.share
         """True if the adapter defines `share` and not `state`."""
         adapted = kind.__mro__[2:]  # behind this class
-        by_itself = next(one for one in adapted if "carry_out_one" in vars(one))
+        by_itself = next(base for base in adapted if "carry_out_one" in vars(base))
         self._is_plain = self.by_shares and by_itself is CoreSession
         """True if sends can bypass the adapter's hooks and the outbox."""
         self.client_history = self.clients_seen() if self.clients_seen else None
@@ -191,8 +191,8 @@ class SimulatedSessionMixin(CoreSession[Any]):
             rest = self.persist(site, (effect,))
             if not rest:
                 self.records.add(type(effect))
-            for one in rest:
-                self.carry_out_one(site, one)
+            for remaining in rest:
+                self.carry_out_one(site, remaining)
         if cut is not None:
             self.fail(site.name, cut.kept)
             raise MidStepCrash

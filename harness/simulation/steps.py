@@ -39,7 +39,7 @@ class DeliveryStep(NamedTuple):
 
     def __str__(self) -> str:
         copy = ", a copy stays on its way" if self.again else ""
-        sender = self.sender + " of another cluster" * self.foreign
+        sender = f"{self.sender} of another cluster" if self.foreign else self.sender
         what = f"{sender} -> {self.to}  {text(self.message)}{copy}"
         return what + _ending(self)
 
@@ -86,7 +86,8 @@ class RestartStep(NamedTuple):
     empty: bool = False
 
     def __str__(self) -> str:
-        return f"{self.site} restarts{' with an empty folder' * self.empty}{_ending(self)}"
+        folder = " with an empty folder" if self.empty else ""
+        return f"{self.site} restarts{folder}{_ending(self)}"
 
 
 class ClockStep(NamedTuple):
@@ -119,7 +120,7 @@ def text(value: Any) -> str:
     """A value of a core as text that does not depend on the order of sets."""
     match value:
         case Label(action, _, parameters):
-            return f"{action}({', '.join(text(one) for _, one in parameters)})"
+            return f"{action}({', '.join(text(value) for _, value in parameters)})"
         case Enum():
             return value.name
         case frozenset() | set():
@@ -129,7 +130,7 @@ def text(value: Any) -> str:
         case Mapping():
             return "{" + ", ".join(sorted(f"{text(k)}: {text(v)}" for k, v in value.items())) + "}"
         case _ if is_dataclass(value) and not isinstance(value, type):
-            said = (f"{one.name}={text(getattr(value, one.name))}" for one in fields(value))
+            said = (f"{field.name}={text(getattr(value, field.name))}" for field in fields(value))
             return f"{type(value).__name__}({', '.join(said)})"
     return repr(value)
 

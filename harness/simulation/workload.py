@@ -28,20 +28,28 @@ class RequestGenerator:
     def __init__(self, ir: SpecIR, universe: Universe, words: Vocabulary) -> None:
         self._universe = universe
         self._once = words.once
-        actions = [one for one in ir.actions if one.name in words.actions]
-        mine = [one for one in actions if one.kind in _ASKED or one.name in words.unprompted]
+        actions = [action for action in ir.actions if action.name in words.actions]
+        mine = [
+            action for action in actions if action.kind in _ASKED or action.name in words.unprompted
+        ]
         unprompted = _ASKED if words.timers else (*_ASKED, Kind.TIMEOUT)
-        self.never = {one.name for one in ir.actions if one.kind in unprompted}
+        self.never = {action.name for action in ir.actions if action.kind in unprompted}
         """The steps that do not happen by themselves, and that no site has taken yet."""
         self.never.update(words.unprompted)
-        self.timed = {one.name for one in ir.actions if one.kind is Kind.TIMEOUT} - self.never
+        self.timed = {
+            action.name for action in ir.actions if action.kind is Kind.TIMEOUT
+        } - self.never
         """The time-outs that are left to timers. They are in `never` until a core sets one."""
         self.never |= self.timed
-        self._asked = [(one, picks) for one in mine if (picks := self._picks(one)) is not None]
+        self._asked = [
+            (action, picks) for action in mine if (picks := self._picks(action)) is not None
+        ]
         self._last = ir.actions[0]
         """The action drawn last."""
-        arriving = [one for one in ir.actions if one.kind is Kind.DELIVER and words.answers]
-        self._answers = [(one, self._picks(one, messages=True) or []) for one in arriving]
+        arriving = [
+            action for action in ir.actions if action.kind is Kind.DELIVER and words.answers
+        ]
+        self._answers = [(action, self._picks(action, messages=True) or []) for action in arriving]
         self._sites = {s: list(nodes) for s, nodes in universe.nodes.items() if runs(words, s)}
 
     def ask(self, random: Random) -> Iterator[tuple[str, Label]]:
@@ -54,7 +62,9 @@ class RequestGenerator:
         action, picks = random.choice(self._asked)
         self._last = action
         values = [pick(random) for pick in picks]
-        first = next((at for at, one in enumerate(action.parameters) if self._is_site(one)), None)
+        first = next(
+            (at for at, parameter in enumerate(action.parameters) if self._is_site(parameter)), None
+        )
         if first is None:
             yield "", _label(action, values)
             return
@@ -73,19 +83,21 @@ class RequestGenerator:
         """Record that a site accepted the last request."""
         self.never.discard(self._last.name)
         if self._last.name in self._once:
-            self._asked = [one for one in self._asked if one[0] is not self._last]
+            self._asked = [asked for asked in self._asked if asked[0] is not self._last]
         for sites in self._sites.values():
             sites.sort(key=lambda site: site.name != name)
 
     def answers(self, random: Random) -> Iterator[Label]:
         """The steps that an application may answer by, in the order in which it tries them."""
-        labels = [_label(one, [pick(random) for pick in picks]) for one, picks in self._answers]
+        labels = [
+            _label(action, [pick(random) for pick in picks]) for action, picks in self._answers
+        ]
         random.shuffle(labels)
         yield from labels
 
     def _picks(self, action: Action, *, messages: bool = False) -> list[Pick] | None:
         """A generator for each parameter; None if one has an unsupported type."""
-        picks = [self._pick(one.type, messages=messages) for one in action.parameters]
+        picks = [self._pick(parameter.type, messages=messages) for parameter in action.parameters]
         known = [pick for pick in picks if pick is not None]
         return known if len(known) == len(picks) else None
 
@@ -96,7 +108,7 @@ class RequestGenerator:
             case types.IntType(low, high):
                 return lambda random: random.randint(low, high)
             case types.EnumType(name, names):
-                members = [self._universe.member(name, one) for one in names]
+                members = [self._universe.member(name, site) for site in names]
                 return lambda random: random.choice(members)
             case types.NodeType(sort):
                 nodes = self._universe.nodes[sort.name]
@@ -124,11 +136,11 @@ def fault_targets(kind: Kind, ir: SpecIR, universe: Universe, words: Vocabulary)
             sorts = [
                 p.type.sort.name for p in action.parameters if isinstance(p.type, types.NodeType)
             ]
-            if sort := next((one for one in sorts if runs(words, one)), None):
-                found.update(one.name for one in universe.nodes[sort])
+            if sort := next((sort for sort in sorts if runs(words, sort)), None):
+                found.update(node.name for node in universe.nodes[sort])
             elif not words.others:
                 sets = (nodes for name, nodes in universe.nodes.items() if runs(words, name))
-                found.update(one.name for nodes in sets for one in nodes)
+                found.update(node.name for nodes in sets for node in nodes)
             else:
                 found.update(words.others if action.name in words.actions else words.others[:1])
     return found
@@ -140,5 +152,5 @@ def runs(words: Vocabulary, node_set: str) -> bool:
 
 
 def _label(action: Action, values: list[Any]) -> Label:
-    names = (one.name for one in action.parameters)
+    names = (parameter.name for parameter in action.parameters)
     return Label(action.name, action.kind, tuple(zip(names, values, strict=True)))

@@ -108,7 +108,7 @@ class DeclaredEnum(DeclaredType):
     def has(self, value: Any) -> bool:
         """True for a member."""
         same = isinstance(value, bool)
-        return any(one == value and isinstance(one, bool) is same for one in self.members)
+        return any(member == value and isinstance(member, bool) is same for member in self.members)
 
     def stored(self, value: Any, subject: str, mode: StoreMode) -> Any:
         """The value itself."""
@@ -166,15 +166,15 @@ class DeclaredUnion(DeclaredType):
     @cached_property
     def count(self) -> float:  # type: ignore[override]
         """The number of values of all variants."""
-        return sum(one.count for one in self.variants)
+        return sum(variant.count for variant in self.variants)
 
     def values(self) -> Iterable[Any]:
         """The values of all variants."""
-        return (value for one in self.variants for value in one.values())
+        return (value for variant in self.variants for value in variant.values())
 
     def has(self, value: Any) -> bool:
         """True for a value of some variant."""
-        return any(one.has(value) for one in self.variants)
+        return any(variant.has(value) for variant in self.variants)
 
     def parts(self) -> Iterable[DeclaredType]:
         """The variants."""
@@ -192,11 +192,15 @@ class DeclaredUnion(DeclaredType):
 
     @cached_property
     def _others(self) -> list[DeclaredType]:
-        return [one for one in self.variants if getattr(one, "members", None) != (None,)]
+        return [
+            variant for variant in self.variants if getattr(variant, "members", None) != (None,)
+        ]
 
     @cached_property
     def _classes(self) -> dict[type, DeclaredType]:
-        return {one.cls: one for one in self.variants if isinstance(one, DeclaredRecord)}
+        return {
+            variant.cls: variant for variant in self.variants if isinstance(variant, DeclaredRecord)
+        }
 
 
 class DeclaredRecord(DeclaredType):
@@ -222,7 +226,7 @@ class DeclaredRecord(DeclaredType):
         if self._counting or not self._made:
             return math.inf
         self._counting = True
-        return math.prod(one.count for one in self.fields.values())
+        return math.prod(declared.count for declared in self.fields.values())
 
     def parts(self) -> Iterable[DeclaredType]:
         """The fields, unless they are frozen."""
@@ -240,12 +244,15 @@ class DeclaredRecord(DeclaredType):
     @property
     def is_flat(self) -> bool:
         """True if its constructor takes its fields, and none of them is a record or a union."""
-        inner = (isinstance(one, DeclaredRecord | DeclaredUnion) for one in self.fields.values())
+        inner = (
+            isinstance(declared, DeclaredRecord | DeclaredUnion)
+            for declared in self.fields.values()
+        )
         return self._made and not any(inner)
 
     def values(self) -> Iterator[Any]:
         """An object for each combination of fields."""
-        return map(self.made, product(*(one.values() for one in self.fields.values())))
+        return map(self.made, product(*(declared.values() for declared in self.fields.values())))
 
     def made(self, items: tuple[Any, ...]) -> Any:
         """An object with some fields."""
@@ -274,12 +281,15 @@ class DeclaredRecord(DeclaredType):
     def complete(self, record: Any) -> None:
         """Freeze the fields of a new `@record`."""
         own = vars(record)
-        for name, one, subject in self._named:
-            own[name] = one.stored(own[name], subject, StoreMode.FROZEN)
+        for name, declared, subject in self._named:
+            own[name] = declared.stored(own[name], subject, StoreMode.FROZEN)
 
     @cached_property
     def _named(self) -> list[tuple[str, DeclaredType, str]]:
-        return [(name, one, f"{self.cls.__name__}.{name}") for name, one in self.fields.items()]
+        return [
+            (name, declared, f"{self.cls.__name__}.{name}")
+            for name, declared in self.fields.items()
+        ]
 
     def stored(self, value: Any, subject: str, mode: StoreMode) -> Any:
         """The value, with each field as its declaration stores it."""
@@ -456,7 +466,7 @@ class DeclaredMap(DeclaredType):
         """Every key, in the canonical order. Raises TypeError if they are too many."""
         if self.key.count > 2**16 and not isinstance(self.key, DeclaredStr):
             raise TypeError("it needs every key of its type, and they are too many")
-        keys = (self.key.stored(one, "a key", StoreMode.FROZEN) for one in self.key.values())
+        keys = (self.key.stored(item, "a key", StoreMode.FROZEN) for item in self.key.values())
         return in_order(keys)
 
     def admitted(self, item: Any, subject: str) -> Any:
@@ -521,10 +531,13 @@ def holds_library(whole: DeclaredType) -> bool:
     todo = [(whole, False)]
     seen = set()
     while todo:
-        one, inside = todo.pop()
-        if one.is_library and inside:
+        declared, inside = todo.pop()
+        if declared.is_library and inside:
             return True
-        if not one.is_library and (one, inside) not in seen:
-            seen.add((one, inside))
-            todo += [(part, inside or not isinstance(one, DeclaredUnion)) for part in one.parts()]
+        if not declared.is_library and (declared, inside) not in seen:
+            seen.add((declared, inside))
+            todo += [
+                (part, inside or not isinstance(declared, DeclaredUnion))
+                for part in declared.parts()
+            ]
     return False

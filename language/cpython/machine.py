@@ -93,11 +93,11 @@ class SpecMachine(PropertyEvaluator):
         for rule in self.rules.starts.values():
             before = found
             found = []
-            for one in before:
-                steps = [] if isinstance(one, Trap) else self.steps(one, [rule], cuts)
-                found += [one] if isinstance(one, Trap) else [step.target for step in steps]
-        for one in found:
-            for name in [] if isinstance(one, Trap) else self.objects.unset(one):
+            for state in before:
+                steps = [] if isinstance(state, Trap) else self.steps(state, [rule], cuts)
+                found += [state] if isinstance(state, Trap) else [step.target for step in steps]
+        for end in found:
+            for name in [] if isinstance(end, Trap) else self.objects.unset(end):
                 advice = "give it one in the class body, or set it in a `@start` method"
                 owner = self.program.variables[name].owner
                 message = f"the variable {name} has no initial value"
@@ -163,7 +163,12 @@ class SpecMachine(PropertyEvaluator):
         """Find the arguments to try, and remember them."""
         self.objects.read.clear()
         every = self.arguments(rule).bindings(state)
-        calls = tuple([self._calls.setdefault((rule, one), _Call(rule, one)) for one in every])
+        calls = tuple(
+            [
+                self._calls.setdefault((rule, arguments), _Call(rule, arguments))
+                for arguments in every
+            ]
+        )
         self._memo.put(rule, state, self.objects.read.taken(), calls)
         if not self.arguments(rule).vary:
             self._always[rule] = calls
@@ -175,7 +180,7 @@ class SpecMachine(PropertyEvaluator):
         cuts = list[PrunedStep]()
         read.clear(fine=True)
         steps = self.taken(call.rule, state, call.binding, cuts)
-        effects = [self._effect(state, one) for one in steps]
+        effects = [self._effect(state, step) for step in steps]
         known = (cuts, effects) if cuts or effects else _DISABLED
         self._memo.put(call, state, read.taken(), known)
         return known
@@ -212,10 +217,14 @@ class SpecMachine(PropertyEvaluator):
             return []
         every = self.arguments(rule).bindings(state)
         wanted = label.parameters
-        found = [one for one in every if self._label(rule, state, one).parameters == wanted]
+        found = [
+            arguments
+            for arguments in every
+            if self._label(rule, state, arguments).parameters == wanted
+        ]
         if not found and self.arguments(rule).vary:
             found = self.arguments(rule).binding_of([value for _, value in label.parameters])
-        return [step for one in found for step in self.taken(rule, state, one)]
+        return [step for arguments in found for step in self.taken(rule, state, arguments)]
 
     def result(self) -> Value:
         """The value that the action has returned. It is valid within `on_end`."""
@@ -253,15 +262,15 @@ class SpecMachine(PropertyEvaluator):
         tried = self._in_other_orders(
             lambda sets: self._outcomes(rule, state, binding, None, sets)[0]
         )
-        if all(_ends(one, None) == _ends(found, None) for one in tried):
+        if all(_ends(steps, None) == _ends(found, None) for steps in tried):
             return found
         self.objects.read.widen()  # Views can be equal because of any part.
         # Objects lie elsewhere in each run, so Python's own order may have lost some choices.
         first = _ends(tried[0], self.objects)
-        same = (_ends(one, self.objects) == first for one in tried)
+        same = (_ends(steps, self.objects) == first for steps in tried)
         if _ends(found, self.objects) <= first and all(same):
             # The order of the set lives on in that of a dict, where a later step may see it.
-            return list(dict.fromkeys(step for one in (*tried, found) for step in one))
+            return list(dict.fromkeys(step for steps in (*tried, found) for step in steps))
         return [MachineStep(self._label(rule, state, binding), self._order_trap())]
 
     def _outcomes(
@@ -280,8 +289,8 @@ class SpecMachine(PropertyEvaluator):
         while True:
             live, thawing = objects.live(state, sets)
             arguments = [
-                one.value if one.fixed and not sets else self._thawed(one, thawing)
-                for one in binding
+                argument.value if argument.fixed and not sets else self._thawed(argument, thawing)
+                for argument in binding
             ]
             for name, frozen, argument in zip(rule.parameters, binding, arguments, strict=True):
                 if frozen.linked and _holds_identity(argument):
@@ -363,9 +372,9 @@ class SpecMachine(PropertyEvaluator):
     def _label(self, rule: ActionRule, state: Snapshot, binding: Binding) -> Label:
         label = self._labels.get((rule, binding))
         if label is None:
-            values = (self.objects.value(one, state) for one in binding)
+            values = (self.objects.value(argument, state) for argument in binding)
             label = Label(rule.name, rule.kind, tuple(zip(rule.parameters, values, strict=True)))
-            if not any(one.linked for one in binding):
+            if not any(argument.linked for argument in binding):
                 self._labels[rule, binding] = label
         return label
 
@@ -410,10 +419,13 @@ def _is_unfollowed(step: MachineStep) -> bool:
 
 def _ends(steps: list[MachineStep], objects: StateRestorer | None) -> set[object]:
     """The ends of some steps: exactly or, with `objects`, as traces show them."""
-    return {
-        end.kind if isinstance(end := one.target, Trap) else objects.state(end) if objects else end
-        for one in steps
-    }
+    ends: set[object] = set()
+    for step in steps:
+        if isinstance(step.target, Trap):
+            ends.add(step.target.kind)
+        else:
+            ends.add(objects.state(step.target) if objects else step.target)
+    return ends
 
 
 def _holds_identity(value: Any) -> bool:
@@ -426,5 +438,5 @@ def _holds_identity(value: Any) -> bool:
     if code is None or not code.co_qualname.startswith("__create_fn__"):
         return True
     own = attributes_of(value)
-    compared = {one.name for one in dataclasses.fields(value) if one.compare}
+    compared = {field.name for field in dataclasses.fields(value) if field.compare}
     return own.keys() != compared or any(map(_holds_identity, own.values()))

@@ -111,7 +111,7 @@ class SourceCache:
             if (key := (self.spec, node)) not in self._opened:
                 self._opened[key] = node  # for a manager that uses itself
                 self._opened[key] = rewrites.with_managers_opened(
-                    node, function, self.spec, lambda one: self.function(one)[0]
+                    node, function, self.spec, lambda candidate: self.function(candidate)[0]
                 )
             node = self._opened[key]
         return flattened(node, self.parts) if self.parts else node, file
@@ -194,5 +194,5 @@ def _heading(span: SourceSpan, file: SourceFile) -> SourceSpan:
 
 def accessors(code: CodeType) -> set[str]:
     """Those of `getattr` and `setattr` that a function or its inner scopes use."""
-    inner = (accessors(one) for one in code.co_consts if isinstance(one, CodeType))
+    inner = (accessors(constant) for constant in code.co_consts if isinstance(constant, CodeType))
     return {"getattr", "setattr"}.intersection(code.co_names).union(*inner)

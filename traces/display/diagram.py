@@ -47,7 +47,7 @@ class DetailLevel(Enum):
 def gaps_of(trace: Trace, around: int, least: int) -> dict[int, range]:
     """The runs of more than `least` steps that are left out, each by its last step."""
     marks = sorted({0, trace.loop or 0, len(trace.labels)})
-    between = (range(one + around + 1, other - around + 1) for one, other in pairwise(marks))
+    between = (range(mark + around + 1, other - around + 1) for mark, other in pairwise(marks))
     return {gap[-1]: gap for gap in between if len(gap) > least}
 
 
@@ -144,7 +144,7 @@ class SequenceDiagram:
                     rest = []
                 lifelines = row, style.replace(STEP, "")
                 yield Text.assemble((f"{number:>3}  ", FAINT), lifelines, first)
-                yield from (Text(f"     {self._lifelines(down)}") + one for one in rest)
+                yield from (Text(f"     {self._lifelines(down)}") + line for line in rest)
         yield from for_ever(trace)
 
     def _style(self, number: int) -> str:
@@ -241,11 +241,13 @@ def sketch(
         found += [Text(f"> {line}") for line in (printed or {}).get(number, ())]
         if ended is not None and number > last:
             return [*found, Text(ended[1], style=BAD)] if form is not DetailLevel.CLIPPED else found
-        for one in marked_first(changes_of(trace, number), why):
-            sent = carried.get(re.split(r"[\[.]", one.field)[0], ())
-            is_mail = one.elements and all(x.startswith(sent) for x in one.left + one.right)
-            if form is DetailLevel.FULL or not is_mail or (why and why.marks(one.field)):
-                found += [field_text(one.field, why) + text for text in change_texts(one)]
+        for change in marked_first(changes_of(trace, number), why):
+            sent = carried.get(re.split(r"[\[.]", change.field)[0], ())
+            is_mail = change.elements and all(
+                x.startswith(sent) for x in change.left + change.right
+            )
+            if form is DetailLevel.FULL or not is_mail or (why and why.marks(change.field)):
+                found += [field_text(change.field, why) + text for text in change_texts(change)]
         return found
 
     def drawn(
@@ -253,7 +255,8 @@ def sketch(
     ) -> Iterator[Text]:
         if why is not None and not said:
             yield from _reasons(why, window, form)
-            yield from [Text()] * bool(last)
+            if last:
+                yield Text()
         yield from (Text(f"     > {line}") for line in (printed or {}).get(0, ()))
         if trace.meta.property_kind == "inductive":
             yield from _state(trace, 0, _ANYWHERE, trace.variables, window.width)
@@ -262,7 +265,8 @@ def sketch(
         if ended and form is DetailLevel.CLIPPED:
             yield Text(f"     {ended[1]}", style=BAD)
         if shown:
-            yield from [Text()] * bool(last or ended)
+            if last or ended:
+                yield Text()
             where = f"after step {last}" if last else "at the start"
             yield from _state(trace, last, where, shown, window.width)
 
@@ -274,7 +278,8 @@ def sketch(
             yield drawn(form, focus, usual_gaps(trace))
             return
         if last <= window.height:
-            yield from [drawn(DetailLevel.TERSE, (), {})] * bool(last)
+            if last:
+                yield drawn(DetailLevel.TERSE, (), {})
             yield drawn(DetailLevel.CLIPPED, focus, {})
         for around in range(min(last, window.height) // 2, 0, -1):
             yield drawn(DetailLevel.CLIPPED, focus, gaps_of(trace, around, 1))
@@ -286,7 +291,7 @@ def _reasons(why: Explanation, window: TextSizeLimit, form: DetailLevel) -> Iter
     """The values that make a claim false. Where room is short, they take a third of the lines."""
     if not (window.strict and form is DetailLevel.CLIPPED):
         return why_lines(why)
-    return (clipped(one, window.width) for one in why_lines(why, max(window.height // 3, 2)))
+    return (clipped(line, window.width) for line in why_lines(why, max(window.height // 3, 2)))
 
 
 def _carried(trace: Trace) -> dict[str, tuple[str, ...]]:

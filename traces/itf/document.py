@@ -110,9 +110,9 @@ def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> St
     lanes = item.get("lanes")
     if not is_index(start):
         raise fail(f"{where}, start", "the index of a state", start)
-    if not (lanes and type(lanes) is list and all(one and type(one) is list for one in lanes)):
+    if not (lanes and type(lanes) is list and all(lane and type(lane) is list for lane in lanes)):
         raise fail(f"{where}, lanes", "lists of steps", lanes)
-    steps = tuple(tuple(label(one, f"{where}, lanes") for one in lane) for lane in lanes)
+    steps = tuple(tuple(label(step, f"{where}, lanes") for step in lane) for lane in lanes)
     schedule = object_at(item.get("schedule"), f"{where}, schedule")
     moment = item.get("moment", 0)
     fault = item.get("fault", "")
@@ -124,9 +124,9 @@ def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> St
         raise fail(f"{where}, fault", '"crash", "cancel" or ""', fault)
     if type(then) is not list or (fault == "crash" and not then):
         raise fail(f"{where}, then", "a list of steps", then)
-    if type(messages) is not list or not all(type(one) is str for one in messages):
+    if type(messages) is not list or not all(type(message) is str for message in messages):
         raise fail(f"{where}, messages", "a list of variables", messages)
-    last = tuple(label(one, f"{where}, then") for one in then)
+    last = tuple(label(step, f"{where}, then") for step in then)
     resource, number = _point(item, cast(int, moment), where)
     return StepOverlap(
         start=cast(int, start),
@@ -153,7 +153,7 @@ def _point(item: Mapping[str, Json], moment: int, where: str) -> tuple[str, int]
 
 
 def _trap(item: Mapping[str, Json], where: str) -> Trap:
-    kinds = [one.value for one in TrapKind]
+    kinds = [kind.value for kind in TrapKind]
     kind = item.get("kind")
     if kind not in kinds:
         raise fail(f"{where}, kind", "one of " + ", ".join(kinds), kind)
@@ -247,7 +247,7 @@ def _parse_json(text: str, path: str) -> Json:
 
 def names_at(item: Json, where: str) -> tuple[str, ...]:
     """An array of distinct names; raises TraceError."""
-    if not isinstance(item, list) or not all(isinstance(one, str) for one in item):
+    if not isinstance(item, list) or not all(isinstance(element, str) for element in item):
         raise fail(where, "an array of names", item)
     if len(set(item)) != len(item):
         raise fail(where, "distinct names", item)
@@ -299,7 +299,7 @@ def _header(meta: Mapping[str, Json], where: str) -> TraceMeta:
     if kind and kind not in PROPERTY_KINDS:
         raise fail(f"{where}, propertyKind", "one of " + ", ".join(PROPERTY_KINDS), kind)
     outcome = text_at(meta, "outcome", where)
-    allowed = [one.value for one in Outcome]
+    allowed = [outcome.value for outcome in Outcome]
     if outcome not in allowed:
         raise fail(f"{where}, outcome", "one of " + ", ".join(allowed), outcome)
     model = text_at(meta, "model", where)

@@ -84,15 +84,15 @@ def _encode_meta(meta: TraceMeta, ir: SpecIR, codec: ValueCodec) -> dict[str, Js
     if meta.forbidden is not None:
         item["forbidden"] = _encode_label(meta.forbidden, ir, codec)
     if (overlap := meta.overlap) is not None:
-        lanes = [[_encode_label(one, ir, codec) for one in lane] for lane in overlap.lanes]
-        then = [_encode_label(one, ir, codec) for one in overlap.then]
+        lanes = [[_encode_label(label, ir, codec) for label in lane] for lane in overlap.lanes]
+        then = [_encode_label(label, ir, codec) for label in overlap.then]
         item["overlap"] = {**vars(overlap), "lanes": lanes, "then": then}
     if (keys := meta.keys) is not None:
-        steps = [{"key": key, "step": _encode_label(one, ir, codec)} for key, one in keys.steps]
+        steps = [{"key": key, "step": _encode_label(label, ir, codec)} for key, label in keys.steps]
         item["keys"] = {"count": keys.count, "failing": keys.failing, "steps": steps}
     if isinstance(ir, SpecOutline):  # Its values describe themselves.
         return item | {UNTYPED: True}
-    item["varTypes"] = {one.name: apalache_type(one.type) for one in ir.variables}
+    item["varTypes"] = {variable.name: apalache_type(variable.type) for variable in ir.variables}
     return item
 
 
@@ -101,8 +101,8 @@ def _encode_label(label: Label, ir: SpecIR, codec: ValueCodec) -> dict[str, Json
     return {
         "action": label.action,
         "kind": label.kind.value,
-        "parameters": {name: codec.encode(one, types[name]) for name, one in label.parameters},
-        "choices": [codec.describe(one) for one in label.choices],
+        "parameters": {name: codec.encode(value, types[name]) for name, value in label.parameters},
+        "choices": [codec.describe(choice) for choice in label.choices],
     }
 
 
@@ -201,7 +201,8 @@ def require_variables(document: ItfDocument, ir: SpecIR, optional: Collection[st
 
 def _decode_state(item: Mapping[str, Json], where: str, ir: SpecIR, codec: ValueCodec) -> State:
     return tuple(
-        codec.decode(item[one.name], one.type, f"{where}, {one.name}") for one in ir.variables
+        codec.decode(item[variable.name], variable.type, f"{where}, {variable.name}")
+        for variable in ir.variables
     )
 
 
@@ -219,15 +220,20 @@ def decode_label(item: Json, where: str, ir: SpecIR, codec: ValueCodec) -> Label
     if kind != action.kind.value:
         raise fail(f"{where}, kind", f"{action.kind.value!r}, the kind of {name}", kind)
     given = object_at(about.get("parameters", {}), f"{where}, parameters")
-    if set(given) != {one.name for one in action.parameters}:
-        allowed = ", ".join(one.name for one in action.parameters) or "no parameters"
+    if set(given) != {parameter.name for parameter in action.parameters}:
+        allowed = ", ".join(parameter.name for parameter in action.parameters) or "no parameters"
         raise fail(f"{where}, parameters of {name}", allowed, given)
     parameters = tuple(
-        (one.name, codec.decode(given[one.name], one.type, f"{where}, parameter {one.name}"))
-        for one in action.parameters
+        (
+            parameter.name,
+            codec.decode(
+                given[parameter.name], parameter.type, f"{where}, parameter {parameter.name}"
+            ),
+        )
+        for parameter in action.parameters
     )
     choices = about.get("choices", [])
     if not isinstance(choices, list):
         raise fail(f"{where}, choices", "an array", choices)
-    chosen = tuple(codec.recognise(one, f"{where}, choices") for one in choices)
+    chosen = tuple(codec.recognise(choice, f"{where}, choices") for choice in choices)
     return Label(name, Kind(kind), parameters, chosen)

@@ -95,7 +95,9 @@ def run_campaign(
 
     If a failure with several workers does not repeat, one worker runs the campaign again.
     """
-    spent = min(sum(one.seconds for one in instances), (options.time_limit or math.inf) / 2)
+    spent = min(
+        sum(instance.seconds for instance in instances), (options.time_limit or math.inf) / 2
+    )
     campaign = _Campaign(adapter, options, family, Deadline(options.time_limit, spent))
     found = campaign.completed(instances)
     if not campaign.may_be_disturbed(found):
@@ -112,7 +114,7 @@ def _crashes_in(tester: TransitionTester) -> set[str]:
     """The crash actions that have an edge in a graph."""
     actions = tester.instance.ir.actions
     enabled = (actions[at] for at in np.unique(tester.graph.action).tolist())
-    return {one.name for one in enabled if one.kind is Kind.CRASH}
+    return {action.name for action in enabled if action.kind is Kind.CRASH}
 
 
 @dataclass(frozen=True)
@@ -170,8 +172,11 @@ class _Campaign:
 
     def completed(self, instances: Sequence[ExploredInstance]) -> CampaignResult:
         """Run the stages, up to an interrupt, and add them up."""
-        about = self.adapter, self.options, ComparedVariableCounts()
-        self.testers = [TransitionTester(one, *about) for one in instances]
+        compared = ComparedVariableCounts()
+        self.testers = [
+            TransitionTester(instance, self.adapter, self.options, compared)
+            for instance in instances
+        ]
         is_scheduled = self.adapter.control is Control.SCHEDULED  # Intercepting anew takes time.
         with outside.recording() as record:
             try:
@@ -210,11 +215,11 @@ class _Campaign:
     def _run(self) -> None:
         """Run the stages. Time that is left goes to the transitions that are left."""
         later = list(self._later_parts())
-        weights = _SHARES[CampaignStage.TRANSITIONS] + sum(one.weight for one in later)
+        weights = _SHARES[CampaignStage.TRANSITIONS] + sum(part.weight for part in later)
         least = self.deadline.remaining / weights / 2  # for each weight, if earlier work overruns
 
         def share(weight: float, rest: Sequence[_Part]) -> Deadline:
-            whole = weight + sum(one.weight for one in rest)
+            whole = weight + sum(part.weight for part in rest)
             return Deadline(weight * max(self.deadline.remaining / whole, least))
 
         self._drive(share(_SHARES[CampaignStage.TRANSITIONS], later))
@@ -235,7 +240,7 @@ class _Campaign:
         self._note_crashes()
         if self.are_overlaps_late:
             self._note_late("overlapping steps", sum(x.search.schedules for x in self.overlaps))
-        for tester in sorted(self.testers, key=lambda one: one is not self._needed):
+        for tester in sorted(self.testers, key=lambda tester: tester is not self._needed):
             is_open = self._can_go_on(CampaignStage.TRANSITIONS) and not self.deadline.is_over
             if is_open and tester.ended is StopReason.LATE:
                 with strict_awaiting(self.adapter):
@@ -245,7 +250,7 @@ class _Campaign:
         """The work that applies, in order. That in the small instances has shorter findings."""
         options = self.options
         counts = self.counts
-        chosen = {one for one in options.stages if not counts.skips(one)}
+        chosen = {stage for stage in options.stages if not counts.skips(stage)}
         has_larger = CampaignStage.LARGER in chosen and self.family is not None
         schedules = options.schedules or counts.schedules
         searches = [
@@ -253,9 +258,10 @@ class _Campaign:
             (CampaignStage.OVERLAPS, self._overlap, schedules, SCHEDULES),
         ]
         is_open = self.adapter.control is Control.SCHEDULED
-        searches = [one for one in searches if is_open and one[0] in chosen]
+        searches = [search for search in searches if is_open and search[0] in chosen]
         for stage, search, given, usual in searches:
-            most = given or usual - usual // _IN_LARGER * has_larger
+            for_larger = usual // _IN_LARGER if has_larger else 0
+            most = given or usual - for_larger
             yield _Part(
                 stage, _SHARES[stage], partial(search, partial(self._in_small, stage), most)
             )
@@ -269,10 +275,10 @@ class _Campaign:
         """The small instances in which a stage has something to do."""
         if stage is CampaignStage.CRASHES:
             cancels = isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable
-            testers = [one for one in self.testers if cancels or _crashes_in(one)]
+            testers = [tester for tester in self.testers if cancels or _crashes_in(tester)]
         else:
-            testers = [one for one in self.testers if one.done.failures] or self.testers
-        return [_StartStates(one.explored, one.instance, one.spec) for one in testers]
+            testers = [tester for tester in self.testers if tester.done.failures] or self.testers
+        return [_StartStates(tester.explored, tester.instance, tester.spec) for tester in testers]
 
     def _in_larger(self) -> list[_StartStates]:
         """The larger instances in which the code has agreed with random runs."""
@@ -287,20 +293,22 @@ class _Campaign:
 
     def _nearest(self, larger: Instance) -> ExploredInstance:
         given = stored(larger.parameters).items()
-        return max(self.testers, key=lambda one: len(one.parameters.items() & given)).explored
+        return max(self.testers, key=lambda tester: len(tester.parameters.items() & given)).explored
 
     @property
     def _needed(self) -> TransitionTester:
-        return next((one for one in self.testers if one.explored.is_named), self.testers[0])
+        return next(
+            (tester for tester in self.testers if tester.explored.is_named), self.testers[0]
+        )
 
     def _can_go_on(self, stage: CampaignStage) -> bool:
         """False after a divergence. Processes that steering left undecided still run freely."""
         if self.finding or str(INTERRUPTION) in self.reasons:
             return False
-        outcomes = {one.outcome for tester in self.testers for one in tester.done.failures}
+        outcomes = {failure.outcome for tester in self.testers for failure in tester.done.failures}
         if stage is CampaignStage.OVERLAPS and self.testers[0].instance.processes:
             outcomes.discard(Outcome.INCONCLUSIVE)
-        return not outcomes and not any(one.is_halted for one in self.testers)
+        return not outcomes and not any(tester.is_halted for tester in self.testers)
 
     # -- the stages --------------------------------------------------------------------------------
 
@@ -331,7 +339,7 @@ class _Campaign:
         search = partial(
             run_larger,
             family.make,
-            [one.parameters for one in self.testers],
+            [tester.parameters for tester in self.testers],
             self.adapter,
             options.flaws,
             seed=options.seed,
@@ -346,11 +354,19 @@ class _Campaign:
         if not (found.is_complete or found.steps or INTERRUPTION in found.omissions):
             # Preparing many runs took all the time. A single one needs little preparation.
             found = replace(search(runs=1, deadline=Deadline(deadline.seconds)), is_complete=False)
-        sizes = found.reached, found.node_sets
-        self.larger = LargerCoverage(found.runs, found.steps, *sizes, found.actions, found.keys)
+        self.larger = LargerCoverage(
+            runs=found.runs,
+            steps=found.steps,
+            reached=found.reached,
+            node_sets=found.node_sets,
+            actions=found.actions,
+            keys=found.keys,
+        )
         self.tears += found.tears
         self.testers[0].compared.add(found.compared)
-        self.omissions += [one for one in found.omissions if one.kind is not OmissionKind.STOPPED]
+        self.omissions += [
+            omission for omission in found.omissions if omission.kind is not OmissionKind.STOPPED
+        ]
         if INTERRUPTION in found.omissions:
             self.reasons.append(str(INTERRUPTION))
         elif not (found.is_complete or found.finding):
@@ -388,19 +404,20 @@ class _Campaign:
             OmissionKind.UNCRASHED_HOST: self.striking,
             OmissionKind.UNOWNED_STEP: self.struck,
         }
-        for one in {(one.kind, one.subject): one for one in self.crash_notes}.values():
-            if one.kind is OmissionKind.STOPPED:
+        for note in {(note.kind, note.subject): note for note in self.crash_notes}.values():
+            if note.kind is OmissionKind.STOPPED:
                 self._note_late("crashes inside steps", self.faults)
-            elif one.kind is OmissionKind.UNREPEATED_FAILURE:
-                self.reasons.append(str(one))
-            elif one.subject not in met.get(one.kind, ()):
-                self.omissions.append(one)
-        self.omissions += [OmissionKind.OTHER_MOMENTS.of()] * bool(self.striking)
+            elif note.kind is OmissionKind.UNREPEATED_FAILURE:
+                self.reasons.append(str(note))
+            elif note.subject not in met.get(note.kind, ()):
+                self.omissions.append(note)
+        if self.striking:
+            self.omissions.append(OmissionKind.OTHER_MOMENTS.of())
         is_tried = self.striking or self.crash_notes or any(map(_crashes_in, self.testers))
-        can_crash = any(one.kind is Kind.CRASH for one in self.testers[0].instance.ir.actions)
+        can_crash = any(action.kind is Kind.CRASH for action in self.testers[0].instance.ir.actions)
         if CampaignStage.CRASHES in self.ran and can_crash and not is_tried:
             self.omissions.append(OmissionKind.NO_CRASH.of())
-        settings = (pair for one in self.testers for pair in one.parameters.items())
+        settings = (pair for tester in self.testers for pair in tester.parameters.items())
         losses = [value for name, value in settings if name.endswith("lossy")]
         if self.can_leave_unsent and losses and not any(losses):
             self.omissions.append(OmissionKind.UNSENT_MESSAGE.of())
@@ -423,9 +440,9 @@ class _Campaign:
 
     def _divided(self, starts: Sequence[_StartStates]) -> Iterator[tuple[_StartStates, int]]:
         """Yield each instance with the number of those that are left, until the campaign ends."""
-        for at, one in enumerate(starts):
+        for at, start in enumerate(starts):
             if not (self.finding or str(INTERRUPTION) in self.reasons):
-                yield one, len(starts) - at
+                yield start, len(starts) - at
 
     def _allowance(
         self, what: str, deadline: Deadline, parts: int
@@ -449,14 +466,16 @@ class _Campaign:
         if INTERRUPTION in search.omissions:
             self.reasons.append(str(INTERRUPTION))
             return
-        if any(one.kind is OmissionKind.STOPPED for one in search.omissions):
+        if any(omission.kind is OmissionKind.STOPPED for omission in search.omissions):
             self.are_overlaps_late = True
             is_late = search.obstacle is not None and search.obstacle.kind is AbortKind.OUT_OF_TIME
-            others = tuple(one for one in search.omissions if one.kind not in _OF_TIME)
+            others = tuple(
+                omission for omission in search.omissions if omission.kind not in _OF_TIME
+            )
             search = replace(
                 search, omissions=others, obstacle=None if is_late else search.obstacle
             )
-        self.reasons += [f"while steps overlapped: {one}" for one in search.hindrances]
+        self.reasons += [f"while steps overlapped: {hindrance}" for hindrance in search.hindrances]
 
     # -- the result --------------------------------------------------------------------------------
 
@@ -472,10 +491,10 @@ class _Campaign:
 
     def _result(self) -> CampaignResult:
         """Add up what the stages have done."""
-        named = [one for one in self.testers if one.explored.is_named]
-        failed = [one for one in self.testers if one.done.failures]
+        named = [tester for tester in self.testers if tester.explored.is_named]
+        failed = [tester for tester in self.testers if tester.done.failures]
         main = (failed or named or self.testers)[-1]
-        result = total([one.result() for one in self.testers])
+        result = total([tester.result() for tester in self.testers])
         overlaps = total_overlaps(self.overlaps)
         reasons = [*result.reasons, *self.reasons]
         if not result.edges:
@@ -486,7 +505,7 @@ class _Campaign:
         if overlaps and overlaps.blind:
             doubt = OmissionKind.UNJUDGED_OVERLAP.listing(overlaps.blind_actions)
             result = replace(result, unjudged=(*result.unjudged, doubt))
-        for tester in (one for one in self.testers if one.ended is StopReason.LATE):
+        for tester in (tester for tester in self.testers if tester.ended is StopReason.LATE):
             if tester is self._needed and not tester.fits:
                 reasons += tester.late()
             else:

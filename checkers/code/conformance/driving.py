@@ -70,8 +70,15 @@ class WalkFailure:
         cls, walk: PlannedWalk, taken: int, stopped: ReplayStopped, beyond: int | None = None
     ) -> WalkFailure:
         """The failure of a run that was stopped."""
-        about = stopped.outcome, stopped.reason, stopped.differences
-        return cls(walk, taken, *about, beyond, reason_parts=stopped.reason_parts)
+        return cls(
+            walk,
+            taken,
+            outcome=stopped.outcome,
+            reason=stopped.reason,
+            differences=stopped.differences,
+            beyond=beyond,
+            reason_parts=stopped.reason_parts,
+        )
 
     @property
     def move(self) -> int | None:
@@ -109,7 +116,7 @@ class WalkResults:
     def add(self, other: WalkResults) -> None:
         """Merge the results of other walks, which may include the same failures."""
         known = {failure.move for failure in self.failures if failure.move is not None}
-        self.failures += [one for one in other.failures if one.move not in known]
+        self.failures += [failure for failure in other.failures if failure.move not in known]
         self.covered |= other.covered
         self.failing |= other.failing
         self.tried |= other.tried
@@ -252,10 +259,16 @@ class CodeWalkDriver:
     def _started(self, position: int) -> SessionRun:
         """Start a new session. Copying one would hide state that sessions share by mistake."""
         spec = self.spec
-        compared = self.done.compared
-        processes = self._processes
-        about = compared, spec.texts, processes, self._results
-        self._run = run = SessionRun(self.adapter, spec.names, self.calls, self.patience, *about)
+        self._run = run = SessionRun(
+            adapter=self.adapter,
+            variables=spec.names,
+            calls=self.calls,
+            patience=self.patience,
+            compared=self.done.compared,
+            texts=spec.texts,
+            processes=self._processes,
+            results=self._results,
+        )
         try:
             run.start(self.parameters, self.flaws, spec.at(position))
         except ReplayStopped:
@@ -320,7 +333,7 @@ class CodeWalkDriver:
         """Return True if a similar step, or this one with larger bounds, gives the shown state."""
 
         def is_among(states: Iterable[Named]) -> bool:
-            return any(not state_differences(one, shown) for one in states)
+            return any(not state_differences(state, shown) for state in states)
 
         if is_among(self.spec.like(state, label)):
             return True

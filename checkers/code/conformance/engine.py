@@ -118,7 +118,7 @@ class TransitionTester:
     @property
     def cannot_start(self) -> bool:
         """True if every session failed before it had a state to compare."""
-        outcomes = {one.outcome for one in self.done.failures}
+        outcomes = {failure.outcome for failure in self.done.failures}
         return bool(outcomes) and not self.done.sessions and Outcome.STATE_MISMATCH not in outcomes
 
     @property
@@ -143,7 +143,9 @@ class TransitionTester:
         # The plan may skip an initial state that has no successor or is one of several.
         alone = len(starts) == 1 and self.moves.first[starts[0]] < self.moves.first[starts[0] + 1]
         unmoved = (
-            [] if alone and self._is_wanted else [PlannedWalk(one, ()) for one in starts.tolist()]
+            []
+            if alone and self._is_wanted
+            else [PlannedWalk(start, ()) for start in starts.tolist()]
         )
         wanted, walks = self._planned()
         walks = chain(unmoved, walks)
@@ -171,7 +173,7 @@ class TransitionTester:
         if self.graph.instance.processes and self.adapter.control is Control.SCHEDULED:
             # Steering goes back over a whole run when a step fails, so runs are kept short.
             moves = np.flatnonzero(wanted).tolist()
-            runs = ([*tree.path(int(self.moves.source[one])), one] for one in moves)
+            runs = ([*tree.path(int(self.moves.source[move])), move] for move in moves)
         walks = (PlannedWalk(int(self.moves.source[run[0]]), run) for run in runs)
         return int(wanted.sum()), self._with_tries(walks) if self.spec.others else walks
 
@@ -230,8 +232,15 @@ class TransitionTester:
         deadline = self.deadline if done is None else NO_DEADLINE
         patience = self.options.step_limit
         done = done or WalkResults(self.done.covered.copy(), self.done.failing.copy())
-        about = self.spec, self.adapter, self.parameters, self.options.flaws
-        drive = CodeWalkDriver(*about, patience, done, spare=LONG_WAIT)
+        drive = CodeWalkDriver(
+            spec=self.spec,
+            adapter=self.adapter,
+            parameters=self.parameters,
+            flaws=self.options.flaws,
+            patience=patience,
+            done=done,
+            spare=LONG_WAIT,
+        )
         limit = call_limit(patience, self.adapter, self.graph.instance.processes)
         ended = run_with_timeouts(
             drive, walks, call_limit=limit, idle_limit=patience, deadline=deadline, tell=tell
@@ -269,7 +278,9 @@ class TransitionTester:
         taken = np.bincount(graph.action[driven], minlength=len(names)).tolist()
         there = np.bincount(graph.action, minlength=len(names)).tolist()
         covered, wanted = self._progress()
-        about = self.explored.name, self.parameters, graph.states, graph.edges
+        instance = DrivenInstance(
+            self.explored.name, self.parameters, graph.states, graph.edges, int(driven.sum())
+        )
         own = _not_of_code(graph.instance) - done.compared.times.keys()
         shown = [name for name in self.spec.names if name not in own]
         findings = DivergenceCollector(self.spec, self.parameters, self._again, done.steps)
@@ -291,7 +302,7 @@ class TransitionTester:
             divergences=tuple(map(findings.divergence, done.failures)),
             groups=findings.groups(done.failures),
             attempts=done.attempts,
-            refused={one.action: done.refused[one.action] for one in self.spec.others},
+            refused={label.action: done.refused[label.action] for label in self.spec.others},
             bounded=done.excused.total(),
             excused=done.excused,
             compared={name: done.compared.times.get(name, 0) for name in shown},
@@ -299,7 +310,7 @@ class TransitionTester:
             reasons=tuple(self._reasons()),
             not_driven=(*bounds(ir), *constraint),
             overlooked=tuple(sorted(n for n, seen in done.compared.effects.items() if not seen)),
-            instances=(DrivenInstance(*about, int(driven.sum())),),
+            instances=(instance,),
             tears=done.torn_steps,
             can_tear=done.compared.can_tear,
             unjudged=tuple(finite_runs_note(ir)),
@@ -356,8 +367,8 @@ def _not_of_code(instance: Instance) -> frozenset[str]:
     ir = instance.ir
     found = set[str]()
     if instance.compiled and instance.spec is not None:
-        written = state_written(one for action in ir.actions for one in action.body)
-        constant = [one.name for one in ir.variables if one.name not in written]
+        written = state_written(statement for action in ir.actions for statement in action.body)
+        constant = [variable.name for variable in ir.variables if variable.name not in written]
         plain = [name for name in constant if type(getattr(instance.spec, name, None)) is int]
         found.update(filter(bound_names(instance.spec).cuts_steps, plain) if plain else ())
     return frozenset({*instance.process_variables, *found})

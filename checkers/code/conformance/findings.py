@@ -45,13 +45,13 @@ class DivergenceCollector:
         walk = failure.walk
         label = None if failure.move is None else spec.label(failure.move)
         return Divergence(
-            spec.graph.state(spec.state_after(walk.start, walk.moves, failure.taken)),
-            label if failure.beyond is None else spec.others[failure.beyond],
-            failure.outcome,
-            failure.reason,
-            failure.differences,
-            failure.beyond is not None,
-            failure.reason_parts,
+            state=spec.graph.state(spec.state_after(walk.start, walk.moves, failure.taken)),
+            label=label if failure.beyond is None else spec.others[failure.beyond],
+            outcome=failure.outcome,
+            reason=failure.reason,
+            differences=failure.differences,
+            beyond=failure.beyond is not None,
+            reason_parts=failure.reason_parts,
         )
 
     def groups(self, failures: Sequence[WalkFailure]) -> tuple[DivergenceGroup, ...]:
@@ -101,7 +101,7 @@ class DivergenceCollector:
         self.budget -= len(moves)
         tries = frozenset((len(moves),) if key.beyond else ())
         found = self.again(PlannedWalk(start, moves, tries, waits=key.late))
-        return next((one for one in found if self._key(one) == key), None)
+        return next((divergence for divergence in found if self._key(divergence) == key), None)
 
     def _lighter(self, failure: WalkFailure, key: _DivergenceKey) -> WalkFailure:
         """Delete steps for as long as the failure remains."""

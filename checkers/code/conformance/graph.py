@@ -51,7 +51,7 @@ class SpecGraph:
         for state in range(graph.expanded if beyond else 0):
             every |= dict.fromkeys(self.labels(state))
         left_out = {*BY_ENVIRONMENT, *trusted}
-        self.others = tuple(one for one in every if not {one.kind, one.action} & left_out)
+        self.others = tuple(label for label in every if not {label.kind, label.action} & left_out)
 
     @cached_property
     def _own(self) -> AutoCapacityEvaluator:
@@ -66,7 +66,9 @@ class SpecGraph:
     def like(self, state: int, label: Label) -> Iterator[Named]:
         """Yield the targets of the steps that may happen in place of this one; see `UNAIMED`."""
         if label.kind in UNAIMED:
-            yield from (self.state(to) for one, to in self._steps(state) if one.kind is label.kind)
+            yield from (
+                self.state(to) for other, to in self._steps(state) if other.kind is label.kind
+            )
 
     def crashed(self, state: int, struck: Label | None = None) -> Iterator[Named]:
         """The states that a crash at a step out of this state leads to in the spec.
@@ -74,8 +76,8 @@ class SpecGraph:
         The graph may end here, at a limit or a constraint, so the evaluator is asked.
         """
         start = self.graph.state(state)
-        for one in ends_after_crash(start, lambda state, _: self._evaluated(state), struck):
-            yield dict(zip(self.names, one, strict=True))
+        for end in ends_after_crash(start, lambda state, _: self._evaluated(state), struck):
+            yield dict(zip(self.names, end, strict=True))
 
     def beyond_bounds(self, state: int, label: Label) -> Iterator[Named]:
         """Yield the targets of a step that only the instance's bounds forbid.
@@ -93,12 +95,12 @@ class SpecGraph:
         """False if a step breaks an invariant or a step property of this instance."""
         before = self.graph.state(state)
         holds = own.holds
-        for one in self.graph.instance.ir.properties:
+        for claim in self.graph.instance.ir.properties:
             with suppress(Trapped, LookupError):  # it has no value beyond the bounds
-                if one.kind is PropertyKind.STEP and not holds(one.name, before, after):
+                if claim.kind is PropertyKind.STEP and not holds(claim.name, before, after):
                     return False
-                held = one.kind is PropertyKind.ALWAYS and holds(one.name, before)
-                if held and not holds(one.name, after):
+                held = claim.kind is PropertyKind.ALWAYS and holds(claim.name, before)
+                if held and not holds(claim.name, after):
                     return False
         return True
 
@@ -106,7 +108,7 @@ class SpecGraph:
         """Return the false guards that disable a step in a state."""
         instance = self.graph.instance
         ir = instance.ir
-        action = next(one for one in ir.actions if one.name == label.action)
+        action = next(action for action in ir.actions if action.name == label.action)
         return false_guards(action, label, self.graph.state(state), ir, instance.universe)
 
     def at(self, position: int) -> Named:
@@ -125,7 +127,7 @@ class SpecGraph:
         found = []
         for label in labels:
             there = range(int(self.moves.first[position]), int(self.moves.first[position + 1]))
-            move = next((one for one in there if self.label(one) == label), None)
+            move = next((edge for edge in there if self.label(edge) == label), None)
             if move is not None:
                 found.append(move)
                 position = int(self.moves.target[move])

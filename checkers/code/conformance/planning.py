@@ -112,7 +112,7 @@ def least_steps(moves: CoverageGraph) -> int:
     lacking = _lacking(moves, every.astype(np.int64))
     starts = np.union1d(moves.initial, np.flatnonzero(lacking < 0))
     levels = ShortestPathTree.of(moves, every, starts).levels
-    again = sum(int(np.maximum(lacking[one], 0).sum()) * far for far, one in enumerate(levels))
+    again = sum(int(np.maximum(lacking[level], 0).sum()) * far for far, level in enumerate(levels))
     return moves.number + again
 
 

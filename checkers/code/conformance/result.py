@@ -95,7 +95,7 @@ class Divergence:
     @property
     def fields(self) -> tuple[str, ...]:
         """The variables that differ."""
-        names = (re.split(r"[\[.]", one.field)[0] for one in self.differences)
+        names = (re.split(r"[\[.]", difference.field)[0] for difference in self.differences)
         return tuple(dict.fromkeys(names))
 
     @property
@@ -163,7 +163,7 @@ class LargerCoverage:
         bounds = ", ".join(f"{name}={value}" for name, value in self.reached.items())
         sizes = f" with up to {nodes}" if nodes else f" (up to {bounds})"
         keys = f", and up to {self.keys} keys at once" if self.keys else ""
-        return counted(self.runs, "run") + sizes * bool(bounds) + keys
+        return counted(self.runs, "run") + (sizes if bounds else "") + keys
 
 
 @dataclass(frozen=True)
@@ -292,10 +292,11 @@ class Conformance:
     @property
     def remarks(self) -> tuple[str, ...]:
         """The limits that stand beside `tried`, even where other limits are not listed."""
-        names = [one.text for one in self.never_ran]
-        names[_NAMED:] = [f"and {len(names) - _NAMED} more"] * (len(names) > _NAMED)
+        names = [function.text for function in self.never_ran]
+        if len(names) > _NAMED:
+            names[_NAMED:] = [f"and {len(names) - _NAMED} more"]
         kinds = set(REMARKED) - {OmissionKind.UNCALLED_FUNCTION}
-        found = [one for one in self.omissions(beyond=False) if one.kind in kinds]
+        found = [omission for omission in self.omissions(beyond=False) if omission.kind in kinds]
         found += OmissionKind.UNCALLED_FUNCTION.each(names)
         return () if self.failed_stage else sentences(found)
 
@@ -308,7 +309,7 @@ class Conformance:
     def is_cut_short(self) -> bool:
         """True if time ran out for work that the verdict can do without."""
         late = OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK
-        return any(one.kind in late for one in self.left_out)
+        return any(omission.kind in late for omission in self.left_out)
 
     @property
     def never_shown(self) -> tuple[str, ...]:
@@ -330,7 +331,7 @@ class Conformance:
             yield OmissionKind.EFFECTS.of() if is_all else OmissionKind.UNCOMPARED_EFFECT.of(effect)
         taken = self.larger.actions if self.larger else {}
         undriven = [n for n, (driven, _) in self.actions.items() if not (driven or taken.get(n))]
-        if not any(one.kind in _EXPLAINING for one in self.left_out):
+        if not any(omission.kind in _EXPLAINING for omission in self.left_out):
             yield from undecided
         if undecided:  # They are why the code has not taken the actions that are enabled.
             undriven = [name for name in undriven if not self.actions[name][1]]
@@ -346,7 +347,7 @@ class Conformance:
         else:
             yield OmissionKind.FORBIDDEN_STEP.of()
         if self.control is not Control.SCHEDULED:
-            yield OmissionKind.UNSCHEDULED.of("crashes inside steps and " * (not self.can_tear))
+            yield OmissionKind.UNSCHEDULED.of("" if self.can_tear else "crashes inside steps and ")
         overlaps = self.overlaps
         if overlaps is not None and overlaps.search.trivial and not overlaps.search.schedules:
             yield OmissionKind.UNINTERRUPTED.of()
@@ -360,7 +361,7 @@ class Conformance:
         yield from overlaps.doubts if overlaps else ()
         yield from self.unjudged
         yield from self.left_out
-        yield from OmissionKind.UNCALLED_FUNCTION.each(one.text for one in self.never_ran)
+        yield from OmissionKind.UNCALLED_FUNCTION.each(function.text for function in self.never_ran)
         yield from OmissionKind.BOUND.each(self.not_driven)
         yield from OmissionKind.STOPPED.each(self.reasons)
 
@@ -381,9 +382,11 @@ class Conformance:
 
         One on a forbidden step does not: it had a session to itself.
         """
-        outcomes = {one.outcome for one in self.divergences if not one.is_untried}
+        outcomes = {
+            divergence.outcome for divergence in self.divergences if not divergence.is_untried
+        }
         if outcomes <= {Outcome.INCONCLUSIVE}:
-            outcomes = {one.outcome for one in self.divergences}
+            outcomes = {divergence.outcome for divergence in self.divergences}
         if Outcome.ADAPTER_ERROR in outcomes:
             return ConformanceVerdict.ERROR
         if outcomes - {Outcome.INCONCLUSIVE}:

@@ -14,8 +14,18 @@ from ..stages import CampaignStage
 from .result import Conformance, OverlapCoverage
 
 _ADDED = (
-    *("states", "edges", "driven", "wanted", "covered", "steps", "sessions", "graph_seconds"),
-    *("seconds", "attempts", "bounded", "tears"),
+    "states",
+    "edges",
+    "driven",
+    "wanted",
+    "covered",
+    "steps",
+    "sessions",
+    "graph_seconds",
+    "seconds",
+    "attempts",
+    "bounded",
+    "tears",
 )
 _JOINED = "divergences", "groups", "instances"
 
@@ -23,27 +33,27 @@ _JOINED = "divergences", "groups", "instances"
 def total(parts: Sequence[Conformance]) -> Conformance:
     """The transitions of all instances. These share one record of what was compared."""
     found: dict[str, Any] = _sums(parts, _ADDED)
-    found |= {name: sum((getattr(one, name) for one in parts), ()) for name in _JOINED}
+    found |= {name: sum((getattr(part, name) for part in parts), ()) for name in _JOINED}
     actions: dict[str, tuple[int, int]] = {}
     refused = Counter[str]()
     excused = Counter[str]()
-    for one in parts:
-        for name, (driven, there) in one.actions.items():
+    for part in parts:
+        for name, (driven, there) in part.actions.items():
             before = actions.get(name, (0, 0))
             actions[name] = before[0] + driven, before[1] + there
-        refused.update(one.refused)
-        excused.update(one.excused)
+        refused.update(part.refused)
+        excused.update(part.excused)
     return replace(
         parts[-1],
         **found,
         actions=actions,
         refused=dict(refused),
         excused=excused,
-        least=None if parts[0].least is None else sum(one.least or 0 for one in parts),
-        compared={name: times for one in parts for name, times in one.compared.items()},
-        reasons=tuple(dict.fromkeys(reason for one in parts for reason in one.reasons)),
-        unjudged=tuple(dict.fromkeys(claim for one in parts for claim in one.unjudged)),
-        not_driven=_highest(bound for one in parts for bound in one.not_driven),
+        least=None if parts[0].least is None else sum(part.least or 0 for part in parts),
+        compared={name: times for part in parts for name, times in part.compared.items()},
+        reasons=tuple(dict.fromkeys(reason for part in parts for reason in part.reasons)),
+        unjudged=tuple(dict.fromkeys(claim for part in parts for claim in part.unjudged)),
+        not_driven=_highest(bound for part in parts for bound in part.not_driven),
     )
 
 
@@ -54,16 +64,16 @@ def total_overlaps(parts: Sequence[OverlapCoverage]) -> OverlapCoverage | None:
     """
     if not parts:
         return None
-    searches = [one.search for one in parts]
+    searches = [part.search for part in parts]
     search = replace(
         searches[-1],
         **_sums(searches, ("schedules", "different", "trivial", "seconds")),
-        omissions=tuple(dict.fromkeys(each for one in searches for each in one.omissions)),
+        omissions=tuple(dict.fromkeys(each for search in searches for each in search.omissions)),
     )
-    unjudged = (pair for pair in parts[0].unjudged if all(pair in one.unjudged for one in parts))
+    unjudged = (pair for pair in parts[0].unjudged if all(pair in part.unjudged for part in parts))
     sums = _sums(parts, ("cases", "left_out", "blind"))
-    sums["blind_actions"] = tuple(sorted({pair for one in parts for pair in one.blind_actions}))
-    doubts = tuple(dict.fromkeys(doubt for one in parts for doubt in one.doubts))
+    sums["blind_actions"] = tuple(sorted({pair for part in parts for pair in part.blind_actions}))
+    doubts = tuple(dict.fromkeys(doubt for part in parts for doubt in part.doubts))
     return replace(parts[-1], search=search, unjudged=tuple(unjudged), doubts=doubts, **sums)
 
 
@@ -79,7 +89,7 @@ def with_contacts(result: Conformance, record: OutsideRecord) -> Conformance:
 
 
 def _sums(parts: Sequence[object], names: Iterable[str]) -> dict[str, Any]:
-    return {name: sum(getattr(one, name) for one in parts) for name in names}
+    return {name: sum(getattr(part, name) for part in parts) for name in names}
 
 
 def _highest(bounds: Iterable[str]) -> tuple[str, ...]:

@@ -44,9 +44,9 @@ def together(
     pool = ProcessPool(workers, on_wait=lambda: tick(sum(progress)), on_interrupt=stop)
     wires = [WorkerChannel(number, stopped, progress) for number in range(workers)]
     results: dict[int, FinishedTask[WorkerChannel, T]] = {}
-    for one in pool.run(job, wires):
-        results[one.number] = one
-        if one.error is not None:
+    for ended in pool.run(job, wires):
+        results[ended.number] = ended
+        if ended.error is not None:
             stop()  # not killed: the others have sessions to close
     try:
         return [results[number].result() for number in range(workers)]

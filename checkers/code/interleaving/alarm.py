@@ -30,7 +30,8 @@ BLOCKING = 2.0
 _BRIEFLY = 0.5  # seconds of standstill that show that a call waits
 _NOTICEABLY = 0.9  # and after which it may end in a time-out
 _IDLE = 0.02  # share of the processor that a call which waits may use
-_RING, _HOUR = 0.05, 3600.0  # seconds
+_RING = 0.05  # seconds
+_HOUR = 3600.0
 _UNCHANGED = 1.0
 _CHANGING = 10.0
 """The processor seconds after which code spins for ever, by what its variables do meanwhile."""
@@ -111,9 +112,9 @@ class Alarm:
         loop = self._loop
         if (thread := loop.threads.running) is not None:
             frame = sys._current_frames().get(thread.real.ident or 0)
-        stack = [(one, line or 0) for one, line in thread_stack(frame)]
+        stack = [(outer, line or 0) for outer, line in thread_stack(frame)]
         # Frames are known by their `id`, since a reference would keep their objects alive.
-        places = [((id(one), one.f_code), line) for one, line in stack]
+        places = [((id(outer), outer.f_code), line) for outer, line in stack]
         if (progress := (loop.turns, len(loop.scheduler.taken))) != self._progress:
             self._progress = progress
             self._places = places
@@ -167,7 +168,7 @@ class Alarm:
             return True
         frames = [frame for frame, _ in stack if is_foreign(frame.f_code.co_filename)]
         variables = [value for frame in frames[-2:] for value in frame.f_locals.values()]
-        values = [one for one in variables if type(one) in (int, float)]
+        values = [value for value in variables if type(value) in (int, float)]
         if values != self._values:
             self._values = values
             self._changed = used

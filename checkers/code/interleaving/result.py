@@ -26,8 +26,11 @@ VERSION = 1
 _FAILING = OmissionKind.UNREPEATED_FAILURE, OmissionKind.UNSTARTED_TASK
 _HINDERING = (
     *_FAILING,
-    *(OmissionKind.TIMED_OUT_RUNS, OmissionKind.CUT_RUNS, OmissionKind.ESCAPED_RUNS),
-    *(OmissionKind.CANCELLED_RUNS, OmissionKind.STOPPED),
+    OmissionKind.TIMED_OUT_RUNS,
+    OmissionKind.CUT_RUNS,
+    OmissionKind.ESCAPED_RUNS,
+    OmissionKind.CANCELLED_RUNS,
+    OmissionKind.STOPPED,
     OmissionKind.BLOCKED_CALL,
 )
 
@@ -132,13 +135,13 @@ class Interleaving:
     @property
     def hindrances(self) -> tuple[str, ...]:
         """The reasons why a failure may have been seen, but not reported."""
-        found = sentences(one for one in self.omissions if one.kind in _HINDERING)
+        found = sentences(omission for omission in self.omissions if omission.kind in _HINDERING)
         return (self.obstacle.text, *found) if self.obstacle else found
 
     @property
     def is_doubtful(self) -> bool:
         """True if nothing was searched, a failure did not repeat, or a fault's task never ran."""
-        return bool(self.obstacle) or any(one.kind in _FAILING for one in self.omissions)
+        return bool(self.obstacle) or any(omission.kind in _FAILING for omission in self.omissions)
 
     @property
     def ending(self) -> AbortReason | None:
@@ -160,7 +163,7 @@ class Interleaving:
         ending = self.ending
         details = ending.details if ending else ()
         prefix = "" if ending and ending.kind is AbortKind.RAISED else "waiting: "
-        yield from (f"  {prefix}{one}" for one in details[:13])
+        yield from (f"  {prefix}{detail}" for detail in details[:13])
         if details[13:]:
             yield f"  and {len(details) - 13:,} more"
 
@@ -173,9 +176,10 @@ class Interleaving:
     def timeline(self, width: int = sys.maxsize, *, said: str = "") -> Iterator[str]:
         """The delays and faults of the failure that have not been `said`, and its table."""
         if (failure := self.failure) is not None:
-            told = [one for one in failure.told if one not in said]
-            yield from ["the failure needs only this"] * bool(told)
-            yield from (f"  {one}" for one in told[:20])
+            told = [line for line in failure.told if line not in said]
+            if told:
+                yield "the failure needs only this"
+            yield from (f"  {line}" for line in told[:20])
             if told[20:]:
                 yield f"  and {len(told) - 20:,} more"
             yield from ("", *table_lines(failure.rows, width)) if failure.rows else ()
@@ -191,7 +195,7 @@ class Interleaving:
             yield f"delays of up to {duration(self.max_delay)} a run; {faults or 'no faults'}"
         if self and self.coverage is not None:
             yield str(self.coverage)
-        yield from (f"note: {one}" for one in self.omissions if not one.is_doubt)
+        yield from (f"note: {omission}" for omission in self.omissions if not omission.is_doubt)
 
     def save(self, path: Path, program: str) -> str:
         """Write the failing schedule to a file. Return the reason if that fails."""
@@ -218,7 +222,7 @@ class Interleaving:
             "kind": ending and ending.kind.value,
             "details": list(ending.details) if ending else [],
             "decisions": list(failure.told) if failure else [],
-            "table": [one._asdict() for one in failure.rows] if failure else [],
+            "table": [row._asdict() for row in failure.rows] if failure else [],
             "schedules": self.schedules,
             "different_schedules": self.different,
             "seconds": self.seconds,

@@ -75,7 +75,7 @@ class ScheduledRun:
     @property
     def course(self) -> tuple[object, ...]:
         """All that a repetition must share."""
-        lines = [(one.who, one.file, one.line) for one in self.rows]
+        lines = [(row.who, row.file, row.line) for row in self.rows]
         signature = self.ending and self.ending.signature
         size = (self.digest, self.shape.points)
         return signature, signature == SPINS or size, self.shape.turns, lines
@@ -106,7 +106,7 @@ class _HangDetector:
             if loop.turns >= self._left:
                 self._end()
         elif self._taken < len(scheduler.taken) or any(
-            one.due > scheduler.now for one in scheduler.pending
+            event.due > scheduler.now for event in scheduler.pending
         ):
             self._last_delay = loop.turns
             self._taken = len(scheduler.taken)
@@ -176,20 +176,28 @@ def run(
     shape = BaselineRunSize(scheduler.events, loop.timers, loop.turns, durations, points)
     is_random = chance and ("entropy" in vars(scheduler) or random.getstate() != chance)
     is_hurried = bool(waiting.stride or alarm.hurried)
+    varying = set()
+    if scheduler.is_timed:
+        varying.add("times")
+    if is_random:
+        varying.add("random values")
     found = ScheduledRun(
-        replace(chooser.schedule, decisions=tuple(one for one, _ in scheduler.taken)),
-        _judged(scheduler.ending, loop, alarm.waited_at, hurried=is_hurried),
-        tuple(told(*one) for one in scheduler.taken) if traced else (),
-        shape._replace(operations=loop.faults.operations),
-        scheduler.digest,
-        time.perf_counter() - began,
-        tuple(table.rows) if table else (),
-        tuple(loop.threads.started),
-        tuple(filter(None, loop.network.refused.values())),
-        frozenset(loop.faults.met),
-        is_cut_short,
-        frozenset(["times"] * scheduler.is_timed + ["random values"] * bool(is_random)),
-        2 * sum(one.seconds for one, _ in scheduler.taken) >= loop.threads.expired,
+        schedule=replace(
+            chooser.schedule, decisions=tuple(decision for decision, _ in scheduler.taken)
+        ),
+        ending=_judged(scheduler.ending, loop, alarm.waited_at, hurried=is_hurried),
+        told=tuple(told(*taken) for taken in scheduler.taken) if traced else (),
+        shape=shape._replace(operations=loop.faults.operations),
+        digest=scheduler.digest,
+        seconds=time.perf_counter() - began,
+        rows=tuple(table.rows) if table else (),
+        threads=tuple(loop.threads.started),
+        refused=tuple(filter(None, loop.network.refused.values())),
+        functions=frozenset(loop.faults.met),
+        is_cut_short=is_cut_short,
+        sampled=frozenset(varying),
+        is_overdue=2 * sum(decision.seconds for decision, _ in scheduler.taken)
+        >= loop.threads.expired,
         unfollowed=tuple(loop.files.omissions()),
         unread=tuple(loop.unread or ()),
         outcome=scheduler.outcome,
@@ -252,7 +260,7 @@ def _to_the_end(loop: SimulatedLoop, program: Program) -> bool:
             raise
         loop.raised(main.label, stop)
     except BaseException as error:  # noqa: BLE001 - whatever the program raises
-        cancels = any(one.kind == CANCEL for one, _ in loop.scheduler.taken)
+        cancels = any(decision.kind == CANCEL for decision, _ in loop.scheduler.taken)
         if cancels and isinstance(error, asyncio.CancelledError):
             return True
         if not (isinstance(error, SystemExit) and not error.code):
@@ -266,4 +274,4 @@ def _to_the_end(loop: SimulatedLoop, program: Program) -> bool:
 
 
 def _durations(loop: SimulatedLoop) -> Iterator[float]:
-    return (one for one in loop.durations if 0 < one < _HOUR)
+    return (duration for duration in loop.durations if 0 < duration < _HOUR)

@@ -113,9 +113,16 @@ def interleave(
             gc.disable()  # `run` collects at fixed points
             gc.freeze()
             # Only now the time begins: in a large process, the above takes seconds.
-            limits = time_limit, most, max_delay, cores
             search = _ScheduleSearch(
-                as_program(program), plain, *limits, shared, preemptions, preemptive
+                program=as_program(program),
+                plain=plain,
+                time_limit=time_limit,
+                most=most,
+                max_delay=max_delay,
+                workers=cores,
+                shared=shared,
+                preemptions=preemptions,
+                preemptive=preemptive,
             )
             search.allow(share)
             return search.concluded(saved)
@@ -140,7 +147,7 @@ def _require(faults: Sequence[str], **numbers: float | None) -> None:
         if equals and kind not in (CANCEL, PARTITION, *DEATHS):
             raise UsageError(f"the fault {kind} takes no function")
         if (equals or kind in DEATHS) and not all(map(str.isidentifier, function.split("."))):
-            plain = ", or a plain one" * (kind in DEATHS)
+            plain = ", or a plain one" if kind in DEATHS else ""
             raise UsageError(
                 f"write {kind}=FUNCTION, with an async function that runs as a task{plain}"
             )
@@ -234,10 +241,10 @@ class _ScheduleSearch:
     def _plain_run(self) -> ScheduledRun:
         """Make the run without delays, by which the others are judged."""
         first = self.first = self._fresh(self.plain, watched=self.is_alone)
-        self.usual = {one.signature for one in first.unread}
+        self.usual = {reason.signature for reason in first.unread}
         self.spin = _SPIN + 4 * first.processor_seconds
-        for one in {reason.signature: reason for reason in first.unread}.values():
-            self.tally.omissions[OmissionKind.UNREAD_EXCEPTION.of(one.text)] = 0
+        for distinct in {reason.signature: reason for reason in first.unread}.values():
+            self.tally.omissions[OmissionKind.UNREAD_EXCEPTION.of(distinct.text)] = 0
         return first
 
     def _apart(self, work: Callable[[], T], seconds: float, *, loud: bool = False) -> T:
@@ -278,7 +285,9 @@ class _ScheduleSearch:
             tally.trivial += 1
         else:
             tally.digests.add(found.digest)
-        tally.faults.update(one.kind for one in found.schedule.decisions if one.kind in FAULTS)
+        tally.faults.update(
+            decision.kind for decision in found.schedule.decisions if decision.kind in FAULTS
+        )
         tally.functions |= found.functions
         for line in found.threads[:1]:
             where = "within a line or a library" if self.plain.lines else "at every line"
@@ -286,8 +295,8 @@ class _ScheduleSearch:
             text = f"a thread starts at {line}; {how}"
             kind = OmissionKind.THREAD_SWITCHES if self.preemptive else OmissionKind.OWN_THREAD
             tally.omissions[kind.of(text)] = 0
-        for one in OmissionKind.UNFOLLOWED_WRITE.each(found.unfollowed):
-            tally.omissions[one] = 0
+        for omission in OmissionKind.UNFOLLOWED_WRITE.each(found.unfollowed):
+            tally.omissions[omission] = 0
         for address in found.refused:
             text = f"a connection was refused: nothing in the program listens on {address}"
             tally.omissions[OmissionKind.REFUSED_CONNECTION.of(text)] = 0
@@ -456,13 +465,13 @@ class _ScheduleSearch:
         if not (shape.events or shape.durations or shape.timers or self.plain.faults):
             self.most = min(self.most, 200)  # only `random` and the clock can differ
         with closing(pool.run(partial(run_silenced, self._batch), self._batches(start))) as batches:
-            for one in batches:
-                if isinstance(one.error, ProcessDied | LimitReached):
-                    if (lost := _lost(one.error)).signature != BLOCKS:
+            for batch in batches:
+                if isinstance(batch.error, ProcessDied | LimitReached):
+                    if (lost := _lost(batch.error)).signature != BLOCKS:
                         doubt = OmissionKind.ESCAPED_RUNS.of("were lost", lost.text)
                         self.tally.omissions[doubt] += 1
                     continue
-                self.tally.add(tally := one.result())
+                self.tally.add(tally := batch.result())
                 self.shared[0] = self.tally.runs
                 if tally.failed is not None:
                     return tally.failed
@@ -495,9 +504,9 @@ class _ScheduleSearch:
             if best.schedule.size < 2 or not may_run():
                 break
             schedule = replace(self.plain, seed=seed)
-            one = self._run(strategy(schedule, self.first.shape, self.max_delay or MAX_DELAY))
-            if self._fails(one) and one.course[0] == best.course[0]:
-                smaller = self._shrunk(one, may_run)
+            run = self._run(strategy(schedule, self.first.shape, self.max_delay or MAX_DELAY))
+            if self._fails(run) and run.course[0] == best.course[0]:
+                smaller = self._shrunk(run, may_run)
                 best = min(best, smaller, key=lambda x: len(x.schedule.decisions))
         return best
 
@@ -543,7 +552,7 @@ class _ScheduleSearch:
             missed = len(saved.schedule.decisions) - len(once.schedule.decisions)
             what = counted(missed, "delay or fault", "delays or faults")
             note = f"{what} of the saved run did not happen again"
-            found = [OmissionKind.STALE_SCHEDULE.of(note)] * (missed > 0)
+            found = [OmissionKind.STALE_SCHEDULE.of(note)] if missed > 0 else []
             if saved.hash_seed != os.environ.get("PYTHONHASHSEED", ""):
                 note = f"it was found with PYTHONHASHSEED={saved.hash_seed or 'random'}"
                 found.append(OmissionKind.STALE_SCHEDULE.of(note))
@@ -558,29 +567,37 @@ class _ScheduleSearch:
         self, failure: ScheduledRun | None = None, obstacle: AbortReason | None = None
     ) -> Interleaving:
         tally = self.tally
-        kinds = [one.partition("=")[0] for one in self.plain.faults]
+        kinds = [fault.partition("=")[0] for fault in self.plain.faults]
         faults = {kind: tally.faults[kind] for kind in kinds}
-        omissions = [one for one, runs in tally.omissions.items() if not runs][:_EXAMPLES]
+        omissions = [omission for omission, runs in tally.omissions.items() if not runs][:_EXAMPLES]
         if failure is None and obstacle is None:
             omissions = [*self._missed(faults), *omissions]
-            slower = "runs differ within one process, so each had its own, which is slower"
-            omissions += [OmissionKind.SAMPLE.of(slower)] * self.isolated
+            if self.isolated:
+                slower = "runs differ within one process, so each had its own, which is slower"
+                omissions.append(OmissionKind.SAMPLE.of(slower))
             omissions += self._unreached()
         elif failure is not None:  # where else threads might change no longer matters
-            omissions = [one for one in omissions if one.kind is not OmissionKind.THREAD_SWITCHES]
-        omissions += [INTERRUPTION] * bool(self.shared[1] and failure is None)
+            omissions = [
+                omission
+                for omission in omissions
+                if omission.kind is not OmissionKind.THREAD_SWITCHES
+            ]
+        if self.shared[1] and failure is None:
+            omissions.append(INTERRUPTION)
         usual = tuple(sorted(self.usual or ()))
         return Interleaving(
-            failure,
-            SavedSchedule(failure.schedule, int(self.patience), usual=usual) if failure else None,
-            obstacle,
-            tally.runs,
-            len(tally.digests),
-            self.deadline.elapsed,
-            self.max_delay or MAX_DELAY,
-            faults,
-            as_limits(omissions) if failure else tuple(omissions),
-            None if failure or obstacle else tally.coverage,
+            failure=failure,
+            saved=SavedSchedule(failure.schedule, int(self.patience), usual=usual)
+            if failure
+            else None,
+            obstacle=obstacle,
+            schedules=tally.runs,
+            different=len(tally.digests),
+            seconds=self.deadline.elapsed,
+            max_delay=self.max_delay or MAX_DELAY,
+            faults=faults,
+            omissions=as_limits(omissions) if failure else tuple(omissions),
+            coverage=None if failure or obstacle else tally.coverage,
             first=self.first,
             trivial=tally.trivial,
         )
@@ -598,11 +615,11 @@ class _ScheduleSearch:
     def _missed(self, faults: Mapping[str, int]) -> Iterator[Omission]:
         """The runs that could not be judged, and the faults that never struck."""
         kinds = Counter[OmissionKind]()
-        for one, runs in (+self.tally.omissions).items():
-            kinds[one.kind] += 1
-            if kinds[one.kind] <= _EXAMPLES:
-                yield replace(one, subject=f"{runs:,} of the runs {one.subject}")
-        for kind, _, function in (one.partition("=") for one in self.plain.faults):
+        for omission, runs in (+self.tally.omissions).items():
+            kinds[omission.kind] += 1
+            if kinds[omission.kind] <= _EXAMPLES:
+                yield replace(omission, subject=f"{runs:,} of the runs {omission.subject}")
+        for kind, _, function in (fault.partition("=") for fault in self.plain.faults):
             if function and function not in self.tally.functions:
                 text = f"{function} was never started as a task, so no fault struck it"
                 yield OmissionKind.UNSTARTED_TASK.of(text)

@@ -48,9 +48,10 @@ class ForwardingSession(TwoPhaseCommitSession):
         coordinator = self.sites[C]
         own = coordinator.core.transactions.get(T)
         decided = coordinator.past(core.Decided)
-        decision = own.decision if own else next((one.decision for one in decided), None)
+        decision = own.decision if own else next((record.decision for record in decided), None)
+        undecided = own.phase if own else "idle"
         return {
-            "coordinator": "decided" if decided else own.phase if own else "idle",
+            "coordinator": "decided" if decided else undecided,
             "yes_votes": own.yes if own else (),
             "no_votes": own.no if own else (),
             "coordinator_decision": decision,
@@ -81,7 +82,7 @@ class SimulatedForwarding(ForwardingSession):
                 return True
         shown = self.state()
         collecting = self.sites[C].up and shown["coordinator_decision"] is None
-        return collecting or any(self.sites[one].up for one in shown["owing"])
+        return collecting or any(self.sites[node].up for node in shown["owing"])
 
     def unsettled(self) -> str:
         """A running participant without a decision. The coordinator may wait for a dead one."""

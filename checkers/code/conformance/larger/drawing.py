@@ -69,7 +69,7 @@ def drawn_plans(actions: int, count: int, seed: int) -> list[RunPlan]:
 
     def number(bits: int) -> strategies.SearchStrategy[int]:
         digits = strategies.tuples(*[strategies.booleans()] * bits)
-        return digits.map(lambda row: sum(one << at for at, one in enumerate(row)))
+        return digits.map(lambda row: sum(digit << at for at, digit in enumerate(row)))
 
     @seeded(seed)
     @settings(
@@ -84,7 +84,7 @@ def drawn_plans(actions: int, count: int, seed: int) -> list[RunPlan]:
     )
     @given(strategies.tuples(*[number(2)] * actions), number(2), number(16))
     def note(weights: tuple[int, ...], delayed: int, rest: int) -> None:
-        favoured = tuple(_WEIGHTS[one] for one in weights)
+        favoured = tuple(_WEIGHTS[weight] for weight in weights)
         plans.append(RunPlan(favoured, delayed / 8, f"{seed} {len(plans)} {rest}"))
 
     note()
@@ -171,15 +171,15 @@ class RunDrawer:
         return list(map(self._run, islice(self._best(walks), len(walks) // candidates)))
 
     def _run(self, walk: _Walk) -> SpecRun:
-        states = walk.start, *(one.after for one in walk.steps)
-        labels = map(self._stepper.label, states, (one.move for one in walk.steps))
+        states = walk.start, *(step.after for step in walk.steps)
+        labels = map(self._stepper.label, states, (step.move for step in walk.steps))
         return SpecRun(tuple(map(self._stepper.values, states)), tuple(labels))
 
     # -- choosing among walks ----------------------------------------------------------------------
 
     def _best(self, walks: list[_Walk]) -> Iterator[_Walk]:
         """Yield the walk that adds most, again and again. Gains only fall, so few are renewed."""
-        queue = sorted((-self._gain(one), at) for at, one in enumerate(walks))
+        queue = sorted((-self._gain(walk), at) for at, walk in enumerate(walks))
         while queue:
             _, at = heapq.heappop(queue)
             entry = -self._gain(walks[at]), at
@@ -193,7 +193,7 @@ class RunDrawer:
 
     def _gain(self, walk: _Walk) -> float:
         gain = 0.0
-        for number, history in {one.kind: one.history for one in walk.steps}.items():
+        for number, history in {step.kind: step.history for step in walk.steps}.items():
             kind = self._kinds[number]
             unseen = history & ~kind.kept_history
             gain += 1 / (1 + kind.kept) ** 2 + self._history * unseen.bit_count()
@@ -205,7 +205,7 @@ class RunDrawer:
         """An earlier walk up to a step of a rare kind, with or without that step."""
         if not self._kinds or chance.random() >= _RESUMED:
             return None
-        (kind,) = chance.choices(self._kinds, [1 / one.drawn for one in self._kinds])
+        (kind,) = chance.choices(self._kinds, [1 / kind.drawn for kind in self._kinds])
         walk, length = self._place(kind, chance)
         return _Walk(walk.start, walk.steps[: length - chance.randrange(2)])
 
@@ -254,12 +254,12 @@ class RunDrawer:
                 if move[:2] not in held:
                     is_held = chance.random() < plan.delayed
                     held[move[:2]] = now + chance.randrange(self._length // 2) if is_held else 0
-            if ready := [one for one in moves if held[one[:2]] <= now]:
+            if ready := [move for move in moves if held[move[:2]] <= now]:
                 move = chance.choice(ready)
                 del held[move[:2]]
                 return move
             waiting += moves
-        return min(waiting, key=lambda one: held[one[:2]], default=None)
+        return min(waiting, key=lambda move: held[move[:2]], default=None)
 
     def _order(self, plan: RunPlan, chance: random.Random) -> list[int]:
         """The actions in a random order, in which those of high weight tend to come first."""

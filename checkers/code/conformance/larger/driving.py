@@ -135,15 +135,22 @@ class _RunDriver:
         self.failure: RunFailure | None = None
         self._code = code
         self._parameters = parameters
-        self._names = tuple(one.name for one in instance.ir.variables)
+        self._names = tuple(variable.name for variable in instance.ir.variables)
         self._evaluator = AutoCapacityEvaluator(instance, instance)
         self._actions = instance.ir.actions
         self._torn: Counter[str] = Counter()
         self._passive = is_passive(instance.ir)
         results = SpecResults.of(instance.reference(), code.adapter)
-        about = done.compared, with_strings(instance.ir), instance.processes, results
         self._new = partial(
-            SessionRun, code.adapter, self._names, self.calls, code.patience, *about
+            SessionRun,
+            adapter=code.adapter,
+            variables=self._names,
+            calls=self.calls,
+            patience=code.patience,
+            compared=done.compared,
+            texts=with_strings(instance.ir),
+            processes=instance.processes,
+            results=results,
         )
         self._session = self._new()
         self._run = SpecRun(())
@@ -177,7 +184,7 @@ class _RunDriver:
             session.step(label, before, after)
             self.done.actions[label.action] += 1
             if self._torn[label.action] < _TEARS or at + 1 == len(run.labels):
-                crashes = (one.label for one in self._steps(run.states[at], Kind.CRASH))
+                crashes = (step.label for step in self._steps(run.states[at], Kind.CRASH))
                 tears = session.tear(crashes, partial(self._crashed, run.states[at], label))
                 self._torn[label.action] += tears
                 self.done.tears += tears
@@ -189,22 +196,30 @@ class _RunDriver:
 
     def _steps(self, state: State, kind: Kind | None) -> Iterator[Transition]:
         """The spec's steps of a kind, or of any. They are computed only as they are read."""
-        for name in (one.name for one in self._actions if kind in (None, one.kind)):
+        for name in (action.name for action in self._actions if kind in (None, action.kind)):
             self.calls.number += 1  # This time is not that of a call which hangs.
             yield from self._evaluator(methodcaller("steps_of", name, state))[0]
 
     def _crashed(self, state: State, struck: Label) -> Iterator[Named]:
         def steps(state: State, kind: Kind | None) -> Iterator[tuple[Label, State]]:
             found = self._steps(state, kind)
-            return ((one.label, one.target) for one in found if not isinstance(one.target, Trap))
+            return (
+                (step.label, step.target) for step in found if not isinstance(step.target, Trap)
+            )
 
         return map(self._named, ends_after_crash(state, steps, struck))
 
     def _failed(self, stopped: ReplayStopped) -> RunFailure:
         run = self._run.until(self._taken)
         state, label = (run.states[-2], run.labels[-1]) if run.labels else (run.states[0], None)
-        about = stopped.outcome, stopped.reason, stopped.differences
-        divergence = Divergence(state, label, *about, reason_parts=stopped.reason_parts)
+        divergence = Divergence(
+            state,
+            label,
+            stopped.outcome,
+            stopped.reason,
+            stopped.differences,
+            reason_parts=stopped.reason_parts,
+        )
         declines = stopped.outcome in (Outcome.STEP_REFUSED, Outcome.INCONCLUSIVE)
         declines |= stopped.error is not None and not isinstance(stopped.error, _ACCIDENTS)
         return RunFailure(run, divergence, declines, self._session.has_begin)

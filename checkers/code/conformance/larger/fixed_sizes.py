@@ -57,9 +57,11 @@ def rests_on_loss(shrunk: FailureShrinker, compared: ComparedVariableCounts) -> 
     no more than a message that is very late.
     """
     run = shrunk.failure.run
-    names = [one.name for one in shrunk.instance.ir.variables]
+    names = [variable.name for variable in shrunk.instance.ir.variables]
     for label, before, after in zip(run.labels, run.states, run.states[1:], strict=False):
-        changed = (one for one in zip(names, before, after, strict=True) if one[1] != one[2])
+        changed = (
+            change for change in zip(names, before, after, strict=True) if change[1] != change[2]
+        )
         is_shown = (isinstance(old, frozenset) and n in compared.times for n, old, _ in changed)
         if label.kind is Kind.DROP and not all(is_shown):
             return True
@@ -77,8 +79,10 @@ class _Suspect:
         sizes = self.shrunk.sizes
         size = self.shrunk.size
         self._counts_nodes = self.name in sizes.node_sets
-        lower = (size.with_value(self.name, one) for one in reversed(size.raised[self.name]))
-        self._lower = next(filter(None, (sizes.instance(one.parameters) for one in lower)), None)
+        lower = (size.with_value(self.name, value) for value in reversed(size.raised[self.name]))
+        self._lower = next(
+            filter(None, (sizes.instance(smaller.parameters) for smaller in lower)), None
+        )
 
     def is_fixed(self, plans: Sequence[RunPlan]) -> bool:
         """True if the code is never told the value, and cannot know it or declines to exceed it."""
@@ -104,7 +108,9 @@ class _Suspect:
             return len(list(takewhile(lambda pair: pair[0] == pair[1], pairs)))
         named: set[Node] = set()
         for at, label in enumerate(run.labels):
-            nodes = (one for one in parts_of([label.parameters, label.choices]) if self._has(one))
+            nodes = (
+                part for part in parts_of([label.parameters, label.choices]) if self._has(part)
+            )
             named.update(nodes)
             if len(named) > lower.parameters[self.name]:
                 return at
@@ -121,10 +127,10 @@ class _Suspect:
         if len(states) != len(run.labels):
             return False
         own = _steps(shrunk.instance, run.states[-2])
-        ends = (one.target for one in _steps(lower, states[-1]) if one not in own)
+        ends = (step.target for step in _steps(lower, states[-1]) if step not in own)
         others = (SpecRun((*states, end), run.labels) for end in ends if not isinstance(end, Trap))
         fails = partial(shrunk.code.failure, lower, stored(lower.parameters))
-        return any(shrunk.failure.declines or not fails([one]) for one in others)
+        return any(shrunk.failure.declines or not fails([other]) for other in others)
 
     def _is_read(self) -> bool:
         """True if the run ends otherwise when the parameter is no number."""

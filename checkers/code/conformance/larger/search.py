@@ -120,7 +120,14 @@ def run_larger(
     if cost > _INTERPRETED:
         sizes.threshold = 0  # Such code has too few runs to spare any.
     plans = drawn_plans(len(sizes.example.ir.actions), runs or RUNS // cost, seed)
-    search = _Search(sizes, code, plans, _SHRINKING // min(cost, 10), properties, model)
+    search = _Search(
+        sizes=sizes,
+        code=code,
+        plans=plans,
+        budget=_SHRINKING // min(cost, 10),
+        properties=properties,
+        model=model,
+    )
     if isinstance(adapter, KeyedAdapter):
         usual = len(plans) - len(plans) // _FOR_KEYS
         search.plans = plans[:usual]
@@ -195,8 +202,8 @@ class _Search:
             self._omissions.append(
                 OmissionKind.STOPPED.of(f"larger instances: only {made} in time")
             )
-        raised = dict.fromkeys(name for one in self._driven for name in one.raised)
-        reached = {n: max(int(one.parameters[n]) for one in self._driven) for n in raised}
+        raised = dict.fromkeys(name for size in self._driven for name in size.raised)
+        reached = {n: max(int(size.parameters[n]) for size in self._driven) for n in raised}
         return LargerRuns(
             runs=done.runs,
             steps=done.steps,
@@ -220,7 +227,7 @@ class _Search:
             runs = result.best
             if instance and all(int(size.parameters[name]) <= most for name, most in ceilings):
                 instance.take_capacities(result.capacities)
-                own = runs if instance.compiled else [followed(instance, one) for one in runs]
+                own = runs if instance.compiled else [followed(instance, run) for run in runs]
                 yield AgreedRuns(instance, own)
 
     def _searched(self, workers: int, tell: Callable[[int], None]) -> LargerFinding | None:
@@ -229,7 +236,7 @@ class _Search:
         count = len(self.sizes.chosen())
         while first < count:
             sizes = self.sizes.chosen()
-            if not any(one.raised for one in sizes) and not self.sizes.ceilings:
+            if not any(size.raised for size in sizes) and not self.sizes.ceilings:
                 self._omissions.append(OmissionKind.NO_LARGER_INSTANCE.of())
             for size, result in self._results(sizes, first, workers, tell):
                 if workers > 1 and result.failure and not self._repeats(size, result.failure):
@@ -288,11 +295,11 @@ class _Search:
             found: list[_SizeResult] = []
 
             def counting(steps: int) -> None:
-                tell(steps + sum(one.counts.steps for one in found))
+                tell(steps + sum(result.counts.steps for result in found))
 
             for at in range(first + worker, len(sizes), workers):
                 # One turn is enough for an instance that is no larger.
-                later = (one.parameters for one in sizes[at + 1 :])
+                later = (later.parameters for later in sizes[at + 1 :])
                 is_left_out = not sizes[at].raised and sizes[at].parameters in later
                 plans = () if is_left_out else self._plans_of(at, sizes)
                 found.append(self._tried(sizes[at], plans, counting))
@@ -387,7 +394,9 @@ class _Search:
             self._omissions.append(OmissionKind.TOO_LARGE.of(_options(size), result.too_large))
         if result.stopped is not None:
             raise result.stopped
-        is_known = any(one.kind is OmissionKind.LARGER_SPEC_FAILS for one in self._omissions)
+        is_known = any(
+            omission.kind is OmissionKind.LARGER_SPEC_FAILS for omission in self._omissions
+        )
         if result.spec_failure is not None and not is_known:
             self._omissions += self._spec_failure(size, result.spec_failure)
 
@@ -404,14 +413,21 @@ class _Search:
             yield OmissionKind.TOO_LARGE.of(_options(size), str(failed))
             return
         words = ["quorate check", shlex.quote(self.model), _options(size)]
-        words += [f"--flaw {one}" for one in instance.flaws]
+        words += [f"--flaw {flaw}" for flaw in instance.flaws]
         words += [f"--property {failed.cause}"] if isinstance(failed.cause, str) else []
         yield OmissionKind.LARGER_SPEC_FAILS.of(f"{failed}, as `{' '.join(words)}` shows")
 
     def _finding(self, size: Size, failure: RunFailure) -> LargerFinding | None:
         """Shrink a failure. If it is only a limit or a doubt, note that and return None."""
         code = replace(self.code, deadline=NO_DEADLINE)
-        shrunk = FailureShrinker(self.sizes, code, size, failure, self.budget, self.code.deadline)
+        shrunk = FailureShrinker(
+            sizes=self.sizes,
+            code=code,
+            size=size,
+            failure=failure,
+            budget=self.budget,
+            deadline=self.code.deadline,
+        )
         # On the scheduled loop, a step that is not steered has no result only if it waits for ever.
         waits = code.adapter.control is Control.SCHEDULED and not shrunk.instance.processes
         if failure.divergence.outcome is Outcome.INCONCLUSIVE and not (waits or failure.hangs):
@@ -481,6 +497,6 @@ def _group(instance: Instance, size: Size, failure: RunFailure) -> DivergenceGro
         processes=instance.processes,
         note=failure.divergence.reason,
     )
-    names = tuple(one.name for one in instance.ir.variables)
+    names = tuple(variable.name for variable in instance.ir.variables)
     trace = Trace(names, failure.run.states, failure.run.labels, meta)
     return DivergenceGroup(failure.divergence, 1, trace)

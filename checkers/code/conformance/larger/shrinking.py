@@ -99,7 +99,7 @@ def smallest_spec_failure(
         return None
 
     for name, values in size.raised.items():
-        size = next(filter(failure, (size.with_value(name, one) for one in values)), size)
+        size = next(filter(failure, (size.with_value(name, value) for value in values)), size)
     return size, failure(size)
 
 
@@ -167,7 +167,9 @@ class FailureShrinker:
         steps = last.run._replace(labels=tuple(labels))
         run = followed(instance, steps, chance, is_pile=bool(size.threshold))
         wanted = last.divergence.label
-        if not run.states or (wanted and all(one.action != wanted.action for one in run.labels)):
+        if not run.states or (
+            wanted and all(label.action != wanted.action for label in run.labels)
+        ):
             return False
         attempt = tuple(size.parameters.values()), run.labels
         if attempt in self._tried:

@@ -97,16 +97,16 @@ class InstanceSizes:
     ) -> None:
         self._make = make
         self.threshold = threshold
-        instances = [make(one) for one in small]
+        instances = [make(parameters) for parameters in small]
         self.example = instances[0]
         spec = instances[0].spec
         self._made: _Instances = {frozenset(stored(i.parameters).items()): i for i in instances}
         self._used: _Instances = {}
         self._valid: dict[frozenset[tuple[str, Setting]], bool] = {}
         self._typed = {
-            setting: one.parameters[setting[0]]
-            for one in instances
-            for setting in stored(one.parameters).items()
+            setting: instance.parameters[setting[0]]
+            for instance in instances
+            for setting in stored(instance.parameters).items()
         }
         self.node_sets, bounds, plain, names = size_attributes(spec)
         plain = {
@@ -114,7 +114,7 @@ class InstanceSizes:
             for name, value in plain.items()
             if self._is_valid({**small[0], name: value})
         }
-        self._small = [{**plain, **stored(one.parameters)} for one in instances]
+        self._small = [{**plain, **stored(instance.parameters)} for instance in instances]
         numbers = {name for name, value in self._small[0].items() if type(value) is int}
         self._bounds = {
             name: GROWTHS[-1].bounds if names.cuts_steps(name) else _MORE_VALUES
@@ -153,7 +153,7 @@ class InstanceSizes:
         return self._valid[key]
 
     def _can_build(self, parameters: Parameters) -> bool:
-        typed = {name: self._typed.get((name, one), one) for name, one in parameters.items()}
+        typed = {name: self._typed.get((name, value), value) for name, value in parameters.items()}
         try:
             assert self.example.spec is not None
             with suppress(SpecErrors):
@@ -164,11 +164,11 @@ class InstanceSizes:
 
     def chosen(self) -> list[Size]:
         """A size for each growth, from the small instances in turn; some may be the same."""
-        small = sorted(self._small, key=lambda one: repr(sorted(one.items())))
+        small = sorted(self._small, key=lambda parameters: repr(sorted(parameters.items())))
         alone = [_ALONE._replace(only=name) for name in self.numbers[:_MOST_ALONE]]
         counts = [_TWO_DIGITS._replace(only=name) for name in self._counts[:_MOST_ALONE]]
         growths = *GROWTHS, *(alone if alone[1:] else ()), *counts
-        found = [self._grown(small[at % len(small)], one) for at, one in enumerate(growths)]
+        found = [self._grown(small[at % len(small)], growth) for at, growth in enumerate(growths)]
         lossy = {**small[0], **dict.fromkeys(self.losses, True)}
         if self.losses and self._is_valid(lossy):
             found.append(self._grown(lossy, _LOSSY))
@@ -220,7 +220,10 @@ class InstanceSizes:
         """Raise all parameters or, if that is not allowed, each as nearly as it is."""
         small = start.small
         # Each parameter starts from its highest value in any small instance.
-        wanted = {n: max(int(one[n]) for one in self._small) + step for n, step in more.items()}
+        wanted = {
+            n: max(int(parameters[n]) for parameters in self._small) + step
+            for n, step in more.items()
+        }
         for name, ceiling in self.ceilings.items():
             wanted[name] = max(int(small[name]), min(wanted.get(name, 0), ceiling))
         size = start._replace(parameters={**small, **wanted})
@@ -232,6 +235,8 @@ class InstanceSizes:
             # An assumption may ask for an odd number.
             above = [value + 1] if low < value and name not in self.ceilings else []
             values = value, *above, *range(value - 1, low, -1)
-            allowed = (one for one in values if self._is_valid({**size.parameters, name: one}))
+            allowed = (
+                value for value in values if self._is_valid({**size.parameters, name: value})
+            )
             size = size.with_value(name, next(allowed, int(size.parameters[name])))
         return size

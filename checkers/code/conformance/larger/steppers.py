@@ -70,8 +70,8 @@ class Stepper(Protocol):
 def claims_of(instance: Instance, names: Collection[str] | None) -> tuple[Property, ...]:
     """The invariants and step properties with these names; with None, all of them."""
     kinds = PropertyKind.ALWAYS, PropertyKind.STEP
-    found = (one for one in instance.ir.properties if one.kind in kinds)
-    return tuple(one for one in found if names is None or one.name in names)
+    found = (claim for claim in instance.ir.properties if claim.kind in kinds)
+    return tuple(claim for claim in found if names is None or claim.name in names)
 
 
 class InterpretedStepper:
@@ -79,7 +79,7 @@ class InterpretedStepper:
 
     def __init__(self, instance: Instance, claims: Sequence[Property] = ()) -> None:
         self.semantics = semantics_of(instance.ir, instance.universe)
-        self.actions = [one.name for one in instance.ir.actions]
+        self.actions = [action.name for action in instance.ir.actions]
         self.bounded: set[int] = set()
         self.words = 0
         self._claims = claims
@@ -98,7 +98,7 @@ class InterpretedStepper:
         steps, is_cut = self.semantics.steps_of(self.actions[action], state)
         if is_cut:
             self.bounded.add(action)
-        return [Move(action, one.label, one.target) for one in steps]
+        return [Move(action, step.label, step.target) for step in steps]
 
     def moves_as(self, state: State, label: Label) -> list[Move]:
         """The steps with a label. The other steps of its action are not computed."""
@@ -155,7 +155,7 @@ class NativeStepper:
 
     def __init__(self, instance: Instance, claims: tuple[Property, ...]) -> None:
         ir = replace(instance.ir, properties=claims, refinements=())
-        self.bounded = {at for at, one in enumerate(ir.actions) if any(bounds_of(one.body))}
+        self.bounded = {at for at, action in enumerate(ir.actions) if any(bounds_of(action.body))}
         self._code = code = CompiledStepper(instance, with_condition_branches(ir))
         self.words = max(code.masks, default=0).bit_length() // 64
         given = code.given(-1)  # These bits lie above the state's, and small numbers hash faster.
@@ -184,7 +184,7 @@ class NativeStepper:
             raise InternalDisagreement(
                 "compiled code has a trap that the evaluator lacks"
             ) from None
-        return [Move(action, one >> self._shift & self._given, one) for one in targets]
+        return [Move(action, target >> self._shift & self._given, target) for target in targets]
 
     def changes(self, state: int, move: Move) -> bool:
         """See `Stepper`."""
@@ -194,7 +194,7 @@ class NativeStepper:
         """See `Stepper`."""
         code = self._code
         changed = state ^ move.target
-        return tuple([not changed & one for one in code.masks]), code.branches(move.target)
+        return tuple([not changed & mask for mask in code.masks]), code.branches(move.target)
 
     def arrive(self, state: int, move: Move) -> int:
         """See `Stepper`."""
@@ -210,7 +210,7 @@ class NativeStepper:
 
     def values(self, state: int) -> State:
         """See `Stepper`."""
-        return tuple([self._value(at, state & one) for at, one in enumerate(self._code.masks)])
+        return tuple([self._value(at, state & mask) for at, mask in enumerate(self._code.masks)])
 
     def label(self, state: int, move: Move) -> Label:
         """See `Stepper`."""
@@ -218,7 +218,7 @@ class NativeStepper:
         if not self._chooses(move.action):
             return label
         after = self.values(move.target)
-        for one in self._exact.semantics.taken(self.values(state), label):
-            if one.target == after:
-                return one.label
+        for step in self._exact.semantics.taken(self.values(state), label):
+            if step.target == after:
+                return step.label
         raise InternalDisagreement("compiled code has a step that the evaluator lacks")

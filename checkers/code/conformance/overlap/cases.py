@@ -72,8 +72,11 @@ class OverlapCase:
         """The case that a trace has saved."""
         saved = trace.meta.overlap
         assert saved is not None
-        way = trace.states[: saved.start + 1], trace.labels[: saved.start]
-        case = cls(*way, saved.lanes, saved.strict, then=saved.then, messages=saved.messages)
+        states = trace.states[: saved.start + 1]
+        labels = trace.labels[: saved.start]
+        case = cls(
+            states, labels, saved.lanes, saved.strict, then=saved.then, messages=saved.messages
+        )
         return replace(case, moment=Moment(saved.resource, saved.moment), fault=saved.fault)
 
     def at(self, sent: OverlapCase) -> OverlapCase:
@@ -83,7 +86,7 @@ class OverlapCase:
     @property
     def steps(self) -> tuple[Label, ...]:
         """The steps of all lanes."""
-        return tuple(one for lane in self.lanes for one in lane)
+        return tuple(label for lane in self.lanes for label in lane)
 
     @property
     def is_of_restart(self) -> bool:
@@ -108,7 +111,7 @@ class OverlapCase:
     @property
     def actions(self) -> str:
         """The names of the steps' actions."""
-        return " and ".join(sorted(one.action for one in self.steps))
+        return " and ".join(sorted(step.action for step in self.steps))
 
 
 class LabelFollower:
@@ -116,14 +119,14 @@ class LabelFollower:
 
     def __init__(self, instance: Instance) -> None:
         self._semantics = AutoCapacityEvaluator(instance, instance)
-        self._names = [one.name for one in instance.ir.variables]
+        self._names = [variable.name for variable in instance.ir.variables]
         self._next = lru_cache(1 << 12)(self._successors)
 
     def _successors(self, state: State, label: Label) -> list[tuple[Label, State]]:
         """The step with the label's choices first, and then those with others."""
         steps = self._semantics(methodcaller("taken", state, label))
-        steps = sorted(steps, key=lambda one: one.label != label)
-        return [(one.label, one.target) for one in steps if not isinstance(one.target, Trap)]
+        steps = sorted(steps, key=lambda step: step.label != label)
+        return [(step.label, step.target) for step in steps if not isinstance(step.target, Trap)]
 
     def named(self, state: State) -> Named:
         """A state by its variables."""
@@ -142,7 +145,7 @@ class LabelFollower:
         """All states that the steps can lead to, whatever they choose."""
         states = [state]
         for label in labels:
-            states = [after for one in states for _, after in self._next(one, label)]
+            states = [after for state in states for _, after in self._next(state, label)]
         return list(map(self.named, states))
 
     def steps(self, states: Sequence[State], labels: Sequence[Label]) -> list[OverlappingStep]:
@@ -164,8 +167,8 @@ class LabelFollower:
         """A case at the end of another way; None if its steps are not as possible there."""
 
         def possible(case: OverlapCase) -> list[int]:
-            ways = ([one.label for one in order] for order in orders(self.lanes(case)))
-            return [len(self.taken(case.states[-1], (*one, *case.then))) for one in (*ways, ())]
+            ways = ([step.label for step in order] for order in orders(self.lanes(case)))
+            return [len(self.taken(case.states[-1], (*way, *case.then))) for way in (*ways, ())]
 
         taken = self.taken(case.states[0], labels)
         states = case.states[0], *(state for _, state in taken)
@@ -177,7 +180,7 @@ class LabelFollower:
         start = later = case.states[-1]
         if case.moment and len(both := self.taken(start, case.steps)) == len(case.steps):
             later = both[0][1]
-        return [self.lane(later if at else start, one) for at, one in enumerate(case.lanes)]
+        return [self.lane(later if at else start, labels) for at, labels in enumerate(case.lanes)]
 
 
 @lru_cache(1 << 12)

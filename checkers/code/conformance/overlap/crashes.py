@@ -266,11 +266,27 @@ class CrashTester(CaseRunner):
                 return  # The campaign names the line.
             if ending is not None:
                 run = _FaultRun(
-                    case.moment, callees, ending.kind, self._worded(ending), half, loss, point
+                    moment=case.moment,
+                    callees=callees,
+                    ending=ending.kind,
+                    text=self._worded(ending),
+                    half=half,
+                    loss=loss,
+                    point=point,
                 )
                 struck.runs.append(run)
             elif is_judged:
-                struck.runs.append(_FaultRun(case.moment, callees, None, "", None, loss, point))
+                struck.runs.append(
+                    _FaultRun(
+                        moment=case.moment,
+                        callees=callees,
+                        ending=None,
+                        text="",
+                        half=None,
+                        loss=loss,
+                        point=point,
+                    )
+                )
             if not begun or loss >= begun[-1].victim.ways or (ending and half is None):
                 return
 

@@ -92,9 +92,11 @@ class StepProber:
             self._moments.append(moment)
             stacks = moments.stacks()
             session = self.driver.session
-            self._waiting.append([_owners((f for f, _ in one), session) for one in stacks])
+            self._waiting.append([_owners((f for f, _ in stack), session) for stack in stacks])
             tasks = zip(moments.working(), self._waiting[-1], strict=True)
-            self._servers.append([one for task, one in tasks if one and moments.is_serving(task)])
+            self._servers.append(
+                [stack for task, stack in tasks if stack and moments.is_serving(task)]
+            )
             if self.step.label.kind in BY_ENVIRONMENT:
                 self._holdings.append(_held_by(session))
                 shown = projected(session)
@@ -108,7 +110,7 @@ class StepProber:
         loop = self.driver.loop
         session = self.driver.session
         frames = [frame for frame, _ in loop.files.awaiting()] + _callers(sys._getframe())
-        frames = [one for one in frames if is_foreign(one.f_code.co_filename)]
+        frames = [frame for frame in frames if is_foreign(frame.f_code.co_filename)]
         self._frames += frames
         calls = [(Invocation.of(frame), x) for frame in frames for x in _owners([frame], session)]
         others = (Invocation.of(x) for x in frames if x.f_locals.get("self") is not session)
@@ -117,8 +119,12 @@ class StepProber:
 
     def _writers(self) -> set[int]:
         """Those of the session's objects whose calls have led to writes."""
-        called = {id(one) for write in self._writes for _, one in write.calls}
-        return {*_held_by(self.driver.session, lambda one: id(one) in called)} if called else called
+        called = {id(owner) for write in self._writes for _, owner in write.calls}
+        return (
+            {*_held_by(self.driver.session, lambda candidate: id(candidate) in called)}
+            if called
+            else called
+        )
 
     def _before_writes(
         self, mine: set[int], parts: set[int], classes: Collection[type] = ()
@@ -126,16 +132,16 @@ class StepProber:
         """The moments before the node's writes, and the calls with none between two of theirs."""
 
         def callees(write: WriteMoment) -> set[type]:
-            return set(map(type, _below([one for _, one in write.calls], mine)))
+            return set(map(type, _below([owner for _, owner in write.calls], mine)))
 
-        own = (one for one in self._writes if callees(one).isdisjoint(classes))
-        found, unsplit = of_the_node(own, mine, lambda one: id(one) in parts)
+        own = (write for write in self._writes if callees(write).isdisjoint(classes))
+        found, unsplit = of_the_node(own, mine, lambda candidate: id(candidate) in parts)
         moments = (StepMoment(x.at, callees=_names(callees(x))) for x in found)
         return sorted(moments), unsplit
 
     def _makes_room(self, awaits: tuple[str, ...]) -> bool:
         """True if a moment is kept. Faults strike the last rounds of a loop, and the first."""
-        visits = [at for at, one in enumerate(self._moments) if one.awaits == awaits]
+        visits = [at for at, moment in enumerate(self._moments) if moment.awaits == awaits]
         if self._keeps_last and len(visits) == 2 * VISITS:
             at = visits[VISITS]
             del self._moments[at], self._waiting[at], self._servers[at], self._holdings[at : at + 1]
@@ -311,12 +317,12 @@ def _is_named(case: OverlapCase) -> bool:
 
 
 def _below(stack: list[object], mine: set[int]) -> Iterator[object]:
-    first = next((at for at, one in enumerate(stack) if id(one) in mine), len(stack))
-    return (one for one in stack[first:] if id(one) not in mine)
+    first = next((at for at, owner in enumerate(stack) if id(owner) in mine), len(stack))
+    return (owner for owner in stack[first:] if id(owner) not in mine)
 
 
 def _names(classes: Iterable[type]) -> frozenset[str]:
-    return frozenset(f"{one.__module__}.{one.__qualname__}" for one in classes)
+    return frozenset(f"{cls.__module__}.{cls.__qualname__}" for cls in classes)
 
 
 class _Position(NamedTuple):
@@ -354,16 +360,16 @@ class _CallWatcher:
             if event in ("call", "return") and is_foreign(frame.f_code.co_filename):
                 frames = _callers(frame if event == "call" else frame.f_back)
                 owners = _owners(frames, self._session)
-                self.ran.update((id(one), one) for one in owners)
-                self.called.update(id(one) for one in owners[:1] if _can_be_node(one))
+                self.ran.update((id(owner), owner) for owner in owners)
+                self.called.update(id(owner) for owner in owners[:1] if _can_be_node(owner))
                 thread = threads.local.thread
                 running = asyncio.current_task() if thread is None else thread.task or thread
                 is_applying = bool(frames) and running is task()
                 within = tuple(dict.fromkeys(map(id, owners))) if is_applying else None
                 is_session = any(
-                    one.f_locals.get("self") is self._session
-                    and not (owners and one.f_code.co_flags & inspect.CO_COROUTINE)
-                    for one in frames[-1:]
+                    frame.f_locals.get("self") is self._session
+                    and not (owners and frame.f_code.co_flags & inspect.CO_COROUTINE)
+                    for frame in frames[-1:]
                 )
                 self._enter(_Position(within, is_session))
 
@@ -383,19 +389,30 @@ class _CallWatcher:
         inside = set[str]()
         after = set[str]()
         has_entered = False
-        calls = [at for at, (one, _) in enumerate(self._stretches) if mine & {*(one.within or ())}]
+        calls = [
+            at
+            for at, (stretch, _) in enumerate(self._stretches)
+            if mine & {*(stretch.within or ())}
+        ]
         first_call = next(iter(calls), 0)
         for at, ((within, _), changed) in enumerate(self._stretches):
             if at < first_call and not changed:  # such as the turn of a thread that polls
                 continue
             is_inside = bool(at) if within is None else at in calls
             has_entered |= is_inside
-            (inside if is_inside else after if has_entered else before).update(changed)
+            if is_inside:
+                inside.update(changed)
+            elif has_entered:
+                after.update(changed)
+            else:
+                before.update(changed)
         if not (inside if self._changes.can_project else has_entered):
             if not calls:  # the session does the work itself
                 return frozenset(), frozenset()
             # Either others do the node's work, or there is none, as for a repeated request.
-            inside = set().union(*(names for one, names in self._stretches if not one.is_session))
+            inside = set().union(
+                *(names for stretch, names in self._stretches if not stretch.is_session)
+            )
         variables = self._changes.variables
         return await variables(before - inside), await variables(after - inside)
 
@@ -430,24 +447,25 @@ def _owners(frames: Iterable[FrameType], session: object) -> list[object]:
             found.append(first)
         elif is_coroutine and not code.co_qualname.startswith(f"{type(session).__qualname__}."):
             found.append(code)
-    return [one for one in found if one is not session]
+    return [names for names in found if names is not session]
 
 
 def _is_programs(kind: type) -> bool:
     return is_foreign(getattr(sys.modules.get(kind.__module__), "__file__", None) or "<")
 
 
-def _can_be_node(one: object) -> bool:
+def _can_be_node(candidate: object) -> bool:
     """True for an object with coroutines, or in a threaded service with any public method."""
-    return _has_methods(cast(Any, type(one)), plain=threads.local.threads.service is not None)
+    return _has_methods(cast(Any, type(candidate)), plain=threads.local.threads.service is not None)
 
 
 @cache
 def _has_methods(kind: Any, *, plain: bool) -> bool:
-    members = (one for base in kind.__mro__ for one in vars(base).items())
+    members = (member for base in kind.__mro__ for member in vars(base).items())
     return _is_programs(kind) and any(
-        inspect.iscoroutinefunction(one) or (plain and inspect.isfunction(one) and name[0] != "_")
-        for name, one in members
+        inspect.iscoroutinefunction(member)
+        or (plain and inspect.isfunction(member) and name[0] != "_")
+        for name, member in members
     )
 
 
@@ -462,13 +480,13 @@ def _held_by(
         parts = gc.get_referents(*level)
         level = []
         while parts:
-            if id(one := parts.pop()) not in seen:
-                seen.add(id(one))
-                if isinstance(one, CONTAINERS):
-                    parts += gc.get_referents(one)
-                elif _is_programs(type(one)) and not isinstance(one, type):
-                    level.append(one)
-        found |= {id(one): (depth, one) for one in level if is_wanted(one)}
+            if id(part := parts.pop()) not in seen:
+                seen.add(id(part))
+                if isinstance(part, CONTAINERS):
+                    parts += gc.get_referents(part)
+                elif _is_programs(type(part)) and not isinstance(part, type):
+                    level.append(part)
+        found |= {id(candidate): (depth, candidate) for candidate in level if is_wanted(candidate)}
     return found
 
 

@@ -7,7 +7,6 @@ import gc
 import pickle
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import count, takewhile
@@ -149,8 +148,11 @@ class CaseRunner(ABC):
             not_controlled(loop, error)
         loop.scheduler.fault_free = True
         await loop.idle()
-        with suppress(*[Exception] * bool(case.fault)):  # it may not expect what a fault has left
+        try:
             await driver.close()
+        except Exception:
+            if not case.fault:  # The session need not expect what a fault has left.
+                raise
 
     def _ran(
         self, case: OverlapCase, work: Callable[[SessionDriver], Awaitable[T]]
@@ -194,7 +196,7 @@ class CaseRunner(ABC):
             workers, ordered=True, deadline=Deadline(max(deadline.remaining, 0) + 12 * _RUN)
         )
         tasks = range(min(workers, len(items)))
-        shares = [one.result() for one in pool.run(partial(run_silenced, share), tasks)]
+        shares = [ended.result() for ended in pool.run(partial(run_silenced, share), tasks)]
         places = (divmod(at, workers) for at in range(len(items)))
         done = takewhile(lambda place: place[0] < len(shares[place[1]]), places)
         return [shares[worker][at] for at, worker in done]
@@ -246,7 +248,8 @@ class CaseRunner(ABC):
         ending = found.ending
         _raise_if_ours(ending)
         ending = replace(ending, text=self._worded(ending))
-        nearest = ending.data or ClosestOrder((*case.steps, *case.then * bool(case.fault)))
+        recovery = case.then if case.fault else ()
+        nearest = ending.data or ClosestOrder((*case.steps, *recovery))
         taken = self._paths.taken(case.states[-1], nearest.order)
         reason = self._reason(
             case, replace(ending, text="; ".join([ending.text, *ending.details[:3]]))
@@ -272,7 +275,7 @@ class CaseRunner(ABC):
             overlap=overlap,
         )
         states = (*case.states, *(state for _, state in taken))
-        names = tuple(one.name for one in self.instance.ir.variables)
+        names = tuple(variable.name for variable in self.instance.ir.variables)
         trace = Trace(names, states, (*case.labels, *(label for label, _ in taken)), meta)
         outcome = Outcome.RAISED if ending.data is None else Outcome.STATE_MISMATCH
         label = taken[-1][0] if taken and not case.fault else case.lanes[0][0]
@@ -388,12 +391,12 @@ def not_controlled(loop: SimulatedLoop, error: object) -> None:
 
 def fields_of(found: Sequence[FieldDiff], between: str = ", ") -> str:
     """The fields that differ, in words."""
-    return between.join(dict.fromkeys(one.field for one in found))
+    return between.join(dict.fromkeys(difference.field for difference in found))
 
 
 def lane_name(lanes: Sequence[Sequence[Label]], number: int) -> str:
     """The name of a lane's task: its nodes, with its number where others have them too."""
-    names = ["+".join(dict.fromkeys(x for x in map(client, one) if x != SYSTEM)) for one in lanes]
+    names = ["+".join(dict.fromkeys(x for x in map(client, lane) if x != SYSTEM)) for lane in lanes]
     if names[number] and names.count(names[number]) == 1:
         return names[number]
     return f"{names[number] or lanes[number][0].action}#{number + 1}"

@@ -83,10 +83,10 @@ class OverlapTester(CaseRunner):
         sampler = OverlapSampler(states, options["seed"], concurrent=self._concurrent)
         search = _OverlapSearch(Deadline(seconds), options)
         failed = self._at_awaits(search, sampler, schedules * 3 // 4, seconds)
-        failed = [one for one in failed if not self._is_too_early(search, one)]
+        failed = [case for case in failed if not self._is_too_early(search, case)]
         aimed = len(search.ran)
         if failed:
-            case = min(failed, key=lambda one: len(one.labels))
+            case = min(failed, key=lambda case: len(case.labels))
             if not states.has_shortest_ways:
                 case = self._shortened(case, self._fails)
             found = self._shown_again(case)
@@ -126,10 +126,10 @@ class OverlapTester(CaseRunner):
         """
         if not case.is_of_restart or not case.moment:
             return False
-        restart, step = (one.action for one in case.steps)
+        restart, step = (step.action for step in case.steps)
         if restart not in search.early:
-            pairs = (one for one in search.pairs if one.steps[0].action == restart)
-            others = {one.steps[1].action: replace(one, moment=case.moment) for one in pairs}
+            pairs = (pair for pair in search.pairs if pair.steps[0].action == restart)
+            others = {pair.steps[1].action: replace(pair, moment=case.moment) for pair in pairs}
             gates = self._each(self._has_gate, [case, *others.values()], 1, NO_DEADLINE)
             doubt = OmissionKind.EARLY_STEP.of(f"{step} during {restart}")
             search.early[restart] = None if any(gates) else doubt
@@ -164,14 +164,16 @@ class OverlapTester(CaseRunner):
             search.pairs += (cases := list(islice(pairs, number)))
             found = self._all(search, self._meetings, cases, probing)
             for case, some in zip(cases, found, strict=False):
-                meetings += [(awaits, one.at(case)) for awaits, one in some or ()]
+                meetings += [(awaits, sent.at(case)) for awaits, sent in some or ()]
             search.leave_out(cases, found)
-            probes = Counter(one.kinds[0] for one in cases if not self._take_turns(one))
+            probes = Counter(case.kinds[0] for case in cases if not self._take_turns(case))
             atomic |= {kind for kind, times in probes.items() if times > 2}
             atomic -= {case.kinds[0] for _, case in meetings}
         aimed = spread(meetings, Random(search.options["seed"]))[:most]
         results = zip(aimed, self._all(search, self._judged, aimed), strict=False)
-        judged = [(case and case.at(one), has_failed) for one, (case, has_failed) in results]
+        judged = [
+            (case and case.at(original), has_failed) for original, (case, has_failed) in results
+        ]
         search.ran += [case for case, _ in judged if case]
         search.leave_out(aimed, (case for case, _ in judged))
         return [case for case, has_failed in judged if case and has_failed]
@@ -182,15 +184,17 @@ class OverlapTester(CaseRunner):
         """Run processes, pairs and longer cases under random delays."""
         share = 1 + most // 10
         plain = [*islice(filter(self._begin_together, search.pairs), share)]
-        again = [one for one in search.ran if not one.is_blind][:share]
+        again = [case for case in search.ran if not case.is_blind][:share]
         chosen = [*sampler.of_processes(), *plain, *sampler.longer(share), *again][:most]
         fair = self._all(search, self._fair, chosen)
         search.leave_out(chosen, fair)
-        self.cases = [case.at(one) for one, case in zip(chosen, fair, strict=False) if case]
+        self.cases = [
+            case.at(original) for original, case in zip(chosen, fair, strict=False) if case
+        ]
         for case in self.cases:  # once, and not in each process of the search
             self._with_sight(case)
         found = self._with_delays(search, most)
-        search.ran += [one for one in self.cases[: found.schedules] if len(one.lanes) > 1]
+        search.ran += [case for case in self.cases[: found.schedules] if len(case.lanes) > 1]
         search.is_late |= bool(found) and found.schedules < len(self.cases)
         return found
 
@@ -215,7 +219,7 @@ class OverlapTester(CaseRunner):
                 if why := self._each(partial(self._fair, every=True), [case], 1, NO_DEADLINE)[0]:
                     return found
                 search.leave_out((x for x in self.cases if x.actions == case.actions), repeat(why))
-            self.cases = [one for one in self.cases if one.actions != case.actions]
+            self.cases = [other for other in self.cases if other.actions != case.actions]
         return Interleaving()
 
     def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
@@ -225,7 +229,7 @@ class OverlapTester(CaseRunner):
         if group is None or case.strict or not case.is_of_restart:
             return found, group
         (meetings,) = self._each(self._meetings, [case], 1, NO_DEADLINE)
-        if any(one.is_shown for _, one in meetings or () if one.moment == case.moment):
+        if any(meeting.is_shown for _, meeting in meetings or () if meeting.moment == case.moment):
             return found, group
         return Interleaving(schedules=1, different=1), None
 
@@ -235,22 +239,32 @@ class OverlapTester(CaseRunner):
         ran: Sequence[OverlapCase],
         left_out: Sequence[tuple[OverlapCase, _Skipped]],
     ) -> OverlapCoverage:
-        cases = {(one.states[-1], one.lanes): one for one in ran}.values()
-        pairs = [one for one in cases if len(one.steps) == 2 and self._begin_together(one)]
-        never = {one.actions for one in pairs} - {one.actions for one in cases if not one.is_blind}
-        blind = sum(one.is_blind for one in cases), tuple(sorted(never))
+        cases = {(case.states[-1], case.lanes): case for case in ran}.values()
+        pairs = [case for case in cases if len(case.steps) == 2 and self._begin_together(case)]
+        never = {pair.actions for pair in pairs} - {
+            case.actions for case in cases if not case.is_blind
+        }
+        blind = sum(case.is_blind for case in cases)
         # Nobody can deliver a message before it is sent, and nobody takes a trusted step unasked.
         unguarded = {
-            (one.states[-1], one.lanes): why.kind.of(why.words)
-            for one, why in left_out
-            if not any(is_trusted(self.adapter, step) for step in (one.steps[-1], why.step))
-            if self._begin_together(one) or one.steps[-1].kind is not Kind.DELIVER
-            if why.step.kind is not Kind.DELIVER or self._paths.taken(one.states[-1], [why.step])
+            (case.states[-1], case.lanes): why.kind.of(why.words)
+            for case, why in left_out
+            if not any(is_trusted(self.adapter, step) for step in (case.steps[-1], why.step))
+            if self._begin_together(case) or case.steps[-1].kind is not Kind.DELIVER
+            if why.step.kind is not Kind.DELIVER or self._paths.taken(case.states[-1], [why.step])
         }
         doubts = sorted({*unguarded.values()}, key=str)
-        names = tuple(sorted({one.actions for one in cases if one.is_blind}))
-        counts = len(cases), len(unguarded), *blind
-        return OverlapCoverage(found, *counts, self._concurrent, tuple(doubts), names)
+        names = tuple(sorted({case.actions for case in cases if case.is_blind}))
+        return OverlapCoverage(
+            search=found,
+            cases=len(cases),
+            left_out=len(unguarded),
+            blind=blind,
+            unjudged=tuple(sorted(never)),
+            same_node=self._concurrent,
+            doubts=tuple(doubts),
+            blind_actions=names,
+        )
 
     def _skipped(self, case: OverlapCase, labels: Sequence[Label], history: History) -> _Skipped:
         """Blame the last step that the spec forbids, up to the first that it cannot explain."""
@@ -271,11 +285,11 @@ class OverlapTester(CaseRunner):
     def _begin_together(self, case: OverlapCase) -> bool:
         """True if the first step of each lane is possible at the start, and may run beside all."""
         firsts = [lane[0] for lane in case.lanes]
-        is_open = all(self._paths.taken(case.states[-1], [one]) for one in firsts)
+        is_open = all(self._paths.taken(case.states[-1], [first]) for first in firsts)
         return is_open and not case.is_of_restart and not self._take_turns(case)
 
     def _take_turns(self, case: OverlapCase) -> bool:
-        nodes = [client(one) for lane in case.lanes[1:] for one in lane]
+        nodes = [client(label) for lane in case.lanes[1:] for label in lane]
         node = client(case.steps[0])
         return not self._concurrent and node != SYSTEM and node in nodes
 
@@ -310,7 +324,7 @@ class OverlapTester(CaseRunner):
         """A case for each moment of the first step, with the awaits that meet in it."""
         (first,), (second, *_) = self._paths.lanes(replace(case, moment=Moment(number=1)))
         way = self._paths.steps(case.states, case.labels) if case.is_of_restart else ()
-        crashes = (one.changes for one in way if one.label.kind is Kind.CRASH)
+        crashes = (step.changes for step in way if step.label.kind is Kind.CRASH)
         restored = first.changes & set().union(*crashes)
 
         async def probe(driver: SessionDriver) -> list[tuple[Hashable, OverlapCase]]:
@@ -323,11 +337,11 @@ class OverlapTester(CaseRunner):
                 )
             return [
                 (
-                    (case.kinds, one.awaits, one.is_repeat, awaits),
-                    replace(case, moment=one.at, is_shown=one.is_shown or not restored),
+                    (case.kinds, moment.awaits, moment.is_repeat, awaits),
+                    replace(case, moment=moment.at, is_shown=moment.is_shown or not restored),
                 )
-                for one in moments
-                if one.awaits or one.is_answered
+                for moment in moments
+                if moment.awaits or moment.is_answered
             ]
 
         found, ending = self._ran(case, probe)
@@ -363,7 +377,7 @@ class OverlapTester(CaseRunner):
         if self._is_of_processes(case) or len(case.lanes) < 2:
             return case
         for order in orders(self._paths.lanes(case)):
-            taken = self._paths.taken(case.states[-1], (one.label for one in order))
+            taken = self._paths.taken(case.states[-1], (step.label for step in order))
             if every or len(taken) < len(order):
                 runs = list[LaneRun]()
                 done, ending = self._ran(case, partial(self._one_by_one, case, order, runs.append))

@@ -67,7 +67,7 @@ class OverlapSampler:
     def _messages(self) -> tuple[str, ...]:
         """The variables that hold the message of each delivery of some action."""
         holders: dict[str, set[str]] = {}
-        names = [one.name for one in self._states.instance.ir.variables]
+        names = [variable.name for variable in self._states.instance.ir.variables]
         for state in self._states.starts:
             named = dict(zip(names, self._states.values(state), strict=True))
             for label, *_ in self._states.steps(state).values():
@@ -79,15 +79,15 @@ class OverlapSampler:
 
     def _case(self, choice: _Choice, fault: str = "") -> OverlapCase:
         way = self._states.way(choice.state)
-        states = *way.states, *(self._states.values(one.target) for one in choice.before)
-        labels = *way.labels, *(one.label for one in choice.before)
+        states = *way.states, *(self._states.values(step.target) for step in choice.before)
+        labels = *way.labels, *(step.label for step in choice.before)
         case = OverlapCase(states, labels, choice.lanes, fault=fault, then=choice.then)
         return replace(case, messages=self._messages, kinds=choice.kinds)
 
     def _after(self, states: Iterable[int], label: Label) -> list[int] | None:
         """The states after a step; None unless each of the states allows it."""
-        steps = [self._states.step(one, label) for one in states]
-        return None if None in steps else [one.target for one in steps if one]
+        steps = [self._states.step(state, label) for state in states]
+        return None if None in steps else [step.target for step in steps if step]
 
     # -- overlaps ----------------------------------------------------------------------------------
 
@@ -98,7 +98,7 @@ class OverlapSampler:
         Those are left out whose first step is of a kind that is, by then, in `without`.
         """
         tiers: list[dict[Hashable, list[tuple[Hashable, _Choice]]]] = [{}, {}, {}]
-        for tier, choice in sorted(islice(self._pairs(), _PAIRS), key=lambda one: one[1].state):
+        for tier, choice in sorted(islice(self._pairs(), _PAIRS), key=lambda entry: entry[1].state):
             actions = tuple(label.action for lane in choice.lanes for label in lane)
             tiers[tier].setdefault(actions, []).append((choice.kinds, choice))
         first, second, third = (
@@ -134,12 +134,15 @@ class OverlapSampler:
             early = before.get(key)
             late = after.get(key)
             swapped = early and states.step(early.target, first.label)
-            ends = [states.values(one.target) for one in (late, swapped) if one]
+            ends = [states.values(step.target) for step in (late, swapped) if step]
             commute = len(ends) == 2 and ends[0] == ends[1]
             together = _may_share_node(first, second)
-            effects = (one and one.changes for one in (swapped, early, late))
+            effects = (step and step.changes for step in (swapped, early, late))
             kind = second.label.action, together, commute, *effects
-            yield commute * (2 - together), kind, (second.label,)
+            rank = 0
+            if commute:
+                rank = 1 if together else 2
+            yield rank, kind, (second.label,)
             is_tick = second.label.kind is Kind.TIMEOUT and second.node == SYSTEM
             if early and is_tick and first.label.kind not in _STARTS:
                 for third in self._affected(state, early):
@@ -180,14 +183,14 @@ class OverlapSampler:
         node = client(first)
         ways = [way for way in self._recoveries(ends) if client(way[0]) in (node, SYSTEM)]
         if not ways or self._chance.random() < 0.5:
-            steps = (one for one in self._working(ends[0]) if node in (one.node, SYSTEM))
-            ways = [(one.label,) for one in steps if self._after(ends, one.label)] or ways
+            steps = (step for step in self._working(ends[0]) if node in (step.node, SYSTEM))
+            ways = [(step.label,) for step in steps if self._after(ends, step.label)] or ways
         return self._case(choice._replace(then=self._chance.choice(ways) if ways else ()))
 
     def longer(self, most: int) -> list[OverlapCase]:
         """Cases of three or four steps."""
         chosen = spread(self._longer(5 * most), self._chance)
-        return [self._case(one) for one in chosen[:most]]
+        return [self._case(choice) for choice in chosen[:most]]
 
     def _longer(self, draws: int) -> Iterator[tuple[Hashable, _Choice]]:
         for _ in range(draws if self._states.starts else 0):
@@ -201,18 +204,18 @@ class OverlapSampler:
     def _lane(self, state: int, length: int, busy: set[str]) -> tuple[Label, ...]:
         lane: list[SampledStep] = []
         while len(lane) < length:
-            if not (free := [one for one in self._working(state) if one.node not in busy]):
+            if not (free := [step for step in self._working(state) if step.node not in busy]):
                 break
             lane.append(self._chance.choice(free))
             state = lane[-1].target
-        busy |= set() if self._concurrent else {one.node for one in lane} - {SYSTEM}
-        return tuple(one.label for one in lane)
+        busy |= set() if self._concurrent else {step.node for step in lane} - {SYSTEM}
+        return tuple(step.label for step in lane)
 
     def of_processes(self) -> list[OverlapCase]:
         """All instances of all processes, from states that they have not acted in."""
         states, firsts, must_end = self._states.free_runs()
-        lanes = tuple((one,) for one in firsts)
-        return [replace(self._case(_Choice(one, lanes)), strict=must_end) for one in states]
+        lanes = tuple((first,) for first in firsts)
+        return [replace(self._case(_Choice(state, lanes)), strict=must_end) for state in states]
 
     # -- faults ------------------------------------------------------------------------------------
 
@@ -221,13 +224,15 @@ class OverlapSampler:
 
         The step may also be that restart.
         """
-        return [self._case(one, CRASH) for one in spread(self._crashes(), self._chance)[:most]]
+        return [
+            self._case(choice, CRASH) for choice in spread(self._crashes(), self._chance)[:most]
+        ]
 
     def _crashes(self) -> Iterator[tuple[Hashable, _Choice]]:
         states = self._states
         for state in states.starts:
             for way in self._recoveries([state]):
-                before = tuple(filter(None, (states.step(state, one) for one in way[:-1])))
+                before = tuple(filter(None, (states.step(state, label) for label in way[:-1])))
                 down = before[0].target if before else state
                 kept = sum(map(ne, states.values(states.starts[0]), states.values(down)))
                 yield (way[-1].action, kept), _Choice(state, (way[-1:],), way, before=before)
@@ -235,10 +240,11 @@ class OverlapSampler:
                 for way in self._crashes_of(state, step):
                     node = client(way[0])
                     is_own = node in (step.node, SYSTEM)
-                    is_named = node in (show(one) for _, one in step.label.parameters)
-                    kind = self._kind(state, step), way[0].action, is_own or is_named
+                    is_named = node in (show(value) for _, value in step.label.parameters)
+                    step_kind = self._kind(state, step)
                     lasting = self._lasting(state, step.target, way)
-                    yield (*kind, lasting, is_own or node), _Choice(state, ((step.label,),), way)
+                    kind = (step_kind, way[0].action, is_own or is_named, lasting, is_own or node)
+                    yield kind, _Choice(state, ((step.label,),), way)
 
     def _crashes_of(self, state: int, step: SampledStep) -> Iterator[tuple[Label, ...]]:
         """The recoveries before and after a step, but for those of its node's peers."""
@@ -249,7 +255,7 @@ class OverlapSampler:
     def crashes_in_overlaps(self, most: int) -> list[OverlapCase]:
         """Cases of a step, a second that it enables or changes, and a crash within the first."""
         found = spread(islice(self._dependent(), _PAIRS), self._chance)
-        return [self._case(one, CRASH) for one in found[:most]]
+        return [self._case(choice, CRASH) for choice in found[:most]]
 
     def _dependent(self) -> Iterator[tuple[Hashable, _Choice]]:
         states = self._states
@@ -261,12 +267,14 @@ class OverlapSampler:
                     early = states.step(state, second.label)
                     is_free = self._concurrent or not first.node == second.node != SYSTEM
                     is_free &= bool(early) or second.label.kind is not Kind.DELIVER  # It is sent.
-                    kind = self._kind(state, first), second.label.action, second.changes
+                    first_kind = self._kind(state, first)
+                    early_changes = early and early.changes
+                    kind = (first_kind, second.label.action, second.changes, early_changes)
                     lanes = (first.label,), (second.label,)
                     for way in lasting if is_free else ():
                         is_there = second.node == first.node or not _is_peer(second.node, way[0])
                         if is_there and self._after([second.target], way[0]):
-                            yield (*kind, early and early.changes), _Choice(state, lanes, way)
+                            yield kind, _Choice(state, lanes, way)
 
     def _lasting(self, before: int, after: int, way: Sequence[Label]) -> tuple[int, ...]:
         """The variables in which a step still shows after a recovery."""
@@ -279,32 +287,34 @@ class OverlapSampler:
     def _recoveries(self, states: Sequence[int]) -> Iterator[tuple[Label, ...]]:
         """The crashes that all states allow, each with the restart that it enables, if any."""
         steps = self._states.steps
-        for crash in (one.label for one in steps(states[0], Kind.CRASH).values()):
+        for crash in (step.label for step in steps(states[0], Kind.CRASH).values()):
             if down := self._after(states, crash):
                 before = steps(states[0], Kind.RESTART)
                 after = steps(down[0], Kind.RESTART)
-                new = (one.label for key, one in after.items() if key not in before)
-                yield crash, *islice((one for one in new if self._after(down, one)), 1)
+                new = (step.label for key, step in after.items() if key not in before)
+                yield crash, *islice((label for label in new if self._after(down, label)), 1)
 
     def cancellations(self, most: int) -> list[OverlapCase]:
         """Cases of a request, with a step or a recovery of its node that is possible either way."""
         found = []
         for state in self._states.starts:
             for step in (x for x in self._states.firsts(state) if x.label.kind is Kind.REQUEST):
-                steps = (one for one in self._working(state) if step.node in (one.node, SYSTEM))
+                steps = (
+                    other for other in self._working(state) if step.node in (other.node, SYSTEM)
+                )
                 thens = [[x.label] for x in steps if self._after([step.target], x.label)]
                 ways = self._recoveries([state, step.target])
                 for then in (
                     *(thens or [[]]),
                     *(x for x in ways if client(x[0]) in (step.node, SYSTEM)),
                 ):
-                    kind = self._kind(state, step), *(one.action for one in then)
+                    kind = self._kind(state, step), *(label.action for label in then)
                     found.append((kind, _Choice(state, ((step.label,),), tuple(then))))
-        return [self._case(one, CANCEL) for one in spread(found, self._chance)[:most]]
+        return [self._case(choice, CANCEL) for choice in spread(found, self._chance)[:most]]
 
 
 def _of_nodes(steps: Iterable[SampledStep]) -> list[SampledStep]:
-    return [one for one in steps if one.label.kind not in BY_ENVIRONMENT]
+    return [step for step in steps if step.label.kind not in BY_ENVIRONMENT]
 
 
 def _may_share_node(first: SampledStep, second: SampledStep) -> bool:
@@ -313,5 +323,5 @@ def _may_share_node(first: SampledStep, second: SampledStep) -> bool:
 
 def _is_peer(node: str, crash: Label) -> bool:
     """True if a node is of the same sort as the one that crashes."""
-    sorts = (one.sort for _, one in crash.parameters if isinstance(one, Node))
+    sorts = (value.sort for _, value in crash.parameters if isinstance(value, Node))
     return any(node == show(Node(sort, at)) for sort in sorts for at in range(sort.size))

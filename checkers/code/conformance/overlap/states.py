@@ -26,7 +26,8 @@ from .cases import client
 
 T = TypeVar("T")
 
-_NEAR, _FAR = 1000, 2000  # states of a graph that are looked at: the first, and some others
+_NEAR = 1000  # the first states of a graph, which are all looked at
+_FAR = 2000  # the number of its other states that are looked at
 _PLACES = 120  # steps of runs that are looked at
 _FREE = 80  # states from which processes run
 
@@ -84,7 +85,9 @@ class SampledStates(ABC):
 
     def _steps(self, state: int, kind: Kind | None = None) -> Mapping[Hashable, SampledStep]:
         """The steps out of a state, by action and parameters, and with any one of their choices."""
-        own = (one for one in self._targets(state, kind) if one[0].action not in self._steered)
+        own = (
+            target for target in self._targets(state, kind) if target[0].action not in self._steered
+        )
         return {call_of(label): self._step(state, label, target) for label, target in own}
 
     def _step(self, state: int, label: Label, target: int) -> SampledStep:
@@ -101,7 +104,7 @@ class GraphStates(SampledStates):
         super().__init__(spec.graph.instance)
         self._spec = spec
         self._graph = graph = spec.graph
-        self._actions = [one.name for one in self.instance.ir.actions]
+        self._actions = [action.name for action in self.instance.ir.actions]
         self._moves = moves = edge_coverage(graph)
         steered = [at for at, name in enumerate(self._actions) if name in self._steered]
         usable = ~np.isin(graph.action, steered)[moves.edge]
@@ -119,8 +122,8 @@ class GraphStates(SampledStates):
         """The shortest run."""
         moves = self._moves
         path = self._tree.path(state)
-        numbers = [*(int(moves.source[one]) for one in path), state]
-        edges = zip(numbers, (int(moves.edge[one]) for one in path), strict=False)
+        numbers = [*(int(moves.source[step]) for step in path), state]
+        edges = zip(numbers, (int(moves.edge[step]) for step in path), strict=False)
         labels = tuple(self._spec.labels(at)[edge - self._graph.first[at]] for at, edge in edges)
         return SpecRun(tuple(map(self._values, numbers)), labels)
 
@@ -128,7 +131,7 @@ class GraphStates(SampledStates):
         if state >= self._graph.expanded:
             return ()
         steps = zip(self._spec.labels(state), self._graph.targets(state), strict=True)
-        return (one for one in steps if kind in (None, one[0].kind))
+        return (step for step in steps if kind in (None, step[0].kind))
 
     def free_runs(self) -> tuple[Sequence[int], Sequence[Label], bool]:
         """See `SampledStates`."""
@@ -161,9 +164,9 @@ class RunStates(SampledStates):
         self._evaluator = AutoCapacityEvaluator(instance, instance)
         self._of_action = cache(self._steps_of)
         places = [
-            (self._kind(run, at, one), (run, at, one))
+            (self._kind(run, at, state), (run, at, state))
             for run, some in zip(runs, awaits, strict=False)
-            for at, one in enumerate(some)
+            for at, state in enumerate(some)
         ]
         chosen = spread(sorted(places, key=lambda place: place[1][1]), Random(seed))[:_PLACES]
         self._chosen = sorted(chosen, key=lambda place: (-len(place[2]), place[1]))
@@ -173,7 +176,7 @@ class RunStates(SampledStates):
     def _kind(self, run: SpecRun, at: int, awaits: Hashable) -> Hashable:
         """The kind of a step. Those after which the bounds leave no crash are a kind apart."""
         before, after = run.states[at : at + 2]
-        crashes = (one.name for one in self.instance.ir.actions if one.kind is Kind.CRASH)
+        crashes = (action.name for action in self.instance.ir.actions if action.kind is Kind.CRASH)
         can_crash = any(self._evaluator(methodcaller("steps_of", x, after))[0] for x in crashes)
         return run.labels[at].action, tuple(map(ne, before, after)), awaits, can_crash
 
@@ -201,21 +204,21 @@ class RunStates(SampledStates):
         return self._chosen[state][2]
 
     def _targets(self, state: int, kind: Kind | None) -> Iterable[tuple[Label, int]]:
-        names = (one.name for one in self.instance.ir.actions if kind in (None, one.kind))
-        return (one for name in names for one in self._of_action(state, name).values())
+        names = (action.name for action in self.instance.ir.actions if kind in (None, action.kind))
+        return (step for name in names for step in self._of_action(state, name).values())
 
     def _steps_of(self, state: int, action: str) -> dict[Hashable, tuple[Label, int]]:
         found = {}
-        for one in self._evaluator(methodcaller("steps_of", action, self._values[state]))[0]:
-            if not isinstance(one.target, Trap):
-                found[call_of(one.label)] = one.label, len(self._values)
-                self._values.append(one.target)
+        for step in self._evaluator(methodcaller("steps_of", action, self._values[state]))[0]:
+            if not isinstance(step.target, Trap):
+                found[call_of(step.label)] = step.label, len(self._values)
+                self._values.append(step.target)
         return found
 
 
 def steered_actions(instance: Instance) -> set[str]:
     """The actions that belong to processes."""
-    return {ALL_ENDED, *(name for one in instance.processes for name in one.actions)}
+    return {ALL_ENDED, *(name for process in instance.processes for name in process.actions)}
 
 
 def sampled(spec: SpecGraph | SampledStates, seed: int) -> SampledStates:
@@ -239,4 +242,4 @@ def spread(found: Iterable[tuple[Hashable, T]], chance: Random) -> list[T]:
 
 def in_turn(lists: Iterable[Sequence[T]]) -> Iterator[T]:
     """The first item of each list, then the second of each, and so on."""
-    return (one for each in zip_longest(*lists) for one in each if one is not None)
+    return (action for each in zip_longest(*lists) for action in each if action is not None)

@@ -48,13 +48,15 @@ def of_the_node(
     unsplit = []
     seen: set[tuple[Invocation, int]] = set()
     for write in writes:
-        owners = [one for _, one in write.calls]
-        first = next((at for at, one in enumerate(owners) if id(one) in mine), None)
+        owners = [owner for _, owner in write.calls]
+        first = next((at for at, owner in enumerate(owners) if id(owner) in mine), None)
         if first is None:
-            call = write.function if all(isinstance(one, CodeType) for one in owners) else None
+            call = write.function if all(isinstance(owner, CodeType) for owner in owners) else None
         else:
             others = (x for x in write.calls[first:] if x[1] is not owners[first])
-            lasting = (f for f, one in others if not (isinstance(one, CodeType) or is_part(one)))
+            lasting = (
+                f for f, owner in others if not (isinstance(owner, CodeType) or is_part(owner))
+            )
             call = next(lasting, None)
         if call is not None and (call, write.turn) in seen:
             unsplit.append(call.function)

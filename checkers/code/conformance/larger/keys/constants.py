@@ -11,7 +11,9 @@ from ......language.base.diagnostics import read_source
 
 def followed_key(adapter: ModuleType) -> str:
     """The assignment of that constant, or "". It serves for a remark, never for a verdict."""
-    if any(isinstance(one, type) and hasattr(one, "select_key") for one in vars(adapter).values()):
+    if any(
+        isinstance(value, type) and hasattr(value, "select_key") for value in vars(adapter).values()
+    ):
         return "key 0"  # The declaration is half done.
     with suppress(OSError, SyntaxError, ValueError):
         return key_constant(ast.parse(read_source(adapter.__file__ or "")))

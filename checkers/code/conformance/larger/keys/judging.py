@@ -66,7 +66,7 @@ class KeyJudge:
 
     def __init__(self, instance: Instance, adapter: AnyAdapter, shared: Collection[str]) -> None:
         actions = instance.ir.actions
-        self.shared = {*shared, *(one.name for one in actions if one.kind in SHARED_KINDS)}
+        self.shared = {*shared, *(action.name for action in actions if action.kind in SHARED_KINDS)}
         self.names = tuple(variable.name for variable in instance.ir.variables)
         self._evaluator = AutoCapacityEvaluator(instance, instance)
         self._results = SpecResults.of(instance.reference(), adapter)
