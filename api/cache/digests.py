@@ -50,28 +50,82 @@ _DICTS = (dict, collections.OrderedDict, collections.defaultdict, collections.Co
 _GROUPS = (tuple, list, collections.deque, set, frozenset)
 _HOLDERS = frozenset((*_GROUPS, *_DICTS))
 _OF_MODULES = (
-    *("__name__", "__doc__", "__package__", "__loader__", "__spec__", "__file__", "__cached__"),
-    *("__path__", "__builtins__", "__warningregistry__"),
-    *("__annotate__", "__conditional_annotations__"),
+    "__name__",
+    "__doc__",
+    "__package__",
+    "__loader__",
+    "__spec__",
+    "__file__",
+    "__cached__",
+    "__path__",
+    "__builtins__",
+    "__warningregistry__",
+    "__annotate__",
+    "__conditional_annotations__",
 )
 _OF_CLASSES = (
-    *("__module__", "__qualname__", "__doc__", "__dict__", "__weakref__", "__abstractmethods__"),
-    *("__dataclass_params__", "__parameters__", "_abc_impl", "__annotations__", "__slotnames__"),
-    *("_member_map_", "_member_names_", "_member_type_", "_value2member_map_", "_new_member_"),
-    *("_generate_next_value_", "_unhashable_values_", "_use_args_", "_value_repr_"),
-    *("__annotate__", "__annotate_func__", "__annotations_cache__", "__classdictcell__"),
-    *("_hashable_values_", "_unhashable_values_map_"),
+    "__module__",
+    "__qualname__",
+    "__doc__",
+    "__dict__",
+    "__weakref__",
+    "__abstractmethods__",
+    "__dataclass_params__",
+    "__parameters__",
+    "_abc_impl",
+    "__annotations__",
+    "__slotnames__",
+    "_member_map_",
+    "_member_names_",
+    "_member_type_",
+    "_value2member_map_",
+    "_new_member_",
+    "_generate_next_value_",
+    "_unhashable_values_",
+    "_use_args_",
+    "_value_repr_",
+    "__annotate__",
+    "__annotate_func__",
+    "__annotations_cache__",
+    "__classdictcell__",
+    "_hashable_values_",
+    "_unhashable_values_map_",
 )
 """Attributes that Python generates and that add no information."""
 _PARTS = (
-    *("__origin__", "__args__", "__metadata__", "__bound__", "__constraints__"),  # of types
-    *("__supertype__", "__value__", "__covariant__", "__contravariant__"),
-    *("__func__", "__self__", "__wrapped__", "fget", "fset", "func", "args", "keywords"),
-    *("pattern", "flags"),
+    # of types
+    "__origin__",
+    "__args__",
+    "__metadata__",
+    "__bound__",
+    "__constraints__",
+    "__supertype__",
+    "__value__",
+    "__covariant__",
+    "__contravariant__",
+    # of methods, properties and partial functions
+    "__func__",
+    "__self__",
+    "__wrapped__",
+    "fget",
+    "fset",
+    "func",
+    "args",
+    "keywords",
+    # of regular expressions
+    "pattern",
+    "flags",
 )
 """Attributes that identify standard-library objects found in modules and classes."""
 _FIELD = (
-    *("name", "default", "default_factory", "init", "repr", "hash", "compare", "metadata"),
+    "name",
+    "default",
+    "default_factory",
+    "init",
+    "repr",
+    "hash",
+    "compare",
+    "metadata",
     "kw_only",
 )
 """Attributes that identify a dataclass field, besides its type."""
@@ -80,8 +134,16 @@ _WRAPPED = ("__wrapped__", "registry")
 _CACHED = functools.cached_property
 _DECLARED = (typing.TypeVar, typing.NewType)
 _SHOWN = (
-    *("__future__", "builtins", "typing", "types", "datetime", "decimal", "fractions", "pathlib"),
-    *("annotationlib", "pathlib._local"),
+    "__future__",
+    "builtins",
+    "typing",
+    "types",
+    "datetime",
+    "decimal",
+    "fractions",
+    "pathlib",
+    "annotationlib",
+    "pathlib._local",
 )
 """Standard modules whose remaining objects are identified by their repr."""
 
@@ -128,7 +190,7 @@ class _DigestCollector:
     def module(self, module: ModuleType) -> None:
         """Record a module's source and the current values of its names."""
         source = hashlib.sha256(Path(module.__file__ or "").read_bytes()).hexdigest()
-        names = {n: v for n, v in vars(module).items() if n not in _OF_MODULES}
+        names = {name: value for name, value in vars(module).items() if name not in _OF_MODULES}
         self._trusted = is_ours(module)
         values = [f"{name}={self.told(names[name])}" for name in sorted(names)]
         self.found.append(" ".join((module.__name__, source, *values)))
@@ -151,7 +213,8 @@ class _DigestCollector:
 
     def within(self, value: Any, *, trusted: bool) -> str:
         """Represent a value; `trusted` assumes that it reads no external state."""
-        outer, self._trusted = self._trusted, trusted
+        outer = self._trusted
+        self._trusted = trusted
         try:
             return self.value(value)
         finally:
@@ -168,7 +231,7 @@ class _DigestCollector:
             ordered = sorted(inside) if isinstance(value, set | frozenset) else inside
             return f"{type(value).__name__}{getattr(value, 'maxlen', '')}({' '.join(ordered)})"
         if type(value) in (*_DICTS, MappingProxyType):
-            pairs = (f"{self.value(k)}:{self.value(v)}" for k, v in value.items())
+            pairs = (f"{self.value(key)}:{self.value(item)}" for key, item in value.items())
             made = self.value(getattr(value, "default_factory", None))
             return f"{type(value).__name__}({made} {' '.join(pairs)})"
         if isinstance(value, ModuleType):
@@ -185,9 +248,11 @@ class _DigestCollector:
 
     def definition(self, item: Any) -> str:
         """Represent a class or function by its module and the values stored in it."""
-        home, line = item.__module__, ""
+        home = item.__module__
+        line = ""
         if isinstance(item, FunctionType):  # `functools.wraps` gives it the module of another
-            home, line = item.__globals__.get("__name__"), f":{item.__code__.co_firstlineno}"
+            home = item.__globals__.get("__name__")
+            line = f":{item.__code__.co_firstlineno}"
         name = f"{home}.{item.__qualname__}{line}"
         if home == "types" and not hasattr(types, item.__name__):  # made by `new_class`
             raise _UndigestableValue
@@ -267,7 +332,11 @@ def _attributes(value: Any) -> dict[str, Any]:
     """The attributes of an object, without cached properties."""
     found = getattr(value, "__dict__", {})
     kind = type(value)
-    return {n: v for n, v in found.items() if not isinstance(getattr(kind, n, None), _CACHED)}
+    return {
+        name: attribute
+        for name, attribute in found.items()
+        if not isinstance(getattr(kind, name, None), _CACHED)
+    }
 
 
 def _function(function: FunctionType) -> Iterator[Any]:
@@ -284,10 +353,9 @@ def _function(function: FunctionType) -> Iterator[Any]:
 
 
 def _annotations(found: dict[str, Any], module: ModuleType) -> _TypesInDeclaration:
-    if any(
-        isinstance(one, str) and annotation_reads_outside(one, module) for one in found.values()
-    ):
-        raise _UndigestableValue
+    for annotation in found.values():
+        if isinstance(annotation, str) and annotation_reads_outside(annotation, module):
+            raise _UndigestableValue
     return _TypesInDeclaration(found)
 
 

@@ -25,10 +25,38 @@ from typing import Any
 from ...support.installation import ROOT
 
 _PURE = (
-    *("abc", "array", "bisect", "builtins", "cmath", "collections", "contextlib", "copy"),
-    *("dataclasses", "decimal", "enum", "fractions", "functools", "graphlib", "hashlib", "heapq"),
-    *("itertools", "json", "keyword", "math", "numbers", "operator", "re", "statistics", "string"),
-    *("struct", "textwrap", "types", "typing", "unicodedata", "warnings", "weakref"),
+    "abc",
+    "array",
+    "bisect",
+    "builtins",
+    "cmath",
+    "collections",
+    "contextlib",
+    "copy",
+    "dataclasses",
+    "decimal",
+    "enum",
+    "fractions",
+    "functools",
+    "graphlib",
+    "hashlib",
+    "heapq",
+    "itertools",
+    "json",
+    "keyword",
+    "math",
+    "numbers",
+    "operator",
+    "re",
+    "statistics",
+    "string",
+    "struct",
+    "textwrap",
+    "types",
+    "typing",
+    "unicodedata",
+    "warnings",
+    "weakref",
 )
 """Standard modules whose functions depend only on their arguments."""
 _READERS = (compile, eval, exec, globals, input, __import__)
@@ -98,7 +126,7 @@ def annotation_reads_outside(text: str, module: ModuleType) -> bool:
         code = compile(text, "<annotation>", "eval")
     except (SyntaxError, ValueError):
         return False  # reported during translation
-    return any(_reads(one, vars(module)) for one in _codes(code))
+    return any(_reads(inner, vars(module)) for inner in _codes(code))
 
 
 def is_ours(module: ModuleType) -> bool:
@@ -115,18 +143,18 @@ def _reads(code: CodeType, scope: Mapping[str, Any]) -> bool:
     if _IMPORT in code.co_code[::2] or not _TELLING.isdisjoint(code.co_names):
         return True
     known = [scope.get(name, getattr(builtins, name, None)) for name in code.co_names]
-    if not any(isinstance(one, ModuleType) or leads_outside(one) for one in known):
+    if not any(isinstance(value, ModuleType) or leads_outside(value) for value in known):
         return False
     found: Any = None
-    for one in dis.get_instructions(code):
-        if one.opname == "EXTENDED_ARG":
+    for instruction in dis.get_instructions(code):
+        if instruction.opname == "EXTENDED_ARG":
             continue
         if isinstance(found, ModuleType):
-            if one.opname not in ("LOAD_ATTR", "LOAD_METHOD"):
+            if instruction.opname not in ("LOAD_ATTR", "LOAD_METHOD"):
                 return True
-            found = vars(found).get(one.argval)
-        elif one.opname in ("LOAD_GLOBAL", "LOAD_NAME"):
-            found = scope.get(one.argval, getattr(builtins, one.argval, None))
+            found = vars(found).get(instruction.argval)
+        elif instruction.opname in ("LOAD_GLOBAL", "LOAD_NAME"):
+            found = scope.get(instruction.argval, getattr(builtins, instruction.argval, None))
         else:
             found = None
         if leads_outside(found):
@@ -139,7 +167,7 @@ def code_of(function: FunctionType) -> Iterator[Any]:
     for code in _codes(function.__code__):
         yield code.co_code
         yield code.co_names
-        yield [one for one in code.co_consts if not isinstance(one, CodeType)]
+        yield [constant for constant in code.co_consts if not isinstance(constant, CodeType)]
 
 
 def _codes(code: CodeType) -> Iterator[CodeType]:
@@ -154,7 +182,8 @@ def leads_outside(value: Any) -> bool:
     """Return True for a value from an impure standard module or an installed package."""
     if isinstance(value, _METHODS) and not isinstance(value.__self__, ModuleType | None):
         return leads_outside(value.__self__)  # as `random.random` is one
-    if value in _LENGTHS if isinstance(value, type) else isinstance(value, _LENGTHS):
+    is_length = value in _LENGTHS if isinstance(value, type) else isinstance(value, _LENGTHS)
+    if is_length:
         return False
     if isinstance(value, ModuleType):
         module: ModuleType | None = value

@@ -46,7 +46,7 @@ def engine_version() -> str:
 
     Call this before the work starts, since the files may change meanwhile.
     """
-    files = [file for one in TOOL_PACKAGES for file in sorted((ROOT / one).rglob("*.py"))]
+    files = [file for package in TOOL_PACKAGES for file in sorted((ROOT / package).rglob("*.py"))]
     digest = hashlib.sha256(f"{sys.version} {platform.machine()}".encode())
     for package in ("llvmlite", "numba"):
         digest.update(importlib.metadata.version(package).encode())
@@ -66,11 +66,13 @@ class VerdictCacheQuery:
 
     def key(self, meaning: SpecDigests) -> str:
         """The cache key of the verdict."""
-        entry, settings, limits = self.entry, self.settings, self.limits
+        entry = self.entry
+        settings = self.settings
+        limits = self.limits
         expected = (entry.expected, entry.violates, entry.length, entry.loop, entry.witnesses)
         counts = (entry.distinct, entry.generated, entry.depth)
         asked = (bool(settings.symmetry), settings.deadlock, limits.max_states, limits.max_depth)
-        effort = settings.partial_order, budget(limits.confirm)
+        effort = (settings.partial_order, budget(limits.confirm))
         return _key("verdict", meaning.structure, asked, effort, expected, counts)
 
     def source_key(self, source: str) -> str:
@@ -112,7 +114,12 @@ class _CachedCheck:
 
 def source_digest(model: Model) -> str | None:
     """Digest a model's current sources; None if that is not possible."""
-    return identity((*model.flawed.__mro__, *sorted(model.outside.items())))
+    return identity(_parts_of(model))
+
+
+def _parts_of(model: Model) -> tuple[object, ...]:
+    """The classes of a model's spec and flaws, and its external properties."""
+    return (*model.flawed.__mro__, *sorted(model.outside.items()))
 
 
 def code_key(model: Model, implementation: str, *asked: object) -> str | None:
@@ -122,8 +129,7 @@ def code_key(model: Model, implementation: str, *asked: object) -> str | None:
     before and after the work, and store the verdict only if both agree.
     """
     module = model.adapter_module(implementation)
-    spec = (*model.flawed.__mro__, *sorted(model.outside.items()))
-    source = identity((module, *spec), installed=True)
+    source = identity((module, *_parts_of(model)), installed=True)
     return None if source is None else _key("code", source, implementation, model.adapters, asked)
 
 
@@ -140,7 +146,8 @@ def cached_verdict(
     if entry is None:
         return None
     result = entry.check.result
-    shows_places = result.unreduced or any(one.kind in TRAP_KINDS for one in entry.check.violations)
+    has_trap = any(violation.kind in TRAP_KINDS for violation in entry.check.violations)
+    shows_places = result.unreduced or has_trap
     holds = result.verdict is Verdict.HOLDS
     shows_names = shows_places or result.proposed_bounds or result.assumed or not holds
     if shows_names and entry.meaning.names != meaning.names:
@@ -163,7 +170,9 @@ def cached_verdict(
 
 def store_verdict(question: VerdictCacheQuery, meaning: SpecDigests, report: CheckReport) -> None:
     """Cache an expected result."""
-    traces = {n: (p.name, p.read_text(encoding="utf-8")) for n, p in report.saved.items()}
+    traces = {
+        name: (path.name, path.read_text(encoding="utf-8")) for name, path in report.saved.items()
+    }
     entry = _CachedCheck(report.summary(), meaning, question.surroundings(), traces)
     write_entry(question.key(meaning), entry)
 
@@ -179,11 +188,15 @@ def store_digests(question: VerdictCacheQuery, meaning: SpecDigests, source: str
 
 def _for_present_model(question: VerdictCacheQuery, result: CheckResult) -> CheckSummary:
     """Summarise a cached `holds`, with the omissions of the model as it is now."""
-    model, asked = question.model, question.settings.properties
+    model = question.model
+    asked = question.settings.properties
     unasked = OmissionKind.UNASKED_PROPERTY
-    left = unasked.each(n for n in model.properties if asked is not None and n not in asked)
-    own = (one for one in result.omissions if one.kind is not unasked)
-    result, inputs = replace(result, omissions=(*left, *own)), question.inputs()
+    left = unasked.each(
+        name for name in model.properties if asked is not None and name not in asked
+    )
+    own = (omission for omission in result.omissions if omission.kind is not unasked)
+    result = replace(result, omissions=(*left, *own))
+    inputs = question.inputs()
     omissions = omissions_of(model, question.settings, inputs.parameters, result)
     return CheckSummary(inputs, result, omissions)
 

@@ -34,13 +34,15 @@ def bounds_of(
     wanted = set(flaws)
     own = [FlawBounds(entry) for entry in model.instances]
     bases = () if model.manifest and model.manifest.own_bounds else extended(model)
-    others = [FlawBounds(entry, m.name) for m in bases for entry in m.instances]
+    others = [FlawBounds(entry, base.name) for base in bases for entry in base.instances]
+
+    def rank(bounds: FlawBounds) -> tuple[bool, bool]:
+        return bounds.entry.violates not in properties, not bounds.entry.fast
 
     def first(found: list[FlawBounds], fits: _Fits, shows: bool) -> FlawBounds | None:
-        fitting = (one for one in found if fits(set(one.entry.flaws)))
-        there = [one for one in fitting if (one.entry.violates is not None) is shows]
-        there.sort(key=lambda one: (one.entry.violates not in properties, not one.entry.fast))
-        return there[0] if there else None
+        fitting = [bounds for bounds in found if fits(set(bounds.entry.flaws))]
+        fitting = [bounds for bounds in fitting if (bounds.entry.violates is not None) is shows]
+        return min(fitting, key=rank, default=None)
 
     return (
         first(own, wanted.__eq__, shows=True)

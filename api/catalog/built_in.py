@@ -20,7 +20,9 @@ def is_built_in(manifest: Path) -> bool:
 def manifests_in(folder: Path, below: str = ".") -> list[Path]:
     """List `manifest.toml` and `NAME.manifest.toml` in the folders that match `below`."""
     found = folder.glob(f"{below}/*{MANIFEST}")
-    return sorted(one for one in found if f".{one.name}".endswith(f".{MANIFEST}") and one.is_file())
+    return sorted(
+        path for path in found if f".{path.name}".endswith(f".{MANIFEST}") and path.is_file()
+    )
 
 
 def adapter_of(model: str) -> str | None:
@@ -30,8 +32,9 @@ def adapter_of(model: str) -> str | None:
     """
     words = model.split("-")
     for length in range(len(words), 0, -1):
-        core, layer = "_".join(words[:length]), "_".join(words[length:])
+        core = "_".join(words[:length])
+        layer = "_".join(words[length:])
         module = f"{core}/adapters/{layer}" if layer else f"{core}/adapter"
-        if any((ROOT / one / f"{module}.py").is_file() for one in CODE_PACKAGES):
+        if any((ROOT / package / f"{module}.py").is_file() for package in CODE_PACKAGES):
             return f"{module.replace('/', '.')}:adapter"
     return None

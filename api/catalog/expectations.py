@@ -19,7 +19,7 @@ def unmet_expectations(entry: InstanceEntry, result: CheckResult) -> list[str]:
     if result.distinct_states is None:
         return _of_verdict(entry, result) if _looked_at(entry, result) else []
     found = _of_verdict(entry, result)
-    violated = any(one.property == entry.violates for one in result.violations)
+    violated = any(violation.property == entry.violates for violation in result.violations)
     if violated and entry.loop not in (None, loop := _loop(entry, result)):
         told = "none" if loop is None else f"one to state {loop}"
         found.append(f"{entry.violates}: expected a loop back to state {entry.loop}, got {told}")
@@ -51,7 +51,10 @@ def _of_verdict(entry: InstanceEntry, result: CheckResult) -> list[str]:
     if result.verdict.value != entry.expected:
         reason = f" ({result.reason})" if result.reason else ""
         found.append(f"expected {entry.expected}, got {result.verdict.value}{reason}")
-    lengths = {v.property: len(v.trace) if v.trace else None for v in result.violations}
+    lengths = {
+        violation.property: len(violation.trace) if violation.trace else None
+        for violation in result.violations
+    }
     if entry.violates is not None and entry.violates not in lengths:
         broken = ", ".join(lengths) or "nothing"
         unknown = "" if _looked_at(entry, result) else f" ({entry.violates} was not checked)"
@@ -71,7 +74,9 @@ def _of_verdict(entry: InstanceEntry, result: CheckResult) -> list[str]:
 
 def _loop(entry: InstanceEntry, result: CheckResult) -> int | None:
     """The state that the expected violation's trace returns to, if it is a lasso."""
-    traces = (one.trace for one in result.violations if one.property == entry.violates)
+    traces = (
+        violation.trace for violation in result.violations if violation.property == entry.violates
+    )
     return next((trace.loop for trace in traces if trace is not None), None)
 
 

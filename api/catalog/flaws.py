@@ -15,7 +15,7 @@ _IDENTIFIER = re.compile(r"([A-Z]\d+|[\w/-]+#\d+): (.*)", re.DOTALL)
 
 def source_of(model: Model, flaw: str, models: Iterable[Model]) -> str:
     """Look up a flaw's source in the manifests of the spec and its bases among `models`, or ''."""
-    sources = {one.spec: one.manifest.flaws for one in models if one.manifest is not None}
+    sources = {other.spec: other.manifest.flaws for other in models if other.manifest is not None}
     for spec in model.spec.__mro__:
         if flaw in sources.get(spec, {}):
             return sources[spec][flaw]

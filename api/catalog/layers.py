@@ -9,7 +9,7 @@ import itertools
 import os
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from ...language.base.diagnostics import SpecErrors
@@ -18,9 +18,7 @@ from ...language.implicit_parameters import with_parameters
 from ...language.schema.shape import shape_of
 from ...support.errors import UsageError
 from ...traces.trace import Setting
-from ..observer import (
-    notify,
-)
+from ..observer import notify
 from .bounds import FlawBounds, bounds_of
 from .built_in import is_built_in, manifests_in
 from .manifest import DEADLOCK, InstanceEntry, describes_a_model, load
@@ -55,15 +53,20 @@ def select_layer(
 
     A change of model is reported on stderr. Raises UsageError.
     """
-    set_, flaws, properties = set_ or (), flaws or (), properties or ()
+    set_ = set_ or ()
+    flaws = flaws or ()
+    properties = properties or ()
     names = dict.fromkeys([*(text.partition("=")[0].strip() for text in set_), *flaws])
     missing = [name for name in names if not _has(model, name)]
     family = [model, *layers_of(model)] if missing else [model]
     # An unknown name is left to `resolve_settings`, which suggests the options of the best layer.
-    layer = _smallest(family, [n for n in missing if any(_has(one, n) for one in family)])
-    named, narrowed = None, bool(properties)
-    if layer is not model and any(one.name == instance for one in model.instances):
-        named, instance = model.instance(str(instance)), None
+    known = [name for name in missing if any(_has(member, name) for member in family)]
+    layer = _smallest(family, known)
+    named = None
+    narrowed = bool(properties)
+    if layer is not model and any(entry.name == instance for entry in model.instances):
+        named = model.instance(str(instance))
+        instance = None
         flaws = [*named.flaws, *flaws]
         properties = properties or _lasting(layer, named)
     settings = resolve_settings(
@@ -81,8 +84,10 @@ def select_layer(
         settings = replace(settings, symmetry=True)
     settings, added = _bounded(family, layer, settings, named)
     note = f"using {layer.name}, the smallest layer of {model.name} with {', '.join(missing)}"
-    note += f"; parameters from instance {settings.bounds}" if settings.bounds else ""
-    note += f"; also set: {' '.join(assignments(added))}" if added else ""
+    if settings.bounds:
+        note += f"; parameters from instance {settings.bounds}"
+    if added:
+        note += f"; also set: {' '.join(assignments(added))}"
     notify(f"note: {note}")
     if not narrowed and (lacking := _lacking(model, layer, named)):
         notify(f"note: not checked, as {layer.name} lacks them: {', '.join(lacking)}")
@@ -92,7 +97,8 @@ def select_layer(
 def layer_implementation(against: str, model: Model, layer: Model) -> str:
     """Map the implementation named after a model to the one named after its layer, if needed."""
     name = re.split("[/@]", against)[0]
-    old, new = (one.manifest.name if one.manifest else "" for one in (model, layer))
+    old = model.manifest.name if model.manifest else ""
+    new = layer.manifest.name if layer.manifest else ""
     if name == old and name not in layer.adapters and new in layer.adapters:
         return new + against.removeprefix(name)
     return against
@@ -125,7 +131,8 @@ def _has(model: Model, name: str) -> bool:
 
 def _having(family: Sequence[Model], names: Collection[str]) -> list[Model]:
     """The models that have all these options, smallest first."""
-    return sorted((one for one in family if all(_has(one, name) for name in names)), key=_size)
+    found = [model for model in family if all(_has(model, name) for name in names)]
+    return sorted(found, key=_size)
 
 
 def _size(model: Model) -> tuple[int, int]:
@@ -133,11 +140,13 @@ def _size(model: Model) -> tuple[int, int]:
 
 
 def _smallest(family: Sequence[Model], names: Collection[str]) -> Model:
-    found, base, wanted = _having(family, names), family[0].name, ", ".join(names)
+    found = _having(family, names)
+    base = family[0].name
+    wanted = ", ".join(names)
     if not found:
         each = "; ".join(f"{_having(family, [name])[0].name} has {name}" for name in names)
         raise UsageError(f"no layer of {base} has all of {wanted}: {each}")
-    tied = [one.name for one in found if _size(one) == _size(found[0])]
+    tied = [model.name for model in found if _size(model) == _size(found[0])]
     if len(tied) > 1:
         raise UsageError(f"several layers of {base} have {wanted}: name one of {', '.join(tied)}")
     return found[0]
@@ -165,26 +174,30 @@ def _bounded(
     named instance, or else those that show the flaws. Without either, it is the base model's first
     instance, resized like a layer instance that exercises the given options.
     """
-    base, given = family[0], settings.given.parameters
+    base = family[0]
+    given = settings.given.parameters
     usual = resolve_settings(base).parameters
     further = layer.parameters.keys() - base.parameters.keys()
-    options = {n: v for n, v in non_defaults(layer, given).items() if n in further}
+    options = {name: value for name, value in non_defaults(layer, given).items() if name in further}
     examples = _examples(family, layer, options)
     fixed = [FlawBounds(named, base.name)] if named else _flaw_bounds(family, layer, settings)
     if settings.entry:
         start = usual = settings.parameters
     elif fixed:
-        start = {n: v for one in reversed(fixed) for n, v in one.entry.parameters.items()}
+        start = {
+            name: value
+            for shown in reversed(fixed)
+            for name, value in shown.entry.parameters.items()
+        }
         start |= _largest(layer, fixed, start)
     else:
         start = {**usual, **_largest(layer, examples, base.parameters)}
     defaults = with_defaults(layer, {})
-    required = {n: v for n, v in settings.parameters.items() if defaults.get(n) is None}
+    required = {
+        name: value for name, value in settings.parameters.items() if defaults.get(name) is None
+    }
     parameters = with_defaults(layer, {**required, **start, **given})
-    relevant = {n for name in options for n in _having(family, [name])[0].parameters} - set(given)
-    singly = [one for n, v in options.items() for one in _examples(family, layer, {n: v})]
-    offered = _largest(layer, examples, relevant)
-    offered |= _largest(layer, examples + singly, relevant & set(base.parameters))
+    offered = _offered(family, layer, options, examples, given)
     needed = _needed(layer, parameters, offered, settings.flaws)
     if settings.entry:
         more = replace(settings.given, parameters={**given, **needed})
@@ -198,10 +211,28 @@ def _bounded(
     # The printed command names the layer, so it must override all that the layer would supply.
     supplied = resolve_settings(layer, flaws=settings.flaws, shown=True).parameters
     explicit = {*settings.parameters, *supplied, *non_defaults(layer, parameters)}
-    parameters = {n: v for n, v in parameters.items() if n in explicit} | needed
+    parameters = {name: value for name, value in parameters.items() if name in explicit} | needed
     sources = fixed or examples
     bounds = sources[0] if len(sources) == 1 else None
     return replace(settings, parameters=parameters, bounds=bounds), added | needed
+
+
+def _offered(
+    family: Sequence[Model],
+    layer: Model,
+    options: Mapping[str, Setting],
+    examples: list[FlawBounds],
+    given: Collection[str],
+) -> dict[str, int]:
+    """Values that the options may need, from instances that have them on, together or singly."""
+    relevant: set[str] = set()
+    singly = []
+    for name, value in options.items():
+        relevant.update(_having(family, [name])[0].parameters)
+        singly += _examples(family, layer, {name: value})
+    relevant -= set(given)
+    of_base = relevant & set(family[0].parameters)
+    return _largest(layer, examples, relevant) | _largest(layer, examples + singly, of_base)
 
 
 def _largest(layer: Model, shown: Sequence[FlawBounds], names: Collection[str]) -> dict[str, int]:
@@ -214,6 +245,22 @@ def _largest(layer: Model, shown: Sequence[FlawBounds], names: Collection[str]) 
     return found
 
 
+@dataclass(frozen=True)
+class _Example:
+    """A correct instance of a layer, and the wanted options that it has `on`."""
+
+    bounds: FlawBounds
+    on: set[str]
+    has_fewer_nodes: bool
+    other_options: int
+
+    def rank(self, wanted: set[str]) -> tuple[bool, int, bool, int]:
+        """The key that sorts the best example of these options first."""
+        missing = len(wanted - self.on)
+        is_slow = not self.bounds.entry.fast
+        return self.has_fewer_nodes, missing, is_slow, self.other_options
+
+
 def _examples(
     family: Sequence[Model], layer: Model, options: Mapping[str, Setting]
 ) -> list[FlawBounds]:
@@ -221,40 +268,51 @@ def _examples(
 
     Instances with fewer nodes than the base model's first are the last resort.
     """
+    candidates = list(_candidates(family, layer, options))
+    found = []
+    left = set(options)
+    while useful := [example for example in candidates if example.on & left]:
+        best = min(useful, key=lambda example: example.rank(left))
+        found.append(best.bounds)
+        left -= best.on
+    return found
+
+
+def _candidates(
+    family: Sequence[Model], layer: Model, options: Mapping[str, Setting]
+) -> Iterator[_Example]:
+    """Yield the correct instances of a layer and of the layers that it extends."""
     base = family[0]
     usual = with_defaults(layer, resolve_settings(base).parameters)
-    sizes = {name for name, one in layer.parameters.items() if one.kind == "nodes"}
-    rated = []
+    sizes = {name for name, parameter in layer.parameters.items() if parameter.kind == "nodes"}
     for model in sorted(family[1:], key=_size, reverse=True):
-        for entry in model.instances if issubclass(layer.spec, model.spec) else ():
+        if not issubclass(layer.spec, model.spec):
+            continue
+        for entry in model.instances:
             if entry.flaws or entry.violates:
                 continue
             values = with_defaults(model, entry.parameters)
-            changed = {n: v for n, v in values.items() if v != usual.get(n)}
-            switches = {n for n, v in changed.items() if type(v) is not int}
+            changed = {name: value for name, value in values.items() if value != usual.get(name)}
+            switches = {name for name, value in changed.items() if type(value) is not int}
             wanted = options.keys() & changed
-            on = {n for n in wanted if n not in switches or changed[n] == options[n]}
+            on = {name for name in wanted if name not in switches or changed[name] == options[name]}
             others = (switches | (changed.keys() - base.parameters.keys())) - on
-            shrunk = any(n in sizes and int(v) < int(usual[n] or 0) for n, v in changed.items())
-            cost = not entry.fast, len(others)
+            shrunk = any(
+                name in sizes and int(value) < int(usual[name] or 0)
+                for name, value in changed.items()
+            )
             bounds = FlawBounds(entry, "" if model is layer else model.name)
-            rated.append((on, shrunk, cost, bounds))
-    found, left = [], set(options)
-    while useful := [one for one in rated if one[0] & left]:
-        on, *_, bounds = min(useful, key=lambda one: (one[1], len(left - one[0]), one[2]))
-        found.append(bounds)
-        left -= on
-    return found
+            yield _Example(bounds, on, has_fewer_nodes=shrunk, other_options=len(others))
 
 
 def _flaw_bounds(
     family: Sequence[Model], layer: Model, settings: CheckSettings
 ) -> list[FlawBounds]:
     """Pick instances that show the flaws, together if possible, from the smallest models."""
-    below = [one for one in family if issubclass(layer.spec, one.spec)]
+    below = [model for model in family if issubclass(layer.spec, model.spec)]
     found: list[FlawBounds] = []
     for flaws in (settings.flaws, *((flaw,) for flaw in settings.flaws)):
-        if set(flaws) - {flaw for one in found for flaw in one.entry.flaws}:
+        if set(flaws) - {flaw for shown in found for flaw in shown.entry.flaws}:
             model = _having(below, flaws)[0]
             bounds = bounds_of(model, flaws, settings.given.properties)
             if bounds and set(flaws) <= set(bounds.entry.flaws):
@@ -275,7 +333,9 @@ def _needed(
     """
     known = {name: value for name, value in parameters.items() if value is not None}
     changes = [(name, value) for name, value in offered.items() if value != parameters[name]]
-    subsets = (one for n in range(len(changes)) for one in itertools.combinations(changes, n))
+    subsets = (
+        subset for size in range(len(changes)) for subset in itertools.combinations(changes, size)
+    )
     for subset in map(dict, itertools.islice(subsets, _ATTEMPTS)):
         try:
             spec = with_parameters(layer.spec, known)

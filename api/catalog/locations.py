@@ -40,7 +40,8 @@ def relative(file: str) -> str:
 
 def entry_in(manifest: Path, family: str, name: str) -> SourceLine:
     """The line of a manifest that names an entry, or line 1 if it is not found."""
-    table, file = "", relative(str(manifest.absolute()))
+    table = ""
+    file = relative(str(manifest.absolute()))
     for number, line in enumerate(linecache.getlines(str(manifest)), start=1):
         if line.lstrip().startswith("["):
             table = line.strip().strip("[]").strip()
@@ -71,12 +72,17 @@ def located(model: Model, omissions: Iterable[Omission]) -> tuple[Omission, ...]
         name = re.split(r"\W", subject)[0] if " " not in subject else ""  # `send(to)`, `log[s1]`
         return steps.get(name) or _declaration(model.spec, name)
 
-    return tuple(replace(o, place=place(o.subject)) if o.is_doubt else o for o in omissions)
+    return tuple(
+        replace(omission, place=place(omission.subject)) if omission.is_doubt else omission
+        for omission in omissions
+    )
 
 
 def _declaration(spec: type, variable: str) -> SourceLine | None:
     """The line that annotates a variable in a spec's class, or in one of its bases."""
-    for owner in (one for one in spec.__mro__ if variable in annotations_of(one)):
+    for owner in spec.__mro__:
+        if variable not in annotations_of(owner):
+            continue
         with contextlib.suppress(OSError, TypeError, StopIteration):  # a class without source
             lines, first = class_source(owner)
             at = next(n for n, line in enumerate(lines) if line.lstrip().startswith(f"{variable}:"))

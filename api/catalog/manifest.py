@@ -248,8 +248,8 @@ class InstanceEntry:
             raise ManifestError(f"loop = {self.loop}: the last state is {self.length - 1}")
         if self.replay is not None and self.implementation is None:
             raise ManifestError("`replay` needs an `implementation`")
-        if self.replay is not None and self.replay not in {o.value for o in Outcome}:
-            allowed = ", ".join(o.value for o in Outcome)
+        if self.replay is not None and self.replay not in {outcome.value for outcome in Outcome}:
+            allowed = ", ".join(outcome.value for outcome in Outcome)
             raise ManifestError(f"replay = {self.replay!r} (allowed: {allowed})")
         counts = (self.distinct, self.generated, self.depth)
         if any(count is not None for count in counts) and not self.provenance:
@@ -388,7 +388,7 @@ class Manifest:
 
     def lift(self, name: str | None) -> RefiningCodeEntry | None:
         """The lift of that name, if there is one."""
-        return next((one for one in self.lifts if one.name == name), None)
+        return next((lift for lift in self.lifts if lift.name == name), None)
 
     def explained_mutants(self) -> tuple[SurvivorEntry, ...]:
         """Read the model's entries in `survivors.toml` beside the manifest, and add its own."""
@@ -414,9 +414,9 @@ class Manifest:
         """
         if code.instance or code.parameters:
             return self.instance(code.instance or self.instances[0].name)
-        usual = [one for one in self.instances if not one.flaws and one.expected == "holds"]
-        usual = [one for one in usual if one.distinct is not None and not one.partial_order]
-        sizes = {one.name: _size(one) for one in usual}
+        usual = [entry for entry in self.instances if not entry.flaws and entry.expected == "holds"]
+        usual = [entry for entry in usual if entry.distinct is not None and not entry.partial_order]
+        sizes = {entry.name: _size(entry) for entry in usual}
         small = {name: size for name, size in sizes.items() if size <= SMALL}
         if small:
             return self.instance(max(small, key=small.__getitem__))
@@ -518,15 +518,17 @@ def _with_adapters(
     if found is None:
         return listed
     return tuple(
-        dataclasses.replace(one, adapter=found) if one.adapter == _ADAPTER else one
-        for one in listed or [ImplementationEntry(model)]
+        dataclasses.replace(code, adapter=found) if code.adapter == _ADAPTER else code
+        for code in listed or [ImplementationEntry(model)]
     )
 
 
 def _require_targets(table: toml.TomlTable) -> None:
     """Validate the names of code."""
     model = table["model"].table()
-    targets = [model["spec"], *([model["flawed"]] if model.take("flawed", str, "") else [])]
+    targets = [model["spec"]]
+    if model.take("flawed", str, ""):
+        targets.append(model["flawed"])
     for family, key in (("properties", "target"), ("implementations", "adapter"), ("logs", "map")):
         targets += [row.table().entry(key, _ADAPTER) for row in table.entry(family, []).rows()]
     for target in targets:
@@ -546,7 +548,7 @@ def _require_references(manifest: Manifest, table: toml.TomlTable) -> None:
             raise row.table()[key].error(unknown(what, row.value[key], allowed))
 
     known = sorted(entry.name for entry in manifest.implementations)
-    shown = [one.name for one in manifest.instances] + [one.name for one in manifest.runs]
+    shown = [entry.name for entry in manifest.instances] + [run.name for run in manifest.runs]
     for row, _ in rows("defects"):
         require(row, "name", "instance or run", shown)
         require(row, "implementation", "implementation", known)

@@ -37,8 +37,14 @@ def installed(package: str, version: str) -> Path:
         raise UsageError(f"cannot write in {place.parent}: {error.strerror}") from None
     try:
         # To warn of conflicts, pip would read the requirements of all packages installed here.
-        options = "--quiet", "--no-warn-conflicts", "--target", str(making)
-        _pip("install", *options, f"{package}=={version}")
+        _pip(
+            "install",
+            "--quiet",
+            "--no-warn-conflicts",
+            "--target",
+            str(making),
+            f"{package}=={version}",
+        )
         os.replace(making, place)
     except OSError:
         if not place.is_dir():  # otherwise another process installed it

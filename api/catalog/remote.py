@@ -50,11 +50,13 @@ class RemoteAdapter:
 
     def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> RemoteSession:
         """See `Adapter`."""
-        return RemoteSession(self, *self.ask("start", dict(parameters), flaws))
+        number, offered = self.ask("start", dict(parameters), flaws)
+        return RemoteSession(self, number, offered)
 
     def ask(self, what: str, *arguments: Any) -> Any:
         """Make a remote call; return its result or raise its exception."""
-        calls, answers = self._process.stdin, self._process.stdout
+        calls = self._process.stdin
+        answers = self._process.stdout
         assert calls is not None
         assert answers is not None
         with self._turn:
@@ -83,7 +85,9 @@ class RemoteSession:
 
     def __init__(self, remote: RemoteAdapter, number: int, offered: tuple[str, ...]) -> None:
         """`offered` lists the optional methods that the remote session has."""
-        self._remote, self._number, self._offered = remote, number, offered
+        self._remote = remote
+        self._number = number
+        self._offered = offered
         for name in offered:
             setattr(self, name, functools.partial(remote.ask, name, number))
 

@@ -29,7 +29,7 @@ _PLAIN: dict[type, Schema] = {
 }
 _NARROWED: dict[tuple[type, str], Schema] = {
     (manifest.InstanceEntry, "expected"): {"enum": list(manifest.EXPECTED)},
-    (manifest.InstanceEntry, "replay"): {"enum": [one.value for one in Outcome]},
+    (manifest.InstanceEntry, "replay"): {"enum": [outcome.value for outcome in Outcome]},
     (manifest.InstanceEntry, "empty"): _REASONS,
     (manifest.ImplementationEntry, "expected"): {"enum": list(manifest.CODE_EXPECTED)},
     (manifest.ImplementationEntry, "mistakes"): _REASONS,
@@ -46,8 +46,10 @@ def _table_of(values: Schema) -> Schema:
 
 
 def _closed(keys: dict[str, Schema], required: Iterable[str] = ()) -> Schema:
-    table = {"type": "object", "properties": keys, "additionalProperties": False}
-    return table | ({"required": names} if (names := list(required)) else {})
+    table: Schema = {"type": "object", "properties": keys, "additionalProperties": False}
+    if names := list(required):
+        table["required"] = names
+    return table
 
 
 def _told(description: str, schema: Schema) -> Schema:
@@ -121,11 +123,13 @@ def descriptions(kind: type) -> Mapping[str, str]:
 
 
 def _entry(kind: type) -> Schema:
-    hints, texts = typing.get_type_hints(kind), descriptions(kind)
-    keys, required = {}, []
+    hints = typing.get_type_hints(kind)
+    texts = descriptions(kind)
+    keys = {}
+    required = []
     for field in dataclasses.fields(kind):
         key = _value(hints[field.name]) | _NARROWED.get((kind, field.name), {})
-        if field.default is dataclasses.MISSING is field.default_factory:
+        if field.default is dataclasses.MISSING and field.default_factory is dataclasses.MISSING:
             required.append(field.name)
         elif field.default not in (dataclasses.MISSING, None, "", ()):
             key["default"] = field.default
@@ -135,7 +139,7 @@ def _entry(kind: type) -> Schema:
 
 def _value(hint: Any) -> Schema:
     if isinstance(hint, types.UnionType):
-        hint = next(one for one in typing.get_args(hint) if one is not types.NoneType)
+        hint = next(member for member in typing.get_args(hint) if member is not types.NoneType)
     if typing.get_origin(hint) is tuple:
         return _TEXTS
     return _PLAIN.get(hint) or _table_of({"type": ["boolean", "integer", "string"]})

@@ -60,8 +60,9 @@ class CheckSettings:
     @property
     def partial_order(self) -> bool:
         """True if the option, or else the instance, asks for partial order reduction."""
-        given = self.given.partial_order
-        return bool(self.entry and self.entry.partial_order) if given is None else given
+        if self.given.partial_order is not None:
+            return self.given.partial_order
+        return self.entry is not None and self.entry.partial_order
 
     def with_partial_order(self, given: bool | None) -> CheckSettings:
         """The settings with the value of `--partial-order`."""
@@ -70,10 +71,12 @@ class CheckSettings:
     @property
     def lent_properties(self) -> tuple[str, ...]:
         """The properties taken from the instance in `bounds`."""
-        lender = None if self.bounds is None or self.given.parameters else self.bounds.entry
-        if lender is None or lender.properties is None or self.given.properties:
+        if self.bounds is None or self.bounds.entry.properties is None:
             return ()
-        return (*(self.properties or ()), *((DEADLOCK,) if self.deadlock else ()))
+        if self.given.parameters or self.given.properties:
+            return ()
+        names = self.properties or ()
+        return (*names, DEADLOCK) if self.deadlock else names
 
     @property
     def unchanged(self) -> bool:
@@ -111,13 +114,16 @@ def resolve_settings(
     entry = model.instance(instance) if instance is not None else None
     if instance is None and not given.changes:
         entry = first
-    chosen = _once([*(entry.flaws if entry else ()), *given.flaws])
+    own_flaws = entry.flaws if entry else ()
+    chosen = _once([*own_flaws, *given.flaws])
     for flaw in chosen:
         _require_flaw(model, flaw)
     lent = shown and entry is None and bool(given.flaws)
     bounds = bounds_of(model, given.flaws, given.properties) if lent else None
     names = given.properties or _claimed(model, entry, given, bounds)
-    implied = {DEADLOCK, *({ASSERTIONS} - model.properties.keys())}
+    implied = {DEADLOCK}
+    if ASSERTIONS not in model.properties:
+        implied.add(ASSERTIONS)
     for name in names or ():
         if name not in model.properties and name not in implied:
             raise unknown(f"property of {model.name}", name, [*model.properties, DEADLOCK])
@@ -142,7 +148,7 @@ def _with_claims(model: Model, names: Iterable[str], implied: set[str]) -> tuple
 
 def _first(model: Model, given: CliOverrides) -> InstanceEntry | None:
     """The default instance. A base's is taken only if the spec cannot do without it."""
-    needed = {name for name, one in model.parameters.items() if one.default is None}
+    needed = {name for name, parameter in model.parameters.items() if parameter.default is None}
     if model.nearest is None or (model.manifest is None and needed <= given.parameters.keys()):
         return None
     return next(iter(model.nearest.instances), None)
@@ -158,8 +164,12 @@ def _lent(
     """
     its = entry.parameters if entry else {}
     if bounds is not None:
-        open_ = {n: v for n, v in its.items() if _parameter(model, n).default is None}
-        its = {**(open_ if bounds.model else {}), **bounds.entry.parameters}
+        required = {
+            name: value for name, value in its.items() if _parameter(model, name).default is None
+        }
+        its = bounds.entry.parameters
+        if bounds.model:
+            its = {**required, **its}
     return {name: _given(model, name, value) for name, value in its.items()}
 
 
@@ -209,13 +219,13 @@ def typed_parameters(model: Model, parameters: Mapping[str, Setting]) -> dict[st
         parameter = _parameter(model, name)
         found[name] = _given(model, name, setting)
         if isinstance(parameter.kind, tuple):
-            found[name] = next(m for m in parameter.type if m.name == found[name])
+            found[name] = next(member for member in parameter.type if member.name == found[name])
     return found
 
 
 def with_defaults(model: Model, parameters: Mapping[str, Setting]) -> dict[str, Setting]:
     """All parameters as they are saved: those given, and else the defaults. Raises UsageError."""
-    usual = stored({name: p.default for name, p in model.parameters.items()})
+    usual = stored({name: parameter.default for name, parameter in model.parameters.items()})
     return usual | {name: _given(model, name, value) for name, value in parameters.items()}
 
 
@@ -250,8 +260,11 @@ def assignments(parameters: Mapping[str, Setting]) -> list[str]:
 
 def integer_ranges(model: Model) -> dict[str, tuple[int, int]]:
     """The range of each integer parameter. Most of them are bounds."""
-    found = (one for one in model.parameters.values() if one.kind == "int")
-    return {one.name: (one.at_least or 0, one.at_most or MOST) for one in found}
+    return {
+        name: (parameter.at_least or 0, parameter.at_most or MOST)
+        for name, parameter in model.parameters.items()
+        if parameter.kind == "int"
+    }
 
 
 def _parse_assignments(model: Model, texts: Iterable[str]) -> dict[str, Setting]:
@@ -288,7 +301,8 @@ def _plain(model: Model) -> Iterator[str]:
     for name in dir(model.spec):
         if isinstance(getattr(model.spec, name, None), int | Enum) and name not in model.flaws:
             with contextlib.suppress(UsageError):
-                yield from [name] if name not in model.parameters and model.settable(name) else []
+                if name not in model.parameters and model.settable(name):
+                    yield name
 
 
 def _setting(parameter: Parameter, text: str) -> Setting:

@@ -36,17 +36,21 @@ def score(
     judged: Iterable[MutantVerdict], reasons: Sequence[SurvivorEntry], *, whole: bool
 ) -> MutationScore:
     """Partition the mutants. Stale reasons are reported only for a `whole` run."""
-    noticed, explained, left = [], [], []
-    for one in judged:
-        reason = next((entry for entry in reasons if _about(entry, one.place, one.mistake)), None)
-        if one.noticed:
-            noticed.append(one)
+    noticed = []
+    explained = []
+    left = []
+    for mutant in judged:
+        reason = next(
+            (entry for entry in reasons if _about(entry, mutant.place, mutant.mistake)), None
+        )
+        if mutant.noticed:
+            noticed.append(mutant)
         elif reason is not None:
-            explained.append((one, reason))
+            explained.append((mutant, reason))
         else:
-            left.append(one)
+            left.append(mutant)
     used = [reason for _, reason in explained]
-    stale = tuple(one for one in reasons if one not in used) if whole else ()
+    stale = tuple(reason for reason in reasons if reason not in used) if whole else ()
     return MutationScore(tuple(noticed), tuple(explained), tuple(left), stale)
 
 
@@ -63,4 +67,4 @@ def is_explained(model: Model, place: MutationSite, mistake: str) -> bool:
 def survivor_reasons(model: Model, against: str | None) -> tuple[SurvivorEntry, ...]:
     """The recorded reasons for survivors in the spec or in an implementation."""
     entries = model.manifest.explained_mutants() if model.manifest else ()
-    return tuple(one for one in entries if one.implementation == (against or ""))
+    return tuple(entry for entry in entries if entry.implementation == (against or ""))
