@@ -12,9 +12,7 @@ from ...traces.display.events import infer_event
 from ...traces.trace import Trace
 from ..catalog.locations import relative
 from ..catalog.registry import Model
-from ..observer import (
-    running_user_code,
-)
+from ..observer import running_user_code
 from ..running.causes import DivergenceCause, locator_of
 
 if TYPE_CHECKING:
@@ -37,7 +35,9 @@ def code_lines(model: Model, implementation: str, instance: Instance, trace: Tra
 
 def lines_in(cause: DivergenceCause) -> StepLines:
     """The functions of each step, as places."""
-    return tuple(tuple(SourceLine(x.file, x.line) for x in step[:_MOST]) for step in cause.steps)
+    return tuple(
+        tuple(SourceLine(line.file, line.line) for line in step[:_MOST]) for step in cause.steps
+    )
 
 
 def raced_lines(race: Interleaving, trace: Trace, adapter: ModuleType) -> StepLines:
@@ -45,12 +45,13 @@ def raced_lines(race: Interleaving, trace: Trace, adapter: ModuleType) -> StepLi
 
     Those of the module `adapter` count only if there are no others.
     """
-    rows = [one for one in (race.failure.rows if race.failure else ()) if one.who]
-    rows = [one for one in rows if one.file != adapter.__file__] or rows
+    timeline = race.failure.rows if race.failure else ()
+    rows = [row for row in timeline if row.who]
+    rows = [row for row in rows if row.file != adapter.__file__] or rows
     start = trace.meta.overlap.start if trace.meta.overlap else 0
     found: list[tuple[SourceLine, ...]] = [()] * start
     for label in trace.labels[start:]:
-        own = [one for one in rows if infer_event(label).target in one.who] or rows
-        lines = dict.fromkeys(SourceLine(relative(x.file), x.line, x.text) for x in own)
+        own = [row for row in rows if infer_event(label).target in row.who] or rows
+        lines = dict.fromkeys(SourceLine(relative(row.file), row.line, row.text) for row in own)
         found.append(tuple(lines)[-_MOST:])
     return tuple(found)

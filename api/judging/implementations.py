@@ -36,9 +36,7 @@ from ..catalog.manifest import ImplementationEntry, InstanceEntry, Manifest
 from ..catalog.named_code import replay_command
 from ..catalog.registry import Model, from_manifest
 from ..catalog.settings import resolve_settings
-from ..observer import (
-    running_user_code,
-)
+from ..observer import running_user_code
 from ..running import conform, replay
 from ..running.campaign_verdict import decisive, differs, further_details, summary
 from ..running.causes import cause_of
@@ -60,10 +58,8 @@ class TypedJobResult(JobResult):
 
     def decoded(self, document: ItfDocument) -> Trace:
         """Load the spec into this process. Without it, the values have no types."""
-        with (
-            suppress(Exception),
-            running_user_code(),
-        ):  # Another spec may have a module of its name.
+        # Another spec may have a module of its name.
+        with suppress(Exception), running_user_code():
             return replay.load(document, anywhere=True).trace
         return super().decoded(document)
 
@@ -113,7 +109,7 @@ def code_cases(
     """List each implementation's conformance case, and a replay case per counterexample."""
     found = []
     for manifest in manifests:
-        own = [one for one in judged if one.model == manifest.name and one.engine == EXPLORE]
+        own = [job for job in judged if job.model == manifest.name and job.engine == EXPLORE]
         for code in manifest.implementations:
             if code.fast or slow:
                 entry = manifest.driven_on(code) if manifest.instances else _DEFAULTS
@@ -129,9 +125,9 @@ def _tried(
     manifest: Manifest, code: ImplementationEntry, judged: Iterable[JobResult]
 ) -> Iterator[ConformanceJob]:
     """Yield replay cases for instances that have flaws or an expectation for this code."""
-    for one in judged:
-        entry = manifest.instance(one.instance)
-        trace = one.counterexamples.get(entry.violates or "")
+    for result in judged:
+        entry = manifest.instance(result.instance)
+        trace = result.counterexamples.get(entry.violates or "")
         wanted = entry.flaws or _said(entry, code) or entry.name in code.mistakes
         if trace is not None and entry.expected == "violated" and wanted:
             yield ConformanceJob(manifest, entry, code, trace)
@@ -193,10 +189,15 @@ def _recalled(
     entry = None if source is None else read_entry(_key(case, model, limits, source), JobResult)
     if entry is None:
         return None
-    known = {name: getattr(entry, name) for name in ("evidence", "verdict", "reason", "readings")}
-    return replace(
-        _judged(case, **known, cached=True), instance=entry.instance, listed_as=entry.listed_as
+    result = _judged(
+        case,
+        evidence=entry.evidence,
+        verdict=entry.verdict,
+        reason=entry.reason,
+        readings=entry.readings,
+        cached=True,
     )
+    return replace(result, instance=entry.instance, listed_as=entry.listed_as)
 
 
 def _keep(key: str, judged: JobResult) -> None:
@@ -220,13 +221,16 @@ _HERE = Control.IN_PROCESS, Control.SCHEDULED
 
 def _key(case: ConformanceJob, model: Model, limits: CheckLimits, source: str) -> str:
     """The cache key: code, instances or counterexample, expectations, options and limits."""
-    entry, code = case.entry, case.code
+    entry = case.entry
+    code = case.code
     trace = case.trace.read_text(encoding="utf-8") if isinstance(case.trace, Path) else ""
     known = code.expected, code.mistakes.get(entry.name), _said(entry, code)
     given = sorted(entry.parameters.items()), sorted(code.parameters.items())
     far = limits.max_states, limits.time_limit, budget()
-    listed = case.manifest.instances, code.instance, case.stages, case.seed
-    campaign = None if case.trace else (*listed, CampaignCounts.configured())
+    campaign = None
+    if not case.trace:
+        counts = CampaignCounts.configured()
+        campaign = (case.manifest.instances, code.instance, case.stages, case.seed, counts)
     facts = case.engine, model.name, entry.name, given, far, str(case.trace), trace, known
     return hashlib.sha256(repr((source, facts, campaign)).encode()).hexdigest()
 
@@ -236,7 +240,7 @@ def _key(case: ConformanceJob, model: Model, limits: CheckLimits, source: str) -
 
 def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: Path) -> JobResult:
     if not case.manifest.instances:
-        needed = (name for name, one in model.parameters.items() if one.default is None)
+        needed = (name for name, parameter in model.parameters.items() if parameter.default is None)
         if unset := [name for name in needed if name not in case.code.parameters]:
             reason = f"no instance gives a value to {', '.join(unset)}"
             return _judged(case, is_untested=True, reason=reason)
@@ -254,7 +258,8 @@ def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: 
     listed_as = case.entry.name
     case = replace(case, entry=report.about.settings.entry or case.entry)
     result = report.result
-    verdict, doubts = result.agreement, (one for one in report.omissions if one.is_doubt)
+    verdict = result.agreement
+    doubts = [omission for omission in report.omissions if omission.is_doubt]
     if verdict.status is Status.USAGE:
         return case.failed(summary(report))
     reason = "; ".join(result.reasons or sentences(doubts))
@@ -263,19 +268,39 @@ def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: 
     if verdict.status is Status.INCONCLUSIVE:
         if CampaignStage.TRANSITIONS not in result.stages and not result.groups:
             return found
-        wanted = counted(result.wanted, "step was tried", "steps were tried")
-        reasons = [*result.reasons, *(group.first.reason for group in result.groups)]
-        is_blocked = any(one.kind is OmissionKind.BLOCKED_CALL for one in result.left_out)
-        if not (result.groups or is_blocked):  # else the code keeps steps from being judged
-            reasons.append("a smaller `instance` under [[implementations]] may help")
-        return replace(found, reason=f"{result.covered:,} of {wanted}: {'; '.join(reasons)}")
-    if verdict.status is Status.HOLDS:
+        return replace(found, reason=_why_undecided(report))
+    if verdict.status is not Status.HOLDS:
+        return _with_divergence(found, model, case, report, unsaved)
+    if case.code.expected == "diverges":
         told = f"{case.code.name} conforms, but its manifest says that it diverges"
-        stale = (f"{told} ({case.code.because})",) * (case.code.expected == "diverges")
-        return replace(found, surprises=stale)
-    group, instance = decisive(result), report.instance
+        return replace(found, surprises=(f"{told} ({case.code.because})",))
+    return found
+
+
+def _why_undecided(report: conform.ConformanceReport) -> str:
+    """Say how far an inconclusive campaign came, and what stopped it."""
+    result = report.result
+    wanted = counted(result.wanted, "step was tried", "steps were tried")
+    reasons = [*result.reasons, *(group.first.reason for group in result.groups)]
+    is_blocked = any(omission.kind is OmissionKind.BLOCKED_CALL for omission in result.left_out)
+    if not (result.groups or is_blocked):  # else the code keeps steps from being judged
+        reasons.append("a smaller `instance` under [[implementations]] may help")
+    return f"{result.covered:,} of {wanted}: {'; '.join(reasons)}"
+
+
+def _with_divergence(
+    found: JobResult,
+    model: Model,
+    case: ConformanceJob,
+    report: conform.ConformanceReport,
+    unsaved: str,
+) -> JobResult:
+    """Attach the decisive divergence of a campaign, with its trace and its lines of code."""
+    instance = report.instance
+    group = decisive(report.result)
     assert group is not None
-    saved, is_known = report.saved[result.groups.index(group)], case.code.expected == "diverges"
+    saved = report.saved[report.result.groups.index(group)]
+    is_known = case.code.expected == "diverges"
     found = replace(
         found,
         surprises=() if is_known else tuple(differs(report)),
@@ -298,28 +323,35 @@ def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: 
 def _replayed(case: ConformanceJob, model: Model, trace: Path | ItfDocument) -> JobResult:
     began = time.perf_counter()
     loaded = replay.load(trace, anywhere=True)  # the manifest names the code
-    name, about = case.code.name, loaded.trace.meta
+    name = case.code.name
+    about = loaded.trace.meta
     flawed = replay.run(loaded, name)
     correct = replay.run(loaded, f"{name}{CORRECT}") if about.flaws else flawed
     readings = [of_correct(about, correct, accepted=replay.accepted(loaded))]
-    readings += [judge_replay(about, flawed, correct)] if about.flaws else []
-    broken = [one.reason for one in (correct, flawed) if one.outcome is Outcome.ADAPTER_ERROR]
-    if broken:
-        return case.failed(broken[0])
+    if about.flaws:
+        readings.append(judge_replay(about, flawed, correct))
+    for result in (correct, flawed):
+        if result.outcome is Outcome.ADAPTER_ERROR:
+            return case.failed(result.reason)
     surprises = tuple(dict.fromkeys(_surprises(case, readings, flawed, correct)))
-    undecided = [one.text for one in readings if one.mark is CodeGrade.OPEN]
-    wrong = any(one.mark is CodeGrade.BAD for one in readings)  # expected or not
-    parts = correct.finding is not None and correct.finding.only_differs
-    verdict = FlawVerdict.MISTAKEN if wrong else FlawVerdict.CORRECT
-    verdict, reason = FlawVerdict.DIFFERS if parts else verdict, ""
+    undecided = [reading.text for reading in readings if reading.mark is CodeGrade.OPEN]
+    only_differs = correct.finding is not None and correct.finding.only_differs
+    reason = ""
     if undecided and not surprises and _said(case.entry, case.code) != "inconclusive":
-        verdict, reason = FlawVerdict.INCONCLUSIVE, undecided[0]
+        verdict = FlawVerdict.INCONCLUSIVE
+        reason = undecided[0]
+    elif only_differs:
+        verdict = FlawVerdict.DIFFERS
+    elif any(reading.mark is CodeGrade.BAD for reading in readings):  # expected or not
+        verdict = FlawVerdict.MISTAKEN
+    else:
+        verdict = FlawVerdict.CORRECT
     pair = ReplayPair(
         command=replay_command(trace, about.model, name) if isinstance(trace, Path) else "",
         seconds=time.perf_counter() - began,
         with_flaws=replay.summarise(loaded, flawed, name),
         without_flaws=replay.summarise(loaded, correct, f"{name}{CORRECT}"),
-        fails_without_flaws=correct.allowed and not parts,
+        fails_without_flaws=correct.allowed and not only_differs,
     )
     found = _judged(
         case,
@@ -344,7 +376,8 @@ def _surprises(
     correct: ReplayResult,
 ) -> Iterator[str]:
     """Yield the replay outcomes that the manifest does not expect."""
-    said, known = _said(case.entry, case.code), case.code.mistakes.get(case.entry.name)
+    said = _said(case.entry, case.code)
+    known = case.code.mistakes.get(case.entry.name)
     follows = correct.outcome is Outcome.REPRODUCED or has_mistake(correct)
     if known is not None and not follows and readings[0].mark is CodeGrade.GOOD:
         yield f"{case.code.name} no longer has this mistake, but its manifest lists it: {known}"
@@ -370,12 +403,13 @@ def _with_lines(
         code={case.code.name: lines_in(cause)},
         place=cause.line.source_line if cause.line else None,
         lines=cause.lines,
-        breaks={one.name: one.assumed for one in cause.broken},
+        breaks={claim.name: claim.assumed for claim in cause.broken},
     )
 
 
 def _judged(case: ConformanceJob, **found: Any) -> JobResult:
-    manifest, code = case.manifest, case.code
+    manifest = case.manifest
+    code = case.code
     known: Mapping[str, Any] = {"claims": (), **found}
     wrong = case.entry.name in code.mistakes if case.trace else code.expected == "diverges"
     family = "lifts" if manifest.lift(code.name) else "implementations"

@@ -73,7 +73,8 @@ def judge_all(
     waiting = list(cases)
     run = _JobScheduler(budget or CiLimits(), workers, _folders(waiting, trace_dir), cluster)
     if cache:
-        groups, waiting = _by_manifest(waiting), []
+        groups = _by_manifest(waiting)
+        waiting = []
         # The version is cached here, so that it describes the code that the workers inherit.
         for group in run.all(_recalled, groups, engine_version):
             for case, judged in zip_longest(group.task, group.value or ()):
@@ -81,7 +82,8 @@ def judge_all(
                     waiting.append(case)
                 else:
                     yield judged
-    prepare = functools.partial(_prepare, code=any(isinstance(x, ConformanceJob) for x in waiting))
+    has_code = any(isinstance(case, ConformanceJob) for case in waiting)
+    prepare = functools.partial(_prepare, code=has_code)
     for group in run.all(functools.partial(_judged, cache=cache), _together(waiting), prepare):
         for case, judged in zip_longest(group.task, group.value or ()):
             yield judged or run.without_answer(case, group.error)
@@ -99,7 +101,8 @@ def _folders(cases: Iterable[AnyCase], trace_dir: Path) -> dict[Path, Path]:
         found[manifest.path] = trace_dir
         with contextlib.suppress(UsageError):  # reported when the case is judged
             place, name = split(spec_place(manifest))
-            key = Path(place).stem if is_file(place) else place, name
+            module = Path(place).stem if is_file(place) else place
+            key = (module, name)
             if key in called:
                 found[manifest.path] = trace_dir / re.sub(r"[^\w=-]+", "-", manifest.name)
             called.add(key)
@@ -142,7 +145,8 @@ def _together(cases: Iterable[AnyCase]) -> Iterator[tuple[AnyCase, ...]]:
         else:
             yield (case,)
     for group in tried.values():
-        yield from (tuple(group[at : at + _TRIED]) for at in range(0, len(group), _TRIED))
+        for start in range(0, len(group), _TRIED):
+            yield tuple(group[start : start + _TRIED])
 
 
 _Group = tuple[AnyCase, ...]
@@ -183,7 +187,8 @@ def _opened(work: _Work, limits: CheckLimits, parcel: _JobBatch) -> tuple[_Answe
         return work(parcel.cases, limits, parcel.trace_dir), {}
     write_all(parcel.traces)
     answers = work(parcel.cases, limits, parcel.trace_dir)
-    return answers, read_all(path for one in answers if one for path in one.traces.values())
+    saved = [path for answer in answers if answer for path in answer.traces.values()]
+    return answers, read_all(saved)
 
 
 class _JobScheduler:
@@ -196,7 +201,8 @@ class _JobScheduler:
         folders: Mapping[Path, Path],
         cluster: ProcessPool | None = None,
     ) -> None:
-        self._budget, self._folders = budget, folders
+        self._budget = budget
+        self._folders = folders
         each = math.inf if budget.seconds is None else 2 * budget.seconds + _PATIENCE
         self._pool = replace(
             cluster or ProcessPool(workers),
@@ -218,10 +224,10 @@ class _JobScheduler:
         opened = functools.partial(_opened, work, self._limits)
         run = replace(self._pool, prepare=prepare).run(opened, map(self._parcel, groups))
         with contextlib.closing(run):
-            for one in run:
-                answers, texts = one.value or ((), {})
+            for finished in run:
+                answers, texts = finished.value or ((), {})
                 kept = [judged and saved_here(judged, texts) for judged in answers]
-                yield FinishedTask(one.number, one.task.cases, kept, one.error)
+                yield FinishedTask(finished.number, finished.task.cases, kept, finished.error)
 
     def _parcel(self, cases: _Group) -> _JobBatch:
         traces = (case.trace for case in cases if isinstance(case, ConformanceJob))
@@ -231,7 +237,8 @@ class _JobScheduler:
 
     def without_answer(self, case: AnyCase, error: Exception | None) -> JobResult:
         """Report a case whose worker failed."""
-        total, seconds = self._budget.total, self._budget.seconds or 0
+        total = self._budget.total
+        seconds = self._budget.seconds or 0
         match error:
             case WorkerStalled() if isinstance(case, ConformanceJob):
                 return case.blocked(error)

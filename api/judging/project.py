@@ -22,10 +22,7 @@ from ...support.system import usable_cores
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
 from ..folders import DEFAULT_TRACE_DIR, as_warnings, require_writable
-from ..observer import (
-    notify,
-    progress_meter,
-)
+from ..observer import notify, progress_meter
 from ..running.conform import ENGINE
 from ..running.saving import say_unsaved
 from .implementations import REPLAY, ConformanceJob, code_cases
@@ -68,8 +65,11 @@ def judge_cases(
     if traces != DEFAULT_TRACE_DIR:
         with as_warnings():
             require_writable(traces, f"[tool.quorate] trace_dir = {str(traces)!r}", create=True)
-    total, seconds = configuration.total_time or None, configuration.time_limit or None
-    budget = CiLimits(total, seconds, configuration.max_states)
+    budget = CiLimits(
+        total=configuration.total_time or None,
+        seconds=configuration.time_limit or None,
+        max_states=configuration.max_states,
+    )
     found = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
     return with_doubts_closed(found)
 
@@ -105,16 +105,28 @@ def judge_implementations(
     if total is not None and began is not None:
         total = max(0.0, began + total - time.perf_counter())
     budget = CiLimits(total, configuration.code_time or None, configuration.max_states or _MOST)
-    if any(one.reason == INTERRUPTED for one in judged):
+    if any(result.reason == INTERRUPTED for result in judged):
         return [case.unanswered(INTERRUPTED) for case in cases]
+    results = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
+    return _without_repeats(results)
+
+
+def _without_repeats(results: Sequence[JobResult]) -> list[JobResult]:
+    """Drop the results that only repeat an implementation's failure or divergence."""
+    differ = {
+        (result.model, result.implementation)
+        for result in results
+        if result.diverges and not result.readings
+    }
     found: dict[tuple[str, str, str], JobResult] = {}
-    answers = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
-    differ = {(a.model, a.implementation) for a in answers if a.diverges and not a.readings}
-    for one in answers:
-        if one.verdict is FlawVerdict.DIFFERS and (one.model, one.implementation) in differ:
+    for result in results:
+        if (
+            result.verdict is FlawVerdict.DIFFERS
+            and (result.model, result.implementation) in differ
+        ):
             continue
-        about = "" if one.problem else f"{one.engine} {one.instance}"
-        found.setdefault((one.model, one.implementation, about), one)
+        about = "" if result.problem else f"{result.engine} {result.instance}"
+        found.setdefault((result.model, result.implementation, about), result)
     return list(found.values())
 
 
@@ -131,7 +143,7 @@ def _judged(
     with progress_meter(quiet=quiet) as progress:
         try:
             progress.say(_progress(cases, found))
-            for one in judge_all(
+            for result in judge_all(
                 cases,
                 budget=budget,
                 workers=configuration.workers or os.cpu_count() or 1,
@@ -139,19 +151,20 @@ def _judged(
                 cache=cache,
                 cluster=cluster,
             ):
-                found[_key(one.model, one.instance, one.engine, one.implementation)] = one
+                key = _key(result.model, result.instance, result.engine, result.implementation)
+                found[key] = result
                 progress.say(_progress(cases, found))
         except KeyboardInterrupt:
             notify("interrupted: inconclusive")
-    for problem in dict.fromkeys(one.unsaved for one in found.values()):
+    for problem in dict.fromkeys(result.unsaved for result in found.values()):
         say_unsaved(problem, Path(configuration.trace_dir))
     return [found.get(_key_of(case)) or case.unanswered(INTERRUPTED) for case in cases]
 
 
 def _progress(cases: Sequence[AnyCase], found: Mapping[tuple[str, ...], JobResult]) -> str:
     """Name the oldest case that is running. Replays run last."""
-    left = (one for one in cases if _key_of(one) not in found)
-    now = min(left, key=lambda one: one.engine == REPLAY, default=None)
+    left = (case for case in cases if _key_of(case) not in found)
+    now = min(left, key=lambda case: case.engine == REPLAY, default=None)
     if isinstance(now, ConformanceJob):
         return f"testing {now.code.name} against {now.manifest.name}"
     done = f"{len(found):,} of {counted(len(cases), 'instance')} done"

@@ -34,7 +34,7 @@ def follow(model: Model, entry: RunEntry) -> tuple[Trace, Instance]:
 
 @growing
 def _scripted(instance: Instance, model: Model, entry: RunEntry) -> tuple[Trace, Instance]:
-    known = {one.name: one for one in instance.ir.properties}
+    known = {claim.name: claim for claim in instance.ir.properties}
     if (item := known.get(entry.violates)) is None:
         raise TraceError(f"{entry.name}: violates: {unknown('property', entry.violates, known)}")
     if item.kind.of_runs:
@@ -44,7 +44,7 @@ def _scripted(instance: Instance, model: Model, entry: RunEntry) -> tuple[Trace,
     for text in entry.steps:
         found = _step(confirmation, run.last, text)
         if found is None or isinstance(found.target, Trap):
-            texts = {step_text(one.label) for one in confirmation.steps(run.last)}
+            texts = {step_text(step.label) for step in confirmation.steps(run.last)}
             possible = ", ".join(sorted(texts))
             raise TraceError(f"{entry.name}: {text} is not possible; possible: {possible}")
         run = run.then(found.label, found.target)
@@ -57,7 +57,7 @@ def _step(confirmation: TraceConfirmer, state: State, text: str) -> Transition |
     """The step with this text. The reference is slow, so it takes the others only if it must."""
 
     def named(steps: Iterable[Transition]) -> Transition | None:
-        return {step_text(one.label): one for one in steps}.get(text)
+        return {step_text(step.label): step for step in steps}.get(text)
 
     likely = named(confirmation.evaluator.successors(state))
     found = likely and named(confirmation.reference.taken(state, likely.label))

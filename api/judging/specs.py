@@ -70,7 +70,10 @@ class SpecCheckJob:
 def cases_of(manifests: Iterable[Manifest], *, slow: bool = False) -> list[SpecCheckJob]:
     """All instances of manifests; those that are not `fast` only with `slow`."""
     return [
-        SpecCheckJob(m, entry) for m in manifests for entry in m.instances if entry.fast or slow
+        SpecCheckJob(manifest, entry)
+        for manifest in manifests
+        for entry in manifest.instances
+        if entry.fast or slow
     ]
 
 
@@ -99,7 +102,8 @@ def judge(
     """
     try:
         question = _question(case, limits)
-        model, settings = question.model, question.settings
+        model = question.model
+        settings = question.settings
         source = source_digest(model) if cache else None
         make = runnable if case.engine == EXPLORE else build
         instance = make(model, settings.parameters, settings.flaws)
@@ -128,9 +132,8 @@ def judge(
     found = () if limited else tuple(unmet_expectations(case.entry, report.result))
     # A busy machine may be their obstacle.
     opinions = report.result.second_opinion, report.result.coroutines
-    if means and not (
-        limited or found or report.unsaved or any(o and o.obstacle for o in opinions)
-    ):
+    has_obstacle = any(opinion and opinion.obstacle for opinion in opinions)
+    if means and not (limited or found or report.unsaved or has_obstacle):
         store_verdict(question, means, report)
     told = _told(case, question, CachedVerdict(report.summary(), report.saved), found)
     told = replace(told, unsaved=report.unsaved, in_memory=_not_saved(report))
@@ -152,12 +155,13 @@ def _meaning(instance: Instance, settings: CheckSettings, source: str | None) ->
 def _not_saved(report: CheckReport) -> dict[str, ItfDocument]:
     """The unsaved counterexamples by property, so that they can still be replayed."""
     found = {}
-    for one in (*report.result.unproved, *report.result.violations):
-        if one.trace is not None and one.property not in report.saved:
+    for violation in (*report.result.unproved, *report.result.violations):
+        trace = violation.trace
+        if trace is not None and violation.property not in report.saved:
             instance = report.instance
             if instance.compiled:
-                instance = build(report.model, one.trace.meta.parameters, report.settings.flaws)
-            found[one.property] = in_memory(one.trace, instance)
+                instance = build(report.model, trace.meta.parameters, report.settings.flaws)
+            found[violation.property] = in_memory(trace, instance)
     return found
 
 
@@ -165,14 +169,20 @@ def _code(
     case: SpecCheckJob, model: Model, report: CheckReport
 ) -> dict[str, tuple[tuple[SourceLine, ...], ...]]:
     """The lines of code that counterexamples run through, by property, if there is code."""
-    names = [case.entry.implementation, *(one.name for one in case.manifest.implementations)]
+    names = [case.entry.implementation, *(code.name for code in case.manifest.implementations)]
     name = next((name for name in names if name), None)
-    traces = {v.property: v.trace for v in report.result.violations if v.trace and name}
+    traces = {
+        violation.property: violation.trace
+        for violation in report.result.violations
+        if violation.trace
+    }
     if name is None or not traces:
         return {}
     from .code_lines import code_lines
 
-    return {p: code_lines(model, name, report.instance, trace) for p, trace in traces.items()}
+    return {
+        claim: code_lines(model, name, report.instance, trace) for claim, trace in traces.items()
+    }
 
 
 def recalled(
@@ -219,7 +229,8 @@ def _told(
 
 
 def _judged(case: SpecCheckJob, **found: Any) -> JobResult:
-    manifest, entry = case.manifest, case.entry
+    manifest = case.manifest
+    entry = case.entry
     return JobResult(
         model=manifest.name,
         title=manifest.title,
@@ -238,7 +249,8 @@ def claims(model: Model, settings: CheckSettings) -> tuple[PropertySource, ...]:
     names = settings.properties if settings.properties is not None else tuple(model.properties)
     found = []
     for name in names:
-        info, place = model.properties[name], place_of(model.definition(name).__code__)
+        info = model.properties[name]
+        place = place_of(model.definition(name).__code__)
         found.append(PropertySource(name, info.kind, info.text, place.file, place.line))
     if settings.deadlock:
         found.append(PropertySource(DEADLOCK, DEADLOCK, "Some step is always possible.", "", 0))

@@ -20,9 +20,7 @@ from ...support.errors import UsageError
 from ...support.omissions import CodeLine as CodeLine
 from ...traces.trace import Trace, stored
 from ..catalog.registry import Model
-from ..observer import (
-    running_user_code,
-)
+from ..observer import running_user_code
 from .code_claims import ClaimBrokenByCode as ClaimBrokenByCode
 from .code_claims import ClaimsInCode, claims_after, claims_at
 from .instances import CORRECT, implementation, runnable, without_flaws

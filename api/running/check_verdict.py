@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ...checkers.result import (
-    Verdict,
-)
+from ...checkers.result import Verdict
 from ...support.plurals import counted
 from ...support.results import CommandResult
 from ...traces.trace import Trace

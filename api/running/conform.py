@@ -32,11 +32,7 @@ from ..catalog.registry import Model
 from ..catalog.remote import RemoteAdapter
 from ..catalog.settings import CheckSettings, instance_options, integer_ranges, stored
 from ..folders import DEFAULT_TRACE_DIR
-from ..observer import (
-    ProgressMeter,
-    progress_meter,
-    running_user_code,
-)
+from ..observer import ProgressMeter, progress_meter, running_user_code
 from .causes import DivergenceCause, cause_of
 from .code_claims import claims_at_end
 from .coroutines import past_finally

@@ -17,13 +17,7 @@ from ...support.suggestions import unknown
 from ..catalog.manifest import DEADLOCK
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings
-from ..observer import (
-    ProgressMeter,
-    doing,
-    notify,
-    progress_meter,
-    running_user_code,
-)
+from ..observer import ProgressMeter, doing, notify, progress_meter, running_user_code
 from .advice import SpeedupAdvisor
 from .instances import build, implementation
 

@@ -13,9 +13,7 @@ from ...support.errors import UsageError
 from ...traces.trace import Setting, stored
 from ..catalog.registry import Model
 from ..catalog.settings import typed_parameters
-from ..observer import (
-    doing,
-)
+from ..observer import doing
 
 CORRECT = "/correct"
 """Suffix of an implementation's name that switches all its flaws off."""

@@ -19,9 +19,7 @@ from ..catalog.loading import is_file
 from ..catalog.manifest import ManifestError, RefiningCodeEntry
 from ..catalog.registry import Model, find
 from ..catalog.settings import typed_parameters
-from ..observer import (
-    doing,
-)
+from ..observer import doing
 from .instances import CORRECT, build, without_flaws
 
 

@@ -16,9 +16,7 @@ from ...support.ray.pool import pool_on
 from ..catalog.loading import project_root
 from ..catalog.manifest import Manifest
 from ..catalog.registry import Model
-from ..observer import (
-    doing,
-)
+from ..observer import doing
 from .instances import CORRECT
 
 

@@ -16,9 +16,7 @@ from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings, with_defaults
 from ..folders import require_writable
-from ..observer import (
-    notify,
-)
+from ..observer import notify
 from .engines import EXPLORE
 
 if TYPE_CHECKING:
