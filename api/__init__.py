@@ -16,20 +16,30 @@ if TYPE_CHECKING:
     from ..checkers.code.stress.target import NodeGroup, StressTarget
     from ..checkers.errors import SpecProblem
     from ..language.base.diagnostics import SpecErrors
+    from ..reports.judged import JobResult
     from ..support.errors import UsageError
     from ..support.limits import LimitReached
     from ..support.results import Status
+    from .catalog.configuration import CiConfiguration
     from .functions.check import check
+    from .functions.ci import ci
+    from .functions.conform import conform
+    from .functions.replay import replay
     from .functions.stress import StressReport, stress
     from .functions.validate import LogCheckReport, validate
     from .progress import Progress
     from .results import Counterexample, Result
+    from .running.conform import ConformanceReport
+    from .running.replay_verdict import FinishedReplay, ReplayedFile
     from .running.results import CheckReport
 
 __all__ = [
     "check",
     "validate",
     "stress",
+    "replay",
+    "conform",
+    "ci",
     "Result",
     "Status",
     "Counterexample",
@@ -39,6 +49,11 @@ __all__ = [
     "StressReport",
     "NodeGroup",
     "StressTarget",
+    "ReplayedFile",
+    "FinishedReplay",
+    "ConformanceReport",
+    "JobResult",
+    "CiConfiguration",
     "UsageError",
     "SpecErrors",
     "SpecProblem",
@@ -50,6 +65,9 @@ _HOMES = {
     "check": ".functions.check",
     "validate": ".functions.validate",
     "stress": ".functions.stress",
+    "replay": ".functions.replay",
+    "conform": ".functions.conform",
+    "ci": ".functions.ci",
     "Result": ".results",
     "Status": "..support.results",
     "Counterexample": ".results",
@@ -59,6 +77,11 @@ _HOMES = {
     "StressReport": ".functions.stress",
     "NodeGroup": "..checkers.code.stress.target",
     "StressTarget": "..checkers.code.stress.target",
+    "ReplayedFile": ".running.replay_verdict",
+    "FinishedReplay": ".running.replay_verdict",
+    "ConformanceReport": ".running.conform",
+    "JobResult": "..reports.judged",
+    "CiConfiguration": ".catalog.configuration",
     "UsageError": "..support.errors",
     "SpecErrors": "..language.base.diagnostics",
     "SpecProblem": "..checkers.errors",

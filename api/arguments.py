@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from enum import Enum
 from pathlib import Path
 
+from ..checkers.code.stages import CampaignStage, stages_named
 from ..harness.adapter import Adapter
 from ..language.spec import Spec
 from ..support.errors import UsageError
@@ -70,6 +71,11 @@ def names_of(option: str, names: Iterable[str] | None) -> tuple[str, ...]:
     if isinstance(names, Mapping) or not all(isinstance(name, str) for name in listed):
         raise refusal(option, names, "a list of strings")
     return listed
+
+
+def stages_of(stages: Iterable[str] | None) -> tuple[CampaignStage, ...] | None:
+    """The stages of a campaign that are named, also in one text with commas. Raises UsageError."""
+    return None if stages is None else stages_named(",".join(names_of("stages", stages)))
 
 
 def path_of(option: str, place: PathLike) -> Path:

@@ -13,7 +13,9 @@ from contextlib import contextmanager
 from typing import ParamSpec, TypeVar
 
 from ..language.base.stack import on_large_stack
+from ..language.ir.capacity import OutOfCapacity
 from ..support.errors import UsageError
+from ..support.limits import Limit, LimitReached
 from .catalog.objects import holding_objects
 from .observer import Observer, is_observed, notify, observed_by
 from .progress import CallbackObserver
@@ -43,6 +45,8 @@ def library_call(progress: object = None) -> Iterator[None]:
     with _turn, _reporting_to(progress), _outside_event_loop(), holding_objects():
         try:
             yield
+        except OutOfCapacity as error:  # `except Exception` would miss it
+            raise LimitReached(str(error), Limit.CAPACITY) from error
         except SystemExit as error:
             frame = traceback.extract_tb(error.__traceback__)[-1]
             place = f"{frame.filename}:{frame.lineno}"

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 import pytest
 
 if TYPE_CHECKING:
+    from ..api.arguments import AdapterLike
     from ..api.judging.specs import SpecCheckJob
     from ..checkers.code.conformance import Conformance
     from ..checkers.code.histories import HistoryResult, Recorder
@@ -119,7 +120,8 @@ def check_instance(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[.
     from .testing import judged_as_expected
 
     def check(*, time_limit: float | None = None) -> JobResult:
-        limits, doubted = CheckLimits(time_limit=time_limit), partial(_record, request.node)
+        limits = CheckLimits(time_limit=time_limit)
+        doubted = partial(_record, request.node)
         return judged_as_expected(request.param, limits, tmp_path, doubted)
 
     return _failing_plainly(check)
@@ -144,7 +146,7 @@ def check_spec(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
         time_limit: float | None = None,
     ) -> CheckResult:
         return checked(
-            _found(request.config, spec) if isinstance(spec, str) else spec,
+            _found(request.config, spec),
             instance=instance,
             parameters=parameters or {},
             flaws=flaws,
@@ -168,7 +170,7 @@ def check_code(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
     def check(
         spec: type[Spec] | str,
         *,
-        against: str | None = None,
+        against: AdapterLike | None = None,
         instance: str | None = None,
         parameters: Mapping[str, Setting] | None = None,
         flaws: Sequence[str] = (),
@@ -177,8 +179,8 @@ def check_code(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
         seed: int = 0,
     ) -> Conformance:
         return conformed(
-            _found(request.config, spec) if isinstance(spec, str) else spec,
-            against=against and _found(request.config, against),
+            _found(request.config, spec),
+            against=_found(request.config, against),
             instance=instance,
             parameters=parameters or {},
             flaws=flaws,
@@ -201,9 +203,9 @@ def replay_corpus(request: pytest.FixtureRequest) -> Callable[..., int]:
     """
     from .testing import replayed
 
-    def replay(*paths: str | Path, against: str | None = None, fixed: bool = False) -> int:
+    def replay(*paths: str | Path, against: AdapterLike | None = None, fixed: bool = False) -> int:
         places = [from_root(request.config, path) for path in paths]
-        code = against and _found(request.config, against)
+        code = _found(request.config, against)
         return replayed(places, against=code, fixed=fixed, doubted=partial(_record, request.node))
 
     return _failing_plainly(replay)
@@ -231,14 +233,16 @@ def check_history(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..
             history = [from_root(request.config, one) for one in history]
         if isinstance(model, str) and model.endswith(".py"):
             model = str(from_root(request.config, model))
-        model = _found(request.config, model) if isinstance(model, str) else model
+        model = _found(request.config, model)
         return linearized(history, model, tmp_path, options, partial(_record, request.node))
 
     return _failing_plainly(check)
 
 
-def _found(config: pytest.Config, name: str) -> str:
-    """Resolve `path/to/file.py:Name` against pytest's root folder; leave other names unchanged."""
+def _found(config: pytest.Config, name: T) -> T | str:
+    """Resolve `path/to/file.py:Name` against pytest's root folder; leave all else unchanged."""
+    if not isinstance(name, str):
+        return name
     place, _, member = name.rpartition(":")
     return f"{from_root(config, place)}:{member}" if place.endswith(".py") else name
 
@@ -252,9 +256,9 @@ def _failing_plainly(check: Callable[P, T]) -> Callable[P, T]:
     """Wrap a check so that it fails with its message and no traceback."""
     from ..checkers.errors import SpecProblem
     from ..language.base.diagnostics import SpecErrors
-    from ..language.ir.capacity import CapacityLimitReached
     from ..support.errors import UsageError
     from ..support.escaping import plain
+    from ..support.limits import LimitReached
     from .testing import UnexpectedResult
 
     def run(*args: P.args, **kwargs: P.kwargs) -> T:
@@ -266,7 +270,7 @@ def _failing_plainly(check: Callable[P, T]) -> Callable[P, T]:
             UsageError,
             SpecErrors,
             SpecProblem,
-            CapacityLimitReached,
+            LimitReached,
         ) as failure:
             told = str(failure)
         pytest.fail(plain(told), pytrace=False)  # here, or pytest shows the first exception too

@@ -1,34 +1,31 @@
-"""The checks behind the pytest fixtures, and their failure messages."""
+"""Calls `quorate.api` for the pytest fixtures, and words their failures."""
 
 from __future__ import annotations
 
+import math
+import sys
 import warnings
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
-from ..api.catalog.layers import select_layer
-from ..api.catalog.locations import located
+from .. import api
+from ..api.arguments import AdapterLike
+from ..api.calls import library_call
 from ..api.catalog.named_code import replay_command
-from ..api.catalog.registry import find, from_class
-from ..api.catalog.settings import assignments
 from ..api.judging.implementations import TypedJobResult
 from ..api.judging.specs import SpecCheckJob, judge
-from ..api.running import conform, replay
 from ..api.running.campaign_verdict import cause_in, decisive, differs, further_details
-from ..api.running.check import run
 from ..api.running.engines import CheckLimits
-from ..api.running.instances import CORRECT
 from ..api.running.results import CheckReport
 from ..checkers.code.conformance import Conformance
-from ..checkers.code.stages import stages_named
 from ..checkers.result import CheckResult, Verdict, Violation
 from ..checkers.specs.growth import growth_note
-from ..harness.judgement import CodeGrade
 from ..language.spec import Spec
 from ..reports.findings import findings
 from ..reports.judged import JobResult
 from ..support.errors import UsageError
+from ..support.escaping import plain
 from ..support.omissions import Omission, OmissionKind, sentences, within
 from ..support.results import Status
 from ..traces.claims.explanation import explain_violation
@@ -39,12 +36,20 @@ if TYPE_CHECKING:
     from ..checkers.code.histories import HistoryResult
 
 
+E = TypeVar("E")
 Doubted = Callable[[Iterable[Omission]], None]
 """Receives the omissions of a check, to show its doubts beside the test's outcome."""
 
 
 class UnexpectedResult(AssertionError):
     """A check or replay had an unexpected result."""
+
+
+def _evidence(result: api.Result[E], doubted: Doubted) -> E:
+    """Show the doubts and notes of a result, and return its evidence."""
+    doubted(result.omissions)
+    sys.stderr.writelines(f"{plain(note)}\n" for note in result.notes)
+    return result.evidence
 
 
 def checked(
@@ -63,25 +68,32 @@ def checked(
 
     The other arguments are the options of `quorate check`. Raises UsageError, SpecErrors.
     """
-    named = find(spec) if isinstance(spec, str) else from_class(spec)
-    model, settings = select_layer(named, instance, assignments(parameters), flaws, properties)
-    limits = CheckLimits(time_limit=time_limit)
-    report = run(model, settings, limits=limits, trace_dir=trace_dir, quiet=True)
+    checked = api.check(
+        spec,
+        parameters,
+        instance=instance,
+        flaws=flaws,
+        properties=properties,
+        workers=1,
+        time_limit=time_limit,
+        trace_dir=trace_dir,
+        flaw_bounds=False,
+    )
+    report = _evidence(checked, doubted)
     result = report.result
     found = [violation.property for violation in result.violations]
-    doubted(report.omissions)
     wanted = Verdict.HOLDS if violates is None else Verdict.VIOLATED
     if result.verdict is not wanted or (violates is not None and violates not in found):
         raise UnexpectedResult("\n".join(_told(report, violates)))
     if not result.properties:
-        warnings.warn(f"{model.name}: {result.covered}", stacklevel=2)
+        warnings.warn(f"{report.model.name}: {result.covered}", stacklevel=2)
     return result
 
 
 def conformed(
     spec: type[Spec] | str,
     *,
-    against: str | None,
+    against: AdapterLike | None,
     instance: str | None,
     parameters: Mapping[str, Setting],
     flaws: Sequence[str],
@@ -96,25 +108,27 @@ def conformed(
     The other arguments are the options of `quorate conform`. Raises UnexpectedResult where it
     differs, or not all was driven; UsageError, SpecErrors.
     """
-    named = find(spec) if isinstance(spec, str) else from_class(spec)
-    against = against or named.only_implementation()
-    selected = None if stages is None else stages_named(stages)
-    if not (isinstance(seed, int) and 0 <= seed < 1 << 31):
-        raise UsageError(f"seed is {seed!r}; allowed: 0 to {(1 << 31) - 1}")
-    asked = conform.ConformRequest(against, time_limit=time_limit, seed=seed, stages=selected)
-    model, settings, asked = conform.resolved(
-        named, asked, instance, assignments(parameters), flaws
+    result = api.conform(
+        spec,
+        parameters,
+        against=against,
+        instance=instance,
+        flaws=flaws,
+        stages=stages,
+        seed=seed,
+        workers=1,
+        time_limit=math.inf if time_limit is None else time_limit,
+        trace_dir=trace_dir,
     )
-    report, _ = conform.run(model, settings, asked, trace_dir, quiet=True)
-    doubted(report.omissions)
-    if report.result.agreement.status is not Status.HOLDS:
+    report = _evidence(result, doubted)
+    if not result:
         raise UnexpectedResult("\n".join(_parted(report)))
     for line in sentences(OmissionKind.HIDDEN_STATE.each(report.result.never_shown)):
-        warnings.warn(f"{against}: {line}", stacklevel=2)
+        warnings.warn(f"{report.asked.against}: {line}", stacklevel=2)
     return report.result
 
 
-def _parted(report: conform.ConformanceReport) -> Iterator[str]:
+def _parted(report: api.ConformanceReport) -> Iterator[str]:
     """The shortest run to a difference, and how to see it again."""
     result = report.result
     yield f"{report.asked.against} is expected to do what {report.model.name} does"
@@ -157,15 +171,18 @@ def judged_as_expected(
     case: SpecCheckJob, limits: CheckLimits, trace_dir: Path, doubted: Doubted = lambda _: None
 ) -> JobResult:
     """Judge an instance of a manifest. Raises UnexpectedResult."""
-    judged = judge(case, limits, trace_dir)
+    with library_call():
+        judged = judge(case, limits, trace_dir)
     doubted(judged.omissions)
     lines: list[str] = []
     for finding in findings([TypedJobResult(**vars(judged))]):
-        trace = finding.trace()
         lines += [finding.title, finding.text]
-        lines += [] if trace is None else [diagram_text(trace)]
-        lines += [f"check again: {finding.command}"] if finding.command else []
-        lines += [f"trace: {finding.path}"] if finding.path else []
+        if (trace := finding.trace()) is not None:
+            lines.append(diagram_text(trace))
+        if finding.command:
+            lines.append(f"check again: {finding.command}")
+        if finding.path:
+            lines.append(f"trace: {finding.path}")
     if lines:
         raise UnexpectedResult("\n".join(lines))
     return judged
@@ -174,7 +191,7 @@ def judged_as_expected(
 def replayed(
     paths: Sequence[Path],
     *,
-    against: str | None,
+    against: AdapterLike | None,
     fixed: bool = False,
     doubted: Doubted = lambda _: None,
 ) -> int:
@@ -184,23 +201,35 @@ def replayed(
     """
     if fixed and against is None:
         raise UsageError("`fixed` needs an implementation: name it with `against`")
-    if fixed and against is not None:
-        against = f"{against.removesuffix(CORRECT)}{CORRECT}"
-    traces = list(replay.files_of(paths))
+    if not paths:
+        return 0
     wrong: list[str] = []
-    for path in traces:
-        loaded = replay.load(path, anywhere=True)
-        result = replay.run(loaded, against)
-        doubted(within(path.name, located(loaded.model, result.omissions)))
-        told = replay.read(loaded, result, against)
-        good = told is not None and told.mark is CodeGrade.GOOD if fixed else result.as_expected
-        if not good:
-            wrong += [str(path), *([told.text] if told else []), *result.lines()]
-            wrong.append(diagram_text(loaded.trace))
-            wrong.append(f"replay again: {replay_command(path, loaded.trace.meta.model, against)}")
-    if wrong:
+
+    def describe(replay: api.FinishedReplay) -> None:
+        if replay.status is not Status.HOLDS:
+            wrong.extend(_wrong_replay(replay))
+
+    result = api.replay(paths, against=against, fixed=fixed, trusted=True, on_replay=describe)
+    for outcome in result.evidence:
+        if outcome.summary is not None:
+            doubted(within(outcome.path.name, outcome.summary.omissions))
+        elif outcome.status is Status.USAGE:
+            raise UsageError(outcome.reason)
+        else:  # Only an interrupt keeps a usable trace from running.
+            raise KeyboardInterrupt
+    if not result:
         raise UnexpectedResult("\n".join(wrong))
-    return len(traces)
+    return len(result.evidence)
+
+
+def _wrong_replay(replay: api.FinishedReplay) -> Iterator[str]:
+    loaded = replay.loaded
+    yield str(loaded.path)
+    if replay.reading:
+        yield replay.reading.text
+    yield from replay.result.lines()
+    yield diagram_text(loaded.trace)
+    yield f"replay again: {replay_command(loaded.path, loaded.trace.meta.model, replay.against)}"
 
 
 def linearized(

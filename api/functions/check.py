@@ -73,13 +73,15 @@ def check(
     operator: bool = False,
     confirm: float | Literal["all", "none"] | None = None,
     trace_dir: PathLike | None = None,
+    flaw_bounds: bool = True,
     propose_bounds: bool = True,
     progress: ProgressCallback | None = None,
 ) -> Result[CheckReport]:
     """Check the properties of a spec on a bounded instance, as `quorate check` does.
 
-    `max_memory` is in bytes. Without `propose_bounds`, a complete search saves the pass over its
-    states that finds the bounds of plain variables.
+    `max_memory` is in bytes. With `flaw_bounds`, flaws without an `instance` get the parameters
+    and properties of the manifest's instance that shows them. Without `propose_bounds`, a complete
+    search saves the pass over its states that finds the bounds of plain variables.
     """
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     arguments.require_whole(1, MOST_ACTORS, actors=actors)
@@ -96,7 +98,7 @@ def check(
         arguments.names_of("flaws", flaws),
         arguments.names_of("properties", properties),
         symmetry=symmetry,
-        shown=True,
+        shown=flaw_bounds,
     )
     settings = settings.with_partial_order(partial_order)
     if against is not None:

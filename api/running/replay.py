@@ -66,7 +66,7 @@ class LoadedTrace:
 
 
 def load(
-    path: Path | ItfDocument, model: str | None = None, *, anywhere: bool = False
+    path: Path | ItfDocument, model: str | Model | None = None, *, anywhere: bool = False
 ) -> LoadedTrace:
     """Read a trace and build its instance; `model` overrides the model that it names.
 
@@ -77,7 +77,8 @@ def load(
     path = Path(document.path)
     header = document.required_header()
     try:
-        known = _own(header.model, path, anywhere) if model is None else find(model)
+        known = find(model) if isinstance(model, str) else model
+        known = known or _own(header.model, path, anywhere)
     except TraceError:
         raise
     except UsageError as error:
@@ -138,7 +139,8 @@ def _lifted(loaded: LoadedTrace, lift: RefiningImplementation, suffix: str) -> R
 
 
 def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) -> ReplayResult:
-    adapter, flaws = None, loaded.trace.meta.flaws
+    adapter = None
+    flaws = loaded.trace.meta.flaws
     if against is not None:
         adapter, flaws = implementation(loaded.model, against, flaws)
     with running_user_code():
@@ -147,8 +149,14 @@ def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) ->
         if adapter is not None and loaded.trace.meta.keys is not None:
             return _with_keys(loaded, adapter, flaws)
         instance = loaded.instance
-        spec, ir, universe = instance.reference(), instance.ir, instance.universe
-        result = replay(loaded.trace, spec, adapter, ir=ir, universe=universe, flaws=flaws)
+        result = replay(
+            loaded.trace,
+            instance.reference(),
+            adapter,
+            ir=instance.ir,
+            universe=instance.universe,
+            flaws=flaws,
+        )
         if adapter is None or result.on != IMPLEMENTATION:
             return result
         about = loaded.trace.meta
@@ -196,7 +204,8 @@ def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -
         fault = loaded.trace.meta.overlap and loaded.trace.meta.overlap.fault
         what = "the interrupted step now gives" if fault else "the overlapping steps now give"
         return replace(ended, reason=f"{what} a result that the spec allows")
-    first, notes = group.first, tuple(filter(None, found.timeline(said=group.first.reason)))
+    first = group.first
+    notes = tuple(filter(None, found.timeline(said=first.reason)))
     ended = replace(ended, outcome=first.outcome, differences=first.differences)
     return replace(ended, reason=first.reason, notes=notes, stopped_in=group.shown)
 
@@ -216,9 +225,12 @@ def read(loaded: LoadedTrace, result: ReplayResult, against: str | None) -> Repl
 
 def accepted(loaded: LoadedTrace) -> bool:
     """Return True if the manifest expects this violation in the design without flaws."""
-    about, manifest = loaded.trace.meta, loaded.model.manifest
-    entries = manifest.instances if manifest else ()
-    known = [one.violates for one in entries if one.name == about.instance and not one.flaws]
+    about = loaded.trace.meta
+    known = [
+        entry.violates
+        for entry in loaded.model.instances
+        if entry.name == about.instance and not entry.flaws
+    ]
     return bool(about.property) and not about.flaws and about.property in known
 
 

@@ -5,20 +5,18 @@ from __future__ import annotations
 import os
 import sys
 from contextlib import nullcontext
+from dataclasses import replace
 from functools import partial
 from typing import Annotated, Any
 
 import typer
 
 from ...api.catalog.registry import find
-from ...api.folders import require_trace_dir
-from ...api.running.campaign_verdict import conformance_document, conformance_result
-from ...api.running.conform import EDGES, ConformanceReport, ConformRequest, resolved, run
-from ...api.running.saving import say_unsaved
-from ...checkers.code.stages import stages_named
+from ...api.functions.conform import conform
+from ...api.results import Result
+from ...api.running.conform import EDGES, ConformanceReport, ConformRequest
 from ...harness.outside import stall_doubts
 from ...support.omissions import INTERRUPTION, doubt_lines
-from ...support.results import CommandResult
 from ...support.stalls import WorkerStalled, watched_by_fork
 from ..rendering.campaigns import conformance_details
 from ..terminal.interrupts import is_quorate_command
@@ -38,19 +36,31 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput
-from ..terminal.screen import publish
+from ..terminal.screen import show
 from ..terminal.status import guarded
 
 _AGAINST_HELP = f"{AGAINST_HELP} Default: the only one."
 _COVER_HELP = "edges: every transition. actions: every action once. paths: every pair of steps."
 _SCHEDULES_HELP = "Runs with overlapping steps, on the scheduled loop. Default: 1,000."
 _WORKERS_HELP = "Number of parallel workers. Default: the cores for scheduled code, else 1."
+_EMPTY_KEYS: tuple[tuple[object, str], ...] = (
+    (None, "instance control stage claims least_steps overlaps larger command"),
+    ({}, "parameters actions excused refused compared refused_halfway crash_points"),
+    ([], "flaws groups not_driven never_shown effects_not_looked_at not_checked pending"),
+    ([], "about_the_spec stages instances never_ran places"),
+    (0, "states edges edges_driven wanted covered steps sessions attempts bounded divergences"),
+    (0, "cancellations crashes_within_steps"),
+    (0.0, "graph_seconds seconds steps_per_second"),
+    (False, "steps_overlapped"),
+    ("", "tried"),
+)
 
 
 def _tell_stall(model: str, asked: ConformRequest, json: str | None, stall: WorkerStalled) -> None:
     """Say why the command ends without a result. This runs in a fork."""
     lines = [f"inconclusive: {stall}", *doubt_lines(stall_doubts(stall))]
     os.write(2, "".join(f"\n{line}" for line in lines).encode(errors="replace") + b"\n")
+    asked = replace(asked, against=asked.against or find(model).only_implementation())
     JsonOutput(json).write(_without_result(model, asked, str(stall)), stall_doubts(stall))
     sys.stdout.flush()
 
@@ -76,32 +86,28 @@ def command(
     time_limit: TimeLimitOption = None,
     trace_dir: TraceDirOption = None,
     json: JsonOption = None,
-) -> CommandResult[ConformanceReport]:
+) -> Result[ConformanceReport]:
     """Make an implementation take a model's steps, and compare the states after each."""
-    named = find(model)
-    asked = ConformRequest(
-        against=against or named.only_implementation(),
-        cover=cover,
-        beyond=beyond,
-        workers=workers,
-        max_states=max_states,
-        time_limit=time_limit,
-        by_itself=not (instance or set_),
-        schedules=schedules,
-        seed=seed or 0,
-        stages=None if stages is None else stages_named(stages),
-    )
-    found, settings, asked = resolved(named, asked, instance, set_ or (), flaw or ())
     output = JsonOutput(json)
-    require_trace_dir(trace_dir)
-    tell_stall = partial(_tell_stall, model, asked, json)
+    tell_stall = partial(_tell_stall, model, ConformRequest(against or "", cover), json)
     with watched_by_fork(tell_stall) if is_quorate_command() else nullcontext():
-        report, problem = run(found, settings, asked, trace_dir, quiet=output.on_stdout)
-    result = conformance_result(report)
-    document = conformance_document if json else ConformanceReport.document
-    publish(result, output, conformance_details, document)
-    say_unsaved(problem, trace_dir, "traces")
-    return result
+        result = conform(
+            model,
+            set_,
+            flaws=flaw,
+            against=against,
+            instance=instance,
+            cover=cover,
+            beyond=beyond,
+            schedules=schedules,
+            stages=stages,
+            seed=seed,
+            workers=workers,
+            max_states=max_states,
+            time_limit=time_limit,
+            trace_dir=trace_dir,
+        )
+    return show(result, output, conformance_details)
 
 
 def interrupted(model: str, asked: ConformRequest, json: str | None) -> None:
@@ -110,15 +116,13 @@ def interrupted(model: str, asked: ConformRequest, json: str | None) -> None:
 
 
 def _without_result(model: str, asked: ConformRequest, reason: str) -> dict[str, Any]:
-    about: dict[str, Any] = {"model": model, "instance": None, "parameters": {}, "flaws": []}
-    about |= {"against": asked.against, "control": None, "cover": asked.cover or EDGES}
-    about |= {"verdict": "inconclusive", "reasons": [reason], "actions": {}, "groups": []}
-    about |= {"not_driven": [], "never_shown": [], "excused": {}, "refused": {}, "compared": {}}
-    about |= {"effects_not_looked_at": [], "crashes_within_steps": 0, "refused_halfway": {}}
-    about |= {"not_checked": [], "steps_overlapped": False, "pending": [], "about_the_spec": []}
-    about |= {"stages": [], "stage": None, "instances": [], "tried": "", "never_ran": []}
-    about |= {"places": [], "claims": None, "crash_points": {}}
-    counts = ("states", "edges", "edges_driven", "wanted", "covered", "steps", "sessions")
-    about |= dict.fromkeys((*counts, "attempts", "bounded", "divergences", "cancellations"), 0)
-    about |= dict.fromkeys(("graph_seconds", "seconds", "steps_per_second"), 0.0)
-    return {**about, "least_steps": None, "overlaps": None, "larger": None, "command": None}
+    """The JSON object of a campaign that has no result: all its keys, with empty values."""
+    empty = {key: value for value, keys in _EMPTY_KEYS for key in keys.split()}
+    return {
+        "model": model,
+        "against": asked.against,
+        "cover": asked.cover or EDGES,
+        "verdict": "inconclusive",
+        "reasons": [reason],
+        **empty,
+    }

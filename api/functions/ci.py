@@ -1,0 +1,193 @@
+"""The function behind `quorate ci`."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import asdict
+from pathlib import Path
+
+from ...reports.doubts import omissions_of
+from ...reports.findings import ReportedFinding, findings
+from ...reports.implementations import instances
+from ...reports.json_objects import Json
+from ...reports.judged import JobResult
+from ...reports.markdown import headline
+from ...support.errors import UsageError
+from ...support.plurals import counted
+from ...support.results import CommandResult, gravest
+from .. import arguments
+from ..arguments import SpecLike
+from ..calls import api_function
+from ..catalog.configuration import CiConfiguration, manifests_of, overridden, read_configuration
+from ..catalog.loading import PROJECT
+from ..catalog.locations import relative
+from ..catalog.manifest import MANIFEST, Manifest
+from ..judging.implementations import TypedJobResult
+from ..judging.project import CiShard, judge_cases, judge_implementations
+from ..judging.specs import cases_of, unreadable
+from ..progress import ProgressCallback
+from ..results import Counterexample, Result
+from ..running.pools import pool_for_manifests, require_one_of
+from ..running.replay import load
+from ..spec_errors import SpecErrorEntry
+
+
+class JudgedProject(Result[Sequence[JobResult]]):
+    """The result of `ci`."""
+
+    def _document(self) -> Json:
+        tested = [job for job in self.evidence if job.implementation and not job.is_untested]
+        return {
+            "status": int(self.status),
+            "instances": [_instance_json(job) for job in instances(self.evidence)],
+            "implementations": [_implementation_json(job) for job in tested],
+        }
+
+    def _spec_errors(self) -> Iterable[SpecErrorEntry]:
+        return (entry for job in self.evidence for entry in job.spec_errors)
+
+    def _counterexamples(self) -> Iterator[Counterexample]:
+        for finding in sorted_findings(self.evidence):
+            if saved := finding.path or finding.in_memory:
+                loaded = load(saved, anywhere=True)  # Its code has just been judged.
+                yield Counterexample(loaded.trace, finding.path, loaded.model, loaded.instance)
+
+
+@api_function
+def ci(
+    config: SpecLike | CiConfiguration | None = None,
+    *,
+    slow: bool | None = None,
+    workers: int | None = None,
+    cluster: str | None = None,
+    cache: bool = True,
+    part: str = "1/1",
+    stages: Iterable[str] | None = None,
+    seed: int | None = None,
+    progress: ProgressCallback | None = None,
+) -> Result[Sequence[JobResult]]:
+    """Judge a project's instances and implementations by its manifests, as `quorate ci` does.
+
+    `config` is the project's folder, its configuration as a file or an object, or the class of a
+    spec that has a manifest. The default is the nearest `pyproject.toml`.
+    """
+    arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
+    arguments.require_whole(0, arguments.LARGEST_SEED, seed=seed)
+    require_one_of(cluster, workers_given=workers is not None)
+    configuration, folder = _configuration(config)
+    selected = arguments.stages_of(stages)
+    names = None if selected is None else tuple(stage.value for stage in selected)
+    configuration = overridden(configuration, slow=slow, workers=workers, stages=names, seed=seed)
+    shard = CiShard.named(str(part))
+    return judge_project(configuration, folder, cache=cache, part=shard, cluster=cluster)
+
+
+def _configuration(config: SpecLike | CiConfiguration | None) -> tuple[CiConfiguration, Path]:
+    """The configuration, and the folder that its paths are relative to."""
+    if isinstance(config, CiConfiguration):
+        config.validate()
+        return config, Path()
+    if isinstance(config, type):
+        model = arguments.model_of(config)
+        if model.manifest is None:
+            raise UsageError(f"{model.name} has no instances: there is no {MANIFEST} beside it")
+        return CiConfiguration((relative(str(model.manifest.path)),)), Path()
+    file = arguments.optional_path("config", config)
+    if file is not None and (file / PROJECT).is_file():
+        file /= PROJECT
+    return read_configuration(file)
+
+
+def judge_project(
+    configuration: CiConfiguration, folder: Path, *, cache: bool, part: CiShard, cluster: str | None
+) -> Result[Sequence[JobResult]]:
+    """Judge the specs, and then the code. Raises UsageError before anything is judged."""
+    known = list(manifests_of(configuration, folder))
+    began = time.perf_counter()
+    judged = [unreadable(path, str(error)) for path, error in known if isinstance(error, Exception)]
+    manifests = [manifest for _, manifest in known if isinstance(manifest, Manifest)]
+    cases = cases_of(manifests, slow=configuration.slow)
+    if not (judged or cases):
+        raise UsageError("there is no instance to judge: add [[instances]] or use --slow")
+    cases = cases[part.number - 1 :: part.of]
+    scripted = [manifest for manifest in manifests if manifest.runs]
+    if scripted and part.number == 1:
+        from ..judging.scripted_runs import wrong_runs  # few manifests have runs
+
+        judged += [unreadable(path, fault) for path, fault in wrong_runs(scripted)]
+    with pool_for_manifests(manifests, cluster) as pool:
+        judged += judge_cases(cases, configuration, cache=cache, cluster=pool)
+        judged += judge_implementations(
+            manifests, judged, configuration, cache=cache, part=part, began=began, cluster=pool
+        )
+    judged = [TypedJobResult(**vars(job)) for job in judged]
+    return JudgedProject.of(_verdict(judged, time.perf_counter() - began))
+
+
+def sorted_findings(judged: Sequence[JobResult]) -> list[ReportedFinding]:
+    """The findings of a project: errors first, and what is undecided last."""
+    return sorted(findings(judged), key=lambda finding: (finding.open, not finding.judged.problem))
+
+
+def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Sequence[JobResult]]:
+    """The result of the whole project. Its reason is the first finding, if there is one."""
+    covered = f"{headline(judged)}, {seconds:.1f} s"
+    if found := sorted_findings(judged):
+        outcome = "inconclusive" if found[0].open else "failed"
+        reason = _in_one_line(found[0])
+        if len(found) > 1:
+            reason += f"; and {counted(len(found) - 1, 'more finding')}"
+    else:
+        outcome = "passed"
+        reason = covered.replace(" passed", "", 1)
+    return CommandResult(
+        status=gravest([job.ci_verdict.status for job in judged]),
+        outcome=outcome,
+        reason=reason,
+        evidence=judged,
+        covered=covered,
+        omissions=omissions_of(judged),
+    )
+
+
+def _in_one_line(finding: ReportedFinding) -> str:
+    job = finding.judged
+    text = job.reason if finding.open else finding.text
+    first_line = text.partition("\n")[0]
+    if job.diverges and not job.readings:  # the instance has passed
+        return f"the code of {job.model}: {first_line}"
+    where = finding.scope if finding.about in first_line else finding.title
+    return f"{where}: {first_line}"
+
+
+def _instance_json(job: JobResult) -> Json:
+    return {
+        "model": job.model,
+        "instance": job.instance,
+        "engine": job.engine,
+        "standing": job.ci_verdict.value,
+        "expected": job.expected,
+        "violates": job.violates,
+        "surprises": list(job.surprises),
+        "problem": job.problem or None,
+        "cached": job.cached,
+        "result": job.document or None,
+    }
+
+
+def _implementation_json(job: JobResult) -> Json:
+    return {
+        "model": job.model,
+        "implementation": job.implementation,
+        "instance": job.instance,
+        "engine": job.engine,
+        "standing": job.ci_verdict.value,
+        "expected": job.expected,
+        "surprises": [*job.surprises, *job.details],
+        "places": [asdict(line) for line in job.lines],
+        "readings": [reading.text for reading in job.readings],
+        "problem": job.problem or None,
+        "cached": job.cached,
+        "result": job.document or None,
+    }

@@ -1,0 +1,152 @@
+"""The function behind `quorate replay`."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from ...language.base.diagnostics import SpecErrors
+from ...reports.json_objects import Json
+from ...support.errors import UsageError
+from ...support.results import Status
+from ...traces.trace import Trace
+from .. import arguments
+from ..arguments import AdapterLike, PathLike, SpecLike
+from ..calls import api_function
+from ..catalog.registry import find
+from ..observer import doing, notify
+from ..progress import ProgressCallback
+from ..results import Counterexample, Result
+from ..running.instances import runnable
+from ..running.replay import LoadedTrace, files_of, load
+from ..running.replay_verdict import (
+    FinishedReplay,
+    ReplayedFile,
+    corrected,
+    judged_replay,
+    replay_document,
+    replay_result,
+    unfinished,
+)
+from ..running.saving import in_memory
+from ..spec_errors import SpecErrorEntry, entries_of
+
+TraceLike = PathLike | Trace | Counterexample | Result[object]
+"""A trace or its file, a folder of such files, or a result that has counterexamples."""
+
+_Source = Path | Counterexample
+_KEPT = 10  # replays that a result keeps whole, with their instances
+_UNSAVED = Path("(not saved)")
+
+
+@dataclass(frozen=True, repr=False, eq=False)
+class ReplayedTraces(Result[list[ReplayedFile]]):
+    """The result of `replay`. It keeps the first few `replays` whole, the wrong ones first."""
+
+    against: str | None = None
+    replays: tuple[FinishedReplay, ...] = ()
+
+    def _document(self) -> Json:
+        return replay_document(self.evidence, self.against, self.status)
+
+    def _spec_errors(self) -> Iterable[SpecErrorEntry]:
+        return (entry for outcome in self.evidence for entry in outcome.spec_errors)
+
+    def _counterexamples(self) -> Iterator[Counterexample]:
+        for finished in self.replays:
+            loaded = finished.loaded
+            path = None if loaded.path == _UNSAVED else loaded.path
+            yield Counterexample(loaded.trace, path, loaded.model, loaded.instance)
+
+
+@api_function
+def replay(
+    traces: TraceLike | Iterable[TraceLike],
+    *,
+    against: AdapterLike | None = None,
+    model: SpecLike | None = None,
+    fixed: bool = False,
+    trusted: bool = False,
+    on_replay: Callable[[FinishedReplay], object] | None = None,
+    progress: ProgressCallback | None = None,
+) -> Result[list[ReplayedFile]]:
+    """Replay traces on their spec, and then on an implementation, as `quorate replay` does.
+
+    A trace that cannot be used gives the result the status `USAGE`, and the others still run. Only
+    `trusted` files may name a spec outside this project. `on_replay` gets each finished replay in
+    full, whereas the result keeps the traces of only ten.
+    """
+    code = None if against is None else arguments.code_name(against)
+    spec = None if model is None else arguments.model_name(model)
+    sources = list(_sources(traces, spec))
+    if not sources:
+        raise UsageError("there is no trace to replay")
+    outcomes: list[ReplayedFile] = []
+    kept: list[FinishedReplay] = []
+    for number, source in enumerate(sources):
+        try:
+            with doing(f"replaying trace {number + 1} of {len(sources)}"):
+                finished = judged_replay(_loaded(source, spec, trusted=trusted), code, fixed=fixed)
+                outcome = ReplayedFile.of(finished)
+                if on_replay is not None:
+                    on_replay(finished)
+        except KeyboardInterrupt:
+            notify("interrupted: inconclusive")
+            outcomes += unfinished(map(_path_of, sources[number:]))
+            break
+        except (UsageError, SpecErrors) as error:
+            outcomes.append(_unusable(_path_of(source), error))
+        else:
+            outcomes.append(outcome)
+            kept = sorted([*kept, finished], key=lambda done: done.status is Status.HOLDS)[:_KEPT]
+    if fixed and code:
+        code = corrected(code)
+    result = ReplayedTraces.of(replay_result(outcomes, fixed=fixed))
+    return replace(result, against=code, replays=tuple(kept))
+
+
+def _sources(traces: TraceLike | Iterable[TraceLike], spec: str | None) -> Iterator[_Source]:
+    """Each trace by itself. Raises UsageError."""
+    match traces:
+        case str() | os.PathLike():
+            yield from files_of([arguments.path_of("traces", traces)])
+        case Counterexample():
+            yield traces
+        case ReplayedTraces():  # It may not have kept all its traces.
+            raise UsageError("give the traces again, not the result of their replay")
+        case Result():
+            if not traces.counterexamples:
+                raise UsageError(f"there is no trace to replay in the result {traces.outcome!r}")
+            yield from traces.counterexamples
+        case Trace():
+            if spec is None:
+                raise UsageError("a Trace does not know its spec: give that as `model`")
+            model = find(spec)
+            instance = runnable(model, traces.meta.parameters, traces.meta.flaws)
+            yield Counterexample(traces, None, model, instance)
+        case Iterable():
+            for item in traces:
+                yield from _sources(item, spec)
+        case _:
+            raise arguments.refusal("traces", traces, "files, folders, traces or results")
+
+
+def _path_of(source: _Source) -> Path:
+    if isinstance(source, Path):
+        return source
+    return source.path or _UNSAVED
+
+
+def _loaded(source: _Source, spec: str | None, *, trusted: bool) -> LoadedTrace:
+    """Read a trace. One in memory goes through its stored form too, to be judged as its file is."""
+    if isinstance(source, Path):
+        return load(source, spec, anywhere=trusted)
+    document = in_memory(source.trace, source.instance)
+    return load(replace(document, path=str(_path_of(source))), spec or source.model)
+
+
+def _unusable(path: Path, error: UsageError | SpecErrors) -> ReplayedFile:
+    notify(str(error) if isinstance(error, SpecErrors) else f"error: {error}")
+    return ReplayedFile(path, Status.USAGE, str(error), "error", spec_errors=entries_of(error))

@@ -1,0 +1,132 @@
+"""A command and its function give the same verdict, on one table of cases."""
+
+from __future__ import annotations
+
+import json
+import re
+import shlex
+from collections.abc import Callable
+from pathlib import Path
+from typing import NamedTuple
+
+import pytest
+
+from quorate import api
+from quorate.tests.cli import specs
+from quorate.tests.cli.terminal.project import FILES
+
+MIRROR = """\
+from quorate.language import Spec, action, invariant, require
+
+
+class Mirror(Spec):
+    log: list[int] = []
+    snapshot: list[int] = []
+    phase: int = 0
+
+    @action
+    def take_snapshot(self) -> None:
+        require(self.phase == 0)
+        self.snapshot = self.log
+        self.phase = 1
+
+    @action
+    def write(self) -> None:
+        require(self.phase == 1)
+        self.log.append(1)
+        self.phase = 2
+
+    @invariant
+    def snapshot_stays(self) -> bool:
+        return len(self.snapshot) == 0
+"""
+KEEPS_HOLDERS = "server.py", "self.holders.discard(client)", "pass"
+OVERFLOWS = "lease.py", "between(0, 2)", "between(0, 1)"
+SAVE_TRACE = "check lease --flaw impatient"
+
+
+class Case(NamedTuple):
+    """`edit` changes a file of the project, and the command `before` runs first."""
+
+    command: str
+    call: Callable[[], api.Result]
+    status: int
+    edit: tuple[str, str, str] | None = None
+    before: str = ""
+
+
+CASES = [
+    Case("check lease", lambda: api.check("lease"), 0),
+    Case(
+        "check lease.py --set clients=3 --flaw impatient",
+        lambda: api.check(Path("lease.py"), {"clients": 3}, flaws=["impatient"]),
+        1,
+    ),
+    Case("check mirror.py --confirm all", lambda: api.check("mirror.py", confirm="all"), 1),
+    Case("check mirror.py --confirm none", lambda: api.check("mirror.py", confirm="none"), 0),
+    Case("check lease --max-depth 1", lambda: api.check("lease", max_depth=1), 3),
+    Case("check turns.py --engine python", lambda: api.check("turns.py", engine="python"), 0),
+    Case("check lease", lambda: api.check("lease"), 2, edit=OVERFLOWS),
+    Case("check lease --flaw patient", lambda: api.check("lease", flaws=["patient"]), 2),
+    Case("check lease --runs 3", lambda: api.check("lease", runs=3), 2),
+    Case("replay quorate-traces", lambda: api.replay("quorate-traces"), 0, before=SAVE_TRACE),
+    Case(
+        "replay quorate-traces --against server",
+        lambda: api.replay("quorate-traces", against="server"),
+        1,
+        before=SAVE_TRACE,
+    ),
+    Case(
+        "replay quorate-traces --fixed",
+        lambda: api.replay("quorate-traces", fixed=True),
+        0,
+        before=SAVE_TRACE,
+    ),
+    Case(
+        "replay lease.py quorate-traces",
+        lambda: api.replay(["lease.py", Path("quorate-traces")]),
+        2,
+        before=SAVE_TRACE,
+    ),
+    Case("conform lease", lambda: api.conform("lease"), 0),
+    Case("conform lease", lambda: api.conform("lease"), 1, edit=KEEPS_HOLDERS),
+    Case("conform turns.py", lambda: api.conform("turns.py"), 2),
+    Case("ci --no-cache", lambda: api.ci(cache=False), 0),
+    Case("ci --no-cache", lambda: api.ci(".", cache=False), 1, edit=KEEPS_HOLDERS),
+    Case("ci --part 3/2", lambda: api.ci(part="3/2"), 2),
+]
+
+
+def timeless(value):
+    """A document or a text without what two runs measure differently."""
+    if isinstance(value, dict):
+        keys = [key for key in value if not re.search("second(s|$)|memory", key)]
+        return {key: timeless(value[key]) for key in keys}
+    if isinstance(value, list | tuple):
+        return [timeless(item) for item in value]
+    return re.sub(r"[\d.]+ s\b", "some time", value) if isinstance(value, str) else value
+
+
+@pytest.mark.parametrize("case", CASES, ids=lambda case: f"{case.command}: {case.status}")
+def test_a_function_gives_the_verdict_of_its_command(case, quorate, capfd):
+    for file, text in {**FILES, "mirror.py": MIRROR}.items():
+        specs.write(Path(), file, text)
+    if case.edit:
+        file, old, new = case.edit
+        specs.write(Path(), file, specs.edited(FILES[file], (old, new)))
+    if case.before:
+        quorate(*shlex.split(case.before))
+    written = Path("result.json")
+    ran = quorate(*shlex.split(case.command), "--json", written)
+    assert ran.status == case.status, ran.out + ran.err
+    capfd.readouterr()
+    if written.exists():
+        result = case.call()
+        assert (result.status, bool(result)) == (case.status, case.status == 0)
+        assert timeless(result.document()) == timeless(json.loads(written.read_text()))
+        assert timeless(str(result)).splitlines()[0] == timeless(ran.out).splitlines()[0]
+    else:
+        with pytest.raises(api.UsageError) as refused:
+            case.call()
+        assert ran.err == f"error: {refused.value}\n"
+    assert capfd.readouterr() == ("", "")
