@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, NamedTuple, Self
+from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
 from ..language.declare.processes import ALL_ENDED
+from ..support.earlier_arguments import convert_texts, earlier_arguments
 from ..support.omissions import Omission, OmissionKind, SourceLine, sentences
 from ..support.plurals import counted
 from ..support.results import Status, VerdictEnum
@@ -258,6 +259,23 @@ NO_START = "there is no initial state"
 """The reason given when every property would hold vacuously."""
 
 
+def _from_texts(arguments: dict[str, Any]) -> None:
+    convert_texts(arguments, "omissions", OmissionKind.OUT_OF_SCOPE.of)
+    convert_texts(arguments, "symmetry_obstacles", SymmetryObstacle)
+    if assumed := dict(arguments.get("progress_assumptions", {})):
+        from ..language.progress import ProgressAssumption  # It brings the IR along.
+
+        for claim in assumed:
+            convert_texts(assumed, claim, ProgressAssumption)
+        arguments["progress_assumptions"] = assumed
+
+
+@earlier_arguments(
+    _from_texts,
+    not_checked="omissions",
+    unreduced="symmetry_obstacles",
+    assumed="progress_assumptions",
+)
 @dataclass(frozen=True)
 class CheckResult:
     """The result of a check.

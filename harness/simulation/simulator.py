@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 
 from ...language.instance import Instance
 from ...language.ir.nodes import Kind
+from ...support.earlier_arguments import earlier_arguments
 from ...support.errors import UsageError
 from ...support.limits import Deadline
 from ...support.memory import without_collector
@@ -62,6 +63,7 @@ class ScheduledTimeout(NamedTuple):
     number: int
 
 
+@earlier_arguments(calm="fault_free_from")
 @dataclass
 class SimulationResult:
     """The result of a simulation. A violation, if any, follows the last step."""

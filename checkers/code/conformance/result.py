@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import Enum
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from ....harness.adapter import Control
 from ....harness.lockstep.coverage import pending_work
@@ -14,6 +14,7 @@ from ....harness.lockstep.session_run import ALL_EFFECTS, ReasonParts
 from ....harness.replay import IMPLEMENTATION, SPEC
 from ....language.values.core import State
 from ....language.values.labels import Label
+from ....support.earlier_arguments import convert_texts, earlier_arguments
 from ....support.omissions import Omission, OmissionKind, SourceLine, sentences
 from ....support.plurals import counted
 from ....support.results import Status, VerdictEnum
@@ -198,6 +199,11 @@ class CrashCoverage:
     """The actions that a crash has struck."""
 
 
+def _from_texts(arguments: dict[str, Any]) -> None:
+    convert_texts(arguments, "unjudged", OmissionKind.OUT_OF_SCOPE.of)
+
+
+@earlier_arguments(_from_texts, not_checked="unjudged")
 @dataclass(frozen=True)
 class Conformance:
     """Coverage and divergences of a conformance check.

@@ -9,6 +9,7 @@ from itertools import islice
 from operator import attrgetter, le
 from typing import Any
 
+from ....support.earlier_arguments import convert_texts, earlier_arguments
 from ....support.errors import UsageError
 from ....support.memory import without_collector
 from ....support.omissions import Omission, OmissionKind
@@ -64,6 +65,11 @@ class Operation:
         return f"{named(self.f)}({given})" + (f" → {show(self.result)}" if tells else "")
 
 
+def _from_texts(arguments: dict[str, Any]) -> None:
+    convert_texts(arguments, "omissions", OmissionKind.OUT_OF_SCOPE.of)
+
+
+@earlier_arguments(_from_texts, notes="omissions")
 @dataclass
 class History:
     """The operations in the order of their calls, and the faults, each at its position.

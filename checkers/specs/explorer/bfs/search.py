@@ -8,8 +8,9 @@ from contextlib import closing, nullcontext
 from dataclasses import dataclass, field, replace
 from enum import Enum
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
+from .....support.earlier_arguments import convert_texts, earlier_arguments
 from .....support.errors import UsageError
 from .....support.limits import NO_DEADLINE, Deadline
 from .....support.system import peak_memory
@@ -54,6 +55,11 @@ class SearchEnd(Enum):
     RECODE = "recode"  # another search is to go on, with other code
 
 
+def _from_texts(arguments: dict[str, Any]) -> None:
+    convert_texts(arguments, "symmetry_obstacles", SymmetryObstacle)
+
+
+@earlier_arguments(_from_texts, unreduced="symmetry_obstacles")
 @dataclass(frozen=True)
 class SearchProgress:
     """Figures of a running search. `frontier` counts the states still to expand on this level.

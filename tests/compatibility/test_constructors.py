@@ -1,0 +1,75 @@
+"""Public classes accept the constructor arguments of earlier releases, with their meaning."""
+
+import inspect
+import pkgutil
+from dataclasses import replace
+
+import pytest
+
+from quorate.checkers.code.interleaving import Interleaving
+from quorate.checkers.result import CheckResult, Verdict
+from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
+from quorate.tests.compatibility.test_names import listed
+
+EARLIER = {
+    "assumed": {"ends": ("no fairness",)},
+    "calm": 7,
+    "hindrances": ("a run was lost",),
+    "is_doubtful": True,
+    "not_checked": ("deadlock", "liveness"),
+    "notes": ("a run was lost", "a thread starts"),
+    "unreduced": ("nodes are compared",),
+}
+CHECK = CheckResult("explore", Verdict.HOLDS, "", 1, 0.0, 0, {}, ())
+
+
+def test_every_earlier_call_is_accepted():
+    for place, *parameters in listed("constructors.txt"):
+        cls = pkgutil.resolve_name(f"quorate.{place}")
+        signature = inspect.signature(cls)
+        names = [parameter.rstrip("=") for parameter in parameters if parameter != "*"]
+        positional = names[: [*parameters, "*"].index("*")]
+        signature.bind(**dict.fromkeys(filter(str.isidentifier, parameters)))
+        if set(names) <= signature.parameters.keys():
+            assert list(signature.bind_partial(*positional).arguments) == positional, place
+        else:
+            assert_arguments_are_read_back(cls, names)
+
+
+def assert_arguments_are_read_back(cls, names):
+    arguments = {name: EARLIER.get(name, object()) for name in names}
+    if cls is Interleaving:
+        arguments["obstacle"] = None
+    elif "notes" in arguments:
+        arguments["notes"] = list(arguments["notes"])
+    for made in cls(**arguments), cls(*arguments.values()):
+        assert {name: getattr(made, name) for name in names} == arguments
+        assert replace(made) == made
+
+
+def test_texts_become_what_the_fields_hold_today():
+    result = replace(CHECK, not_checked=("a",), unreduced=("b",), assumed={"ends": ("c",)})
+    assert [(item.subject, item.is_doubt) for item in result.omissions] == [("a", False)]
+    assert result.symmetry_obstacles[0].text == "b"
+    assert result.progress_assumptions["ends"][0].title == "c"
+
+
+def test_a_search_is_as_doubtful_as_it_was_said_to_be():
+    assert Interleaving(is_doubtful=True).is_doubtful
+    assert Interleaving(notes=("slow",)).hindrances == ()
+    hindered = Interleaving(hindrances=("cut off",))
+    assert hindered.hindrances == ("cut off",)
+    assert not hindered.is_doubtful
+    obstacle = AbortReason(AbortKind.OUT_OF_TIME, "late")
+    blocked = Interleaving(obstacle=obstacle, hindrances=("late",), is_doubtful=True)
+    assert blocked.hindrances == ("late",)
+    assert blocked.notes == ()
+
+
+@pytest.mark.parametrize(
+    ("positional", "keywords"),
+    [(1, {"failure": None}), (9, {"notes": ()}), (99, {}), (0, {"x": 1})],
+)
+def test_a_wrong_call_is_still_refused(positional, keywords):
+    with pytest.raises(TypeError, match="argument"):
+        Interleaving(*[()] * positional, **keywords)
