@@ -35,7 +35,7 @@ def works(found, entry):
     return not parameters or {*parameters.split(",")} <= {*inspect.signature(found).parameters}
 
 
-@pytest.mark.parametrize("release", ["names.txt", "names-f48bcdc6.txt"])
+@pytest.mark.parametrize("release", ["names.txt", "names-f48bcdc6.txt", "names-8812d3fb.txt"])
 def test_every_old_name_works(release):
     retired = {f"{module} {name}" for module, *names in listed("retired.txt") for name in names}
     assert not [one for one in retired if "*" in one]
