@@ -21,6 +21,7 @@ on = --no-print-directory VENV=.pythons/$(1)/venv PYTHON=.pythons/$(1)/conda/bin
 	browser-test picture bytecode site clean test-pythons test-newest test-lowest wheels
 
 install: $(STAMP)
+	@$(BIN)/python .ci/stubs.py
 
 # A virtual environment does not survive a move of its folder: the stamp holds where it was made.
 ifneq ($(shell cat "$(STAMP)" 2>/dev/null),$(shell pwd))

@@ -51,14 +51,15 @@ for _old in sorted(_MODULES, key=len):  # `from package import module` uses the 
 _current.clear()
 NAMES: dict[str, dict[str, str]] = {}
 """For each module, its old names and the `module:name` that each has now."""
-_SPLIT: dict[str, list[tuple[str, str]]] = {}
+SPLIT: dict[str, list[tuple[str, str]]] = {}
+"""For each module, the modules that took over its names, each with the names if they are listed."""
 for _old, _sign, _new in _ROWS:
     if _sign == ">":
-        _SPLIT.setdefault(current(_old), []).append(_split(_new))
+        SPLIT.setdefault(current(_old), []).append(_split(_new))
     elif _sign == "=" and ":" in _old:
         NAMES.setdefault(_split(_old)[0], {})[_split(_old)[1]] = _new
 _CLAIMS = [(*_split(old), current(new)) for old, sign, new in _ROWS if sign == "<"]
-_CHANGED = {*NAMES, *_SPLIT, *(one for old, _, new in _CLAIMS for one in (old, new))}
+_CHANGED = {*NAMES, *SPLIT, *(one for old, _, new in _CLAIMS for one in (old, new))}
 _PARENTS = {
     name.rsplit(".", up)[0] for name in (*_CHANGED, *_MODULES) for up in range(1, name.count("."))
 }
@@ -67,7 +68,7 @@ _PARENTS = {
 def _exported(module: ModuleType) -> list[str]:
     """List the names for `import *`, which does not see those that `__getattr__` supplies."""
     names = {*vars(module), *NAMES.get(module.__name__, ())}
-    for new, listed in _SPLIT.get(module.__name__, ()):
+    for new, listed in SPLIT.get(module.__name__, ()):
         names.update(listed.split(",") if listed else _exported(importlib.import_module(new)))
     return sorted(name for name in names if not name.startswith("_"))
 
@@ -94,7 +95,7 @@ def add_old_names(module: ModuleType) -> None:
             return sys.modules[submodule]
         # `from package import module` asks for an attribute first.
         if not name.startswith("__") and not PathFinder.find_spec(name, folders):
-            for new, _ in _SPLIT.get(module.__name__, ()):
+            for new, _ in SPLIT.get(module.__name__, ()):
                 if hasattr(home := importlib.import_module(new), name):
                     return getattr(home, name)
         if own is None:

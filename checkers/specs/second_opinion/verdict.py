@@ -12,7 +12,7 @@ from ....traces.trace import TraceMeta, stored
 from ...errors import InternalDisagreement
 from ...result import PYTHON, CheckResult, Violation
 from ..cpython.check import check
-from ..cpython.search import PythonSearchLimits
+from ..cpython.search import PythonSearchLimits as PythonSearchLimits
 
 
 def under_python(

@@ -40,7 +40,8 @@ from ....language.values.core import Value, order_key
 from ....language.values.labels import Trap
 from ....support.errors import UsageError
 from .findings import ImplementationUnderTest
-from .target import HypothesisTarget, PoorCoverageWarning, UnshrunkFailure
+from .target import HypothesisTarget, UnshrunkFailure
+from .target import PoorCoverageWarning as PoorCoverageWarning
 from .walk import RandomWalk
 
 TRACES = Path("quorate-traces")

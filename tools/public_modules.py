@@ -1,0 +1,123 @@
+"""The public modules, all below `quorate`.
+
+`docs/reference/public.md` is made from this table, and so are the stubs of `.ci/stubs.py`. The
+build reads this file before Quorate is installed, so it imports nothing of Quorate.
+"""
+
+from typing import NamedTuple
+
+
+class PublicModule(NamedTuple):
+    """A module and its purpose. Without `names`, all in its `__all__` are public."""
+
+    path: str
+    purpose: str
+    names: str = ""
+
+
+PUBLIC = {
+    "Checks and their results": [
+        PublicModule(
+            "checkers.result",
+            "the result of a check",
+            "CheckResult PropertyVerdict Verdict Violation",
+        ),
+        PublicModule("support.results", "what all results have in common", "CommandResult Status"),
+        PublicModule("support.omissions", "limits and doubts", "Omission OmissionKind"),
+        PublicModule("support.version", "the version of Quorate", "VERSION"),
+        PublicModule("traces", "traces in memory"),
+        PublicModule("traces.itf", "traces as files"),
+    ],
+    "Specs": [
+        PublicModule("language", "the spec language"),
+        PublicModule("models.environment", "networks, crashes, timers and locks"),
+    ],
+    "Tests of code": [
+        PublicModule("harness", "adapters, hosts and maps of logs"),
+        PublicModule(
+            "harness.adapter",
+            "the optional methods of adapters and sessions",
+            "CancellableAdapter ConcurrentAdapter DeclaresVariables ForkableSession HasTimers"
+            " JudgesProperty KeyedAdapter ListsEffects PowerLossAdapter ReportsEffects"
+            " ReportsQuiescence ReportsTornSteps RunningTimer SelectsKey TakesInitialState"
+            " ThreadedAdapter TornStep TrustingAdapter",
+        ),
+        PublicModule("harness.sessions", "adapters for sans-IO cores"),
+        PublicModule("harness.sessions.clients", "the clients of a simulation", "ClientHistory"),
+        PublicModule("checkers.code.histories", "recording and checking what clients saw"),
+        PublicModule("checkers.code.stress", "the clients and workloads of fault runs"),
+        PublicModule("runtime.event_log", "writing a log for `quorate validate`", "EventLog"),
+    ],
+    "Single engines": [
+        PublicModule("checkers.specs.explorer", "the search of all states"),
+        PublicModule(
+            "checkers.specs.second_opinion.verdict",
+            "the search under CPython",
+            "PythonSearchLimits under_python",
+        ),
+        PublicModule(
+            "checkers.specs.stateful.machine",
+            "random runs with Hypothesis",
+            "PoorCoverageWarning state_machine",
+        ),
+        PublicModule("checkers.code.conformance", "the test of code in one instance"),
+        PublicModule("checkers.code.simulation", "the monitors of a simulation"),
+        PublicModule("harness.replay", "the replay of one trace", "ReplayResult replay"),
+        PublicModule("harness.simulation", "one simulated run"),
+        PublicModule("language.cpython_fallback", "instances that CPython runs", "under_cpython"),
+        PublicModule("language.retries", "collections that outgrow a capacity", "with_capacity"),
+    ],
+    "Cores": [
+        PublicModule("runtime.contract", "events, effects and codecs"),
+        PublicModule("runtime.storage", "durable logs"),
+        PublicModule("runtime.node.service", "serving a core of your own", "NodeService route"),
+        PublicModule("implementations.two_phase_commit", "two-phase commit"),
+        PublicModule("implementations.three_phase_commit", "three-phase commit"),
+        PublicModule("implementations.three_phase_commit.quorum_messages", "E3PC", "load persist"),
+        PublicModule("implementations.paxos", "Paxos"),
+        PublicModule("implementations.multi_paxos", "Multi-Paxos"),
+        PublicModule("implementations.raft", "Raft"),
+        PublicModule("implementations.zab", "Zab"),
+        PublicModule("implementations.gfs", "the file system"),
+        PublicModule("implementations.sharding", "sharding and the hash ring"),
+        PublicModule("implementations.leader_election", "elections"),
+        PublicModule("implementations.leader_election.bully", "the bully election", "CODEC"),
+        PublicModule("implementations.locks", "locks"),
+        PublicModule("implementations.locks.distributed", "the distributed lock", "CODEC"),
+        PublicModule("implementations.locks.service", "the lock service", "CODEC"),
+        PublicModule("implementations.locks.files", "a fenced file server", "CODEC"),
+        PublicModule("implementations.locks.database", "Chubby", "CODEC"),
+        PublicModule("implementations.batch", "batch jobs"),
+        PublicModule("implementations.batch.scheduler", "the scheduler of jobs", "CODEC"),
+        PublicModule("implementations.counters", "counters"),
+        PublicModule("implementations.counters.shared", "the shared counter", "CODEC"),
+        PublicModule("implementations.counters.gossip", "the gossip counter", "CODEC"),
+    ],
+}
+
+FORMERLY_PUBLIC = [
+    "checkers.conformance",
+    "checkers.explorer",
+    "checkers.histories",
+    "checkers.opinion.verdict",
+    "checkers.simulation",
+    "checkers.stateful.machine",
+    "cli.manifest",
+    "implementations.contract",
+    "implementations.event_log",
+    "implementations.runtime.service",
+    "implementations.sessions",
+    "implementations.sessions.clients",
+    "implementations.simulation",
+    "implementations.storage",
+    "implementations.storage.file",
+    "implementations.stress",
+    "invariants.atomic_commitment",
+    "language.growing",
+    "language.handover",
+    "language.temporal",
+    "models.environment.crashes",
+    "models.environment.timers",
+    "traces.adapter",
+]
+"""Further paths that the manual of an earlier release has named."""
