@@ -3,7 +3,8 @@
 A page asks for names with `<!-- reference: MODULE NAME... -->`, and for the keys of a manifest's
 table with `<!-- keys: MODULE CLASS -->`. The text from there to `<!-- end -->` is replaced.
 A reference without names has all that the module exports. `NAME:a,b` shows only these members of a
-class, and `NAME:` none.
+class, and `NAME:` none. `<!-- table: public -->` lists the public names, and
+`<!-- table: doubts -->` the kinds of doubt.
 """
 
 from __future__ import annotations
@@ -25,9 +26,11 @@ from .. import moved
 from ..api.catalog.schema import descriptions
 from ..language.declare.temporal import ClaimDecorator
 from ..support.installation import ROOT
+from ..support.omissions import OmissionKind
+from .public_modules import PUBLIC, PublicModule
 
 PAGES = sorted(ROOT.glob("docs/reference/*.md"))
-REGION = re.compile(r"(<!-- (reference|keys): ([^>]*?) -->\n)(.*?)(<!-- end -->)", re.DOTALL)
+REGION = re.compile(r"(<!-- (reference|keys|table): ([^>]*?) -->\n)(.*?)(<!-- end -->)", re.DOTALL)
 
 _TOML_TYPES = {"str": "string", "int": "integer", "bool": "boolean", "tuple": "list"}
 
@@ -37,16 +40,63 @@ def renewed(text: str) -> str:
 
     def region(match: re.Match[str]) -> str:
         path, *names = match[3].split()
-        module = importlib.import_module(path)
-        if match[2] == "keys":
-            blocks = ["\n".join(_keys(getattr(module, *names)))]
+        if match[2] == "table":
+            table = {"public": _public, "doubts": _doubts}[path]
+            blocks = ["\n".join(table()).strip()]
+        elif match[2] == "keys":
+            blocks = ["\n".join(_keys(getattr(importlib.import_module(path), *names)))]
         else:
+            module = importlib.import_module(path)
             blocks = [f"In `{path}`:"]
-            names = names or [n for n in module.__all__ if n not in moved.NAMES.get(path, ())]
-            blocks += [block for name in names for block in _entry(module, name)]
+            for name in names or _exported(module):
+                blocks += _entry(module, name)
         return "\n\n".join([match[1].rstrip(), *filter(None, blocks), match[5]])
 
     return REGION.sub(region, text)
+
+
+def _exported(module: ModuleType) -> list[str]:
+    """A module's `__all__`, without the old names that `moved.py` adds to it."""
+    old = moved.NAMES.get(module.__name__, ())
+    return [name for name in vars(module)["__all__"] if name not in old]
+
+
+def public_names(public: PublicModule) -> list[str]:
+    """The names that new code may import from a module."""
+    return public.names.split() or _exported(importlib.import_module(f"quorate.{public.path}"))
+
+
+def _section(heading: str, *columns: str) -> str:
+    """A heading, and the head of the table below it."""
+    return f"\n## {heading}\n\n| {' | '.join(columns)} |\n|{' --- |' * len(columns)}"
+
+
+def _public() -> Iterator[str]:
+    for heading, modules in PUBLIC.items():
+        yield _section(heading, "module", "for", "names")
+        for module in modules:
+            names = ", ".join(f"`{name}`" for name in public_names(module))
+            yield f"| `quorate.{module.path}` | {module.purpose} | {names} |"
+
+
+def _doubts() -> Iterator[str]:
+    """A row for each kind of doubt, in the groups of the source."""
+    lines = inspect.getsource(OmissionKind).splitlines()
+    node = _definition(OmissionKind)
+    assert isinstance(node, ast.ClassDef)
+    heading = ""
+    for member, meaning in _documented(node.body):
+        heading = _comment(lines, member) or heading
+        kind = OmissionKind.__members__.get(_target(member))
+        if kind is None or not kind.is_doubt:
+            continue
+        if not meaning:
+            raise LookupError(f"OmissionKind.{kind.name} has no docstring that gives its meaning")
+        if heading:
+            yield _section(heading.replace("Of ", "About ", 1), "kind", "meaning", "remedy")
+            heading = ""
+        remedy = re.sub(r"`.*?`|--[a-z-]+", lambda code: f"`{code[0].strip('`')}`", kind.remedy)
+        yield f"| `{kind.name.lower()}` | {meaning} | {remedy[0].upper()}{remedy[1:]}. |"
 
 
 def _entry(module: ModuleType, asked: str) -> Iterator[str]:

@@ -12,6 +12,7 @@ import pytest
 import quorate.language
 from quorate.api.catalog import manifest
 from quorate.harness import adapter
+from quorate.support.omissions import OmissionKind, omission_keys
 from quorate.tools.reference_pages import PAGES, renewed
 
 REFERENCE = Path(__file__).parents[2] / "docs" / "reference"
@@ -58,6 +59,12 @@ def test_every_optional_method_of_an_adapter_is_there() -> None:
     }
     assert "ForkableSession" in optional
     assert optional <= {*entries("adapters.md")}
+
+
+def test_every_kind_of_doubt_is_there_by_its_name_in_json() -> None:
+    doubts = omission_keys(kind.of() for kind in OmissionKind)["doubts"]
+    listed = re.findall(r"^\| `(\w+)` \| .+\. \| .+\. \|$", text_of("doubts.md"), re.MULTILINE)
+    assert listed == [doubt["kind"] for doubt in doubts]
 
 
 def test_the_codecs_of_the_cores_exist() -> None:

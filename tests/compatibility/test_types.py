@@ -1,0 +1,92 @@
+"""The public imports, and the documented ones of earlier releases, have their types in mypy."""
+
+import inspect
+import os
+import re
+import shutil
+import subprocess
+import sys
+import venv
+import zipfile
+
+import pytest
+
+from quorate.support.installation import ROOT
+from quorate.tests.compatibility.test_names import listed
+from quorate.tests.depth import when_deep
+from quorate.tools.public_modules import PUBLIC
+from quorate.tools.reference_pages import public_names
+
+# The build's own setuptools is not in this environment, so `wheel` packs the sources in its place.
+BUILD = """
+import sys, types
+setuptools = types.ModuleType("setuptools")
+setuptools.build_meta = setuptools
+setuptools.build_wheel = lambda *_: "quorate.whl"
+sys.modules["setuptools"] = sys.modules["setuptools.build_meta"] = setuptools
+import build_backend
+build_backend.build_wheel(sys.argv[1])
+"""
+# Type checkers are meant to see these as Python's collections, or with their type arguments.
+TYPED_DIFFERENTLY = {"Map", "Nodes", "OrderedNodes", "Seq", "Set", "AcceptorEvent"}
+
+
+def editable(site):
+    subprocess.run([sys.executable, ROOT / ".ci/stubs.py", site], check=True)
+
+
+def wheel(site):
+    with zipfile.ZipFile(site / "quorate.whl", "w") as archive:
+        for mark in ROOT.glob("*/py.typed"):
+            for file in (mark, *mark.parent.rglob("*.py")):
+                archive.write(file, "quorate" / file.relative_to(ROOT))
+    subprocess.run([sys.executable, "-c", BUILD, site], cwd=ROOT / ".ci", check=True)
+    shutil.unpack_archive(site / "quorate.whl", site, "zip")
+
+
+def imports():
+    yield from listed("documented.txt")
+    for group in PUBLIC.values():
+        for module in group:
+            yield module.path, *public_names(module)
+
+
+def program():
+    """Yield a line for each import, which reveals its type and that of what it gives when run."""
+    for number, (module, *names) in enumerate(imports()):
+        yield f"import quorate.{module}"
+        for name in names:
+            alias = f"{name}_{number}"
+            line = f"from quorate.{module} import {name} as {alias}"
+            scope = {}
+            exec(line, scope)
+            thing = scope[alias]
+            line += f"; reveal_type({alias})"
+            is_definition = inspect.isclass(thing) or inspect.isfunction(thing)
+            if is_definition and name not in TYPED_DIFFERENTLY:
+                home = thing.__module__
+                if home.startswith("quorate.") and thing.__qualname__ in vars(sys.modules[home]):
+                    line += f"; import {home} as of_{alias}"
+                    line += f"; reveal_type(of_{alias}.{thing.__qualname__})"
+            yield line
+
+
+@pytest.mark.parametrize("install", [editable, *when_deep(wheel)])
+def test_an_import_has_the_type_of_what_it_gives(install, tmp_path):
+    venv.create(tmp_path / "venv", symlinks=True)
+    install(next(tmp_path.glob("venv/lib/*/site-packages")))
+    lines = list(program())
+    (tmp_path / "user.py").write_text("\n".join(lines), encoding="utf-8")
+    command = [sys.executable, "-m", "mypy", "--strict", "--cache-dir", os.devnull]
+    command += ["--python-executable", "venv/bin/python", "user.py"]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+    assert done.returncode == 0, "\n".join(re.findall(".*: error: .*", done.stdout)) + done.stderr
+
+    revealed = {}
+    for number, kind in re.findall(r':(\d+): note: Revealed type is "(.*)"', done.stdout):
+        revealed.setdefault(lines[int(number) - 1], set()).add(kind)
+    assert list(revealed) == [line for line in lines if "reveal_type" in line]
+    wrong = [
+        f"{line}: {kinds}" for line, kinds in revealed.items() if len(kinds) > 1 or "Any" in kinds
+    ]
+    assert not wrong, "\n".join(wrong)
