@@ -17,14 +17,13 @@ class PublicModule(NamedTuple):
 
 PUBLIC = {
     "Checks and their results": [
+        PublicModule("api", "the verdicts of the commands; start here"),
         PublicModule(
             "checkers.result",
             "the result of a check",
             "CheckResult PropertyVerdict Verdict Violation",
         ),
-        PublicModule("support.results", "what all results have in common", "CommandResult Status"),
         PublicModule("support.omissions", "limits and doubts", "Omission OmissionKind"),
-        PublicModule("support.version", "the version of Quorate", "VERSION"),
         PublicModule("traces", "traces in memory"),
         PublicModule("traces.itf", "traces as files"),
     ],

@@ -178,10 +178,13 @@ def _comment(lines: list[str], node: ast.stmt) -> str:
 def _constant(module: ModuleType, name: str) -> Iterator[str]:
     """The assignment and docstring of a constant or alias, from the module that defines it."""
     thing = getattr(module, name)
+    tree = ast.parse(inspect.getsource(module))
+    imports = (node for node in ast.walk(tree) if isinstance(node, ast.alias))
+    defined_as = next((alias.name for alias in imports if alias.asname == name), name)
     for path, source in sorted(sys.modules.items()):
-        if path.startswith("quorate.") and vars(source).get(name) is thing:
+        if path.startswith("quorate.") and vars(source).get(defined_as) is thing:
             for node, text in _documented(ast.parse(inspect.getsource(source)).body):
-                if _target(node) == name:
+                if _target(node) == defined_as:
                     yield text or f"`{ast.unparse(node)}`"
                     return
     raise LookupError(f"{module.__name__}.{name} has no definition to show")

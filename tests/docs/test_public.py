@@ -31,10 +31,17 @@ def internal(text):
 
 @pytest.mark.parametrize(
     "pattern",
-    ["README.md", "docs/**/*.md", "models/**/*.md", "cli/scaffolding/template/**/*"],
+    [
+        "README.md",
+        "docs/**/*.md",
+        "models/**/*.md",
+        "examples/**/*",
+        "cli/scaffolding/template/**/*",
+    ],
 )
 def test_readers_are_shown_only_public_imports(pattern):
     files = [file for file in ROOT.glob(pattern) if file.suffix in (".md", ".py")]
+    files = [file for file in files if "site-packages" not in file.parts]
     assert files
     found = [f"{file}: {name}" for file in files for name in internal(file.read_text("utf-8"))]
     assert not found, "\n".join(found)
