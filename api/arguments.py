@@ -10,6 +10,7 @@ from pathlib import Path
 
 from ..checkers.code.stages import CampaignStage, stages_named
 from ..harness.adapter import Adapter
+from ..language.base.caches import forget_globals
 from ..language.spec import Spec
 from ..support.errors import UsageError
 from ..support.suggestions import brief
@@ -37,6 +38,7 @@ def model_name(spec: SpecLike) -> str:
         raise UsageError(f"give the class {name} and its parameters, not an instance of it")
     if not (isinstance(spec, type) and issubclass(spec, Spec)) or spec is Spec:
         raise refusal("spec", spec, "a class that extends Spec, its file, or a model's name")
+    forget_globals()
     return hold(spec)
 
 

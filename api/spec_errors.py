@@ -51,7 +51,7 @@ def failures_of(result: CheckResult) -> tuple[SpecErrorEntry, ...]:
 
 def _line_entry(code: str | None, message: str, place: SourceLine | None) -> SpecErrorEntry:
     """An error of which at most the line is known."""
-    from ..language.declare.parts import written_in
+    from ..language.base.source_maps import written_in
 
     entry: SpecErrorEntry = dict.fromkeys(("code", "message", "help", "file", *_PLACE))
     entry |= {"code": code, "message": message}

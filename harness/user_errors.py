@@ -14,6 +14,7 @@ from types import FrameType, FunctionType, ModuleType
 from typing import Any
 
 from ..language import Spec
+from ..language.base.sources import is_generated
 from .adapter import AnyAdapter, Control
 
 _OURS = Path(__file__).parents[1]
@@ -164,7 +165,7 @@ def is_own(file: str) -> bool:
 @cache
 def is_foreign(file: str) -> bool:
     """True for a file of the program or of an installed library: not Python's, and not ours."""
-    return is_users(file) and not (is_quorates(file) or file.startswith("<"))
+    return is_users(file) and not (is_quorates(file) or is_generated(file))
 
 
 def is_quorates(file: str) -> bool:

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from typing import NamedTuple
 
-from .base.diagnostics import read_source, syntax_tree
+from .base.sources import module_syntax
 from .cpython.reachable_code import ReachableCode
 from .declare.flaws import with_flaws
 from .declare.members import node_class_of
@@ -116,11 +116,9 @@ def _syntax(spec: type) -> Iterator[ast.AST]:
     classes = {*spec.__mro__, *ReachableCode(spec, ()).classes}
     used = {cls.__name__ for cls in classes}
     for module in {cls.__module__ for cls in classes}:
-        path = getattr(sys.modules.get(module), "__file__", None) or ""
-        with suppress(OSError, SyntaxError, ValueError):
-            for statement in syntax_tree(path, read_source(path)).body:
-                if not isinstance(statement, ast.ClassDef) or statement.name in used:
-                    yield from ast.walk(statement)
+        for statement in module_syntax(sys.modules.get(module)).body:
+            if not isinstance(statement, ast.ClassDef) or statement.name in used:
+                yield from ast.walk(statement)
 
 
 def _calls(nodes: Iterable[ast.AST], *functions: str) -> Iterator[ast.Call]:

@@ -6,16 +6,19 @@ The instance is that of a subclass, which means what the spec would with that li
 from __future__ import annotations
 
 import ast
-import inspect
 import sys
 import typing
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from enum import Enum
 from functools import lru_cache
+from types import ModuleType
 from typing import Any
 
 from ..support.errors import UsageError
+from .base.caches import depends_on_globals
 from .base.diagnostics import read_source, syntax_tree
+from .base.sources import class_file, source_files
 from .declare.computed import deferred, names_read
 from .declare.declarations import parameter
 from .declare.flaws import GENERATED, with_flaws
@@ -34,6 +37,7 @@ def with_parameters(spec: type[Spec], names: Iterable[str]) -> type[Spec]:
     return _subclass(typing.cast(Any, spec), others) if others else spec
 
 
+@depends_on_globals
 @lru_cache(maxsize=64)
 def _subclass(spec: Any, names: frozenset[str]) -> type[Spec]:
     whole: Any = with_flaws(spec)
@@ -73,7 +77,7 @@ def _refusal(name: str, reason: str, advice: str = "") -> UsageError:
 
 def _source(owner: type, name: str) -> tuple[str, ast.Module]:
     try:
-        path = inspect.getfile(owner)
+        path = class_file(owner)
         return path, syntax_tree(path, read_source(path))
     except (OSError, TypeError, ValueError, SyntaxError):
         raise _refusal(name, f"{owner.__name__} is not in a file") from None
@@ -83,10 +87,10 @@ def _refuse_reads_of_class(spec: type, declared: dict[str, Any]) -> None:
     """Refuse `Queue.limit`, which would keep the written value."""
     classes = spec_classes(spec)
     for module, owner in {one.__module__: one for one in classes}.items():
-        path, tree = _source(owner, min(declared))
+        _source(owner, min(declared))  # Reads in code without source would be missed.
         aliases = {n for n, v in vars(sys.modules[module]).items() if any(v is c for c in classes)}
         aliases |= {"super()", *(one.__name__ for one in classes)}
-        for node in ast.walk(tree):
+        for path, node in _nodes_of(sys.modules[module]):
             if (
                 isinstance(node, ast.Attribute)
                 and node.attr in declared
@@ -94,6 +98,13 @@ def _refuse_reads_of_class(spec: type, declared: dict[str, Any]) -> None:
             ):
                 reason = f"{path}:{node.lineno} reads `{ast.unparse(node)}`"
                 raise _refusal(node.attr, reason, f"read `self.{node.attr}` inside a method")
+
+
+def _nodes_of(module: ModuleType) -> Iterator[tuple[str, ast.AST]]:
+    """All syntax of a module, each node with its file or cell."""
+    for path in source_files(module):
+        with suppress(OSError):
+            yield from ((path, node) for node in ast.walk(syntax_tree(path, read_source(path))))
 
 
 def _dependent(owner: type, declared: dict[str, Any]) -> dict[str, Any]:

@@ -21,8 +21,10 @@ from typing import Any
 from ..support.annotations import annotations_of
 from ..support.files import lines_of
 from ..support.suggestions import suggestion
+from .base.caches import depends_on_globals
 from .base.diagnostics import Code, Diagnostic, SpecErrors, read_source, syntax_tree
 from .base.kinds import SourceSpan
+from .base.sources import class_file
 from .declare.declarations import mark_of
 from .declare.flaws import with_flaws
 from .declare.parts import NamedMixin
@@ -108,7 +110,7 @@ def _written(spec: type) -> Iterator[_ClassSource]:
         if not _is_spec(owner) or owner.__module__.startswith(_MODULE):
             continue
         try:
-            path = inspect.getfile(owner)
+            path = class_file(owner)
             module = syntax_tree(path, text := read_source(path))
         except (OSError, TypeError, ValueError, SyntaxError):
             continue
@@ -126,6 +128,7 @@ def _is_spec(value: object) -> bool:
 # Mistakes that leave a spec that runs
 
 
+@depends_on_globals
 @lru_cache(maxsize=64)
 def _silent(spec: type) -> tuple[Diagnostic, ...]:
     marks = [mark_of(one) for owner in spec.__mro__ for one in vars(owner).values()]

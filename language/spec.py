@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, cast
 
 from ..support.annotations import annotations_of, signature_of
+from .base.sources import note_class_file
 from .declare.computed import defer
 from .declare.declarations import start
 from .declare.members import CONSTRUCTOR
@@ -44,6 +45,7 @@ class Spec:
         ):
             del cls.__init__
             type.__setattr__(cls, CONSTRUCTOR, start(own))
+        note_class_file(cls)
         defer(cls)
         mix_in(cls)
         members = (one for base in cls.__mro__ for one in vars(base).values())

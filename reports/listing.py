@@ -8,7 +8,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ..checkers.specs.line_coverage import LineCoverage
-from ..support.files import lines_of, read_python
+from ..language.base.diagnostics import read_source
+from ..support.files import lines_of
 
 RAN, NEVER, EITHER, JUDGED, OFF = "ran", "never", "either", "judged", "off"
 """Line marks: executed; never executed; a branch that is not counted separately; used only by
@@ -51,7 +52,7 @@ class CoverageListing:
 
 def listing(path: Path, shown: str, instance: str, lines: LineCoverage) -> CoverageListing:
     """Annotate a file with coverage. `shown` is its display name."""
-    text = read_python(path)
+    text = read_source(str(path))
     known = lines.ran.keys() | lines.either | lines.judged
     # Of a statement over several lines, some have nothing that runs by itself.
     off = {

@@ -29,7 +29,7 @@ from types import (
 )
 from typing import Any
 
-from ...language.declare.parts import written_in
+from ...language.base.source_maps import written_in
 from ...support.annotations import annotations_of, is_alias
 from ...support.lazy_imports import resolve_lazy_imports
 from .purity import (

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import inspect
 import linecache
 import re
 from collections.abc import Iterable, Mapping
@@ -11,9 +10,9 @@ from dataclasses import replace
 from pathlib import Path
 from types import CodeType
 
-from ...language.base.source_maps import original_line
+from ...language.base.source_maps import original_line, written_in
+from ...language.base.sources import class_file
 from ...language.declare.declarations import mark_of
-from ...language.declare.parts import written_in
 from ...support.annotations import annotations_of
 from ...support.files import from_here
 from ...support.omissions import Omission, SourceLine
@@ -86,5 +85,5 @@ def _declaration(spec: type, variable: str) -> SourceLine | None:
         with contextlib.suppress(OSError, TypeError, StopIteration):  # a class without source
             lines, first = class_source(owner)
             at = next(n for n, line in enumerate(lines) if line.lstrip().startswith(f"{variable}:"))
-            return SourceLine(relative(inspect.getfile(owner)), first + at)
+            return SourceLine(relative(class_file(owner)), first + at)
     return None

@@ -24,6 +24,7 @@ from ...harness.adapter import Adapter, Control
 from ...harness.log_map import LogMap
 from ...harness.user_errors import error_line
 from ...language.base.diagnostics import SpecErrors
+from ...language.base.sources import class_file, own_names
 from ...language.declare.declarations import ParameterDeclaration, given_name, mark_of, subject_of
 from ...language.declare.flaws import manifest_beside, with_flaws
 from ...language.declare.members import node_class_of
@@ -49,6 +50,7 @@ from .manifest import (
     describes_a_model,
     load,
 )
+from .notebooks import names_another_spec, require_present_classes
 from .objects import held, module_of, name_of
 from .packages import installed
 from .projects import project_of
@@ -436,12 +438,12 @@ def extended(model: Model) -> list[Manifest]:
 
 def inherited_files(model: Model) -> frozenset[str]:
     """The files of base specs that have their own manifest, and of everything those extend."""
-    own = inspect.getsourcefile(model.spec)
+    own = class_file(model.spec)
     found = set()
     for base in model.spec.__mro__[1:-1]:
-        file = inspect.getsourcefile(base)
+        file = class_file(base)
         if file and file != own and manifest_beside(file).is_file():
-            found |= {inspect.getsourcefile(ancestor) for ancestor in base.__mro__[:-1]}
+            found |= {class_file(ancestor) for ancestor in base.__mro__[:-1]}
     return frozenset(file for file in found if file and file != own)
 
 
@@ -493,20 +495,22 @@ def from_class(spec: type[Spec]) -> Model:
 
 
 def _of_module(text: str, spec: type[Spec], module: ModuleType) -> Model:
+    require_present_classes(spec)
     manifest = _manifest_of(spec, module)
     if manifest is not None:
         return _described(text, spec, manifest)
     # Without a manifest, the property functions that the spec's module defines or imports.
-    return Model(text, spec, None, {**_inherited(spec), **_properties_in(module)})
+    return Model(text, spec, None, {**_inherited(spec), **_properties_in(module, spec)})
 
 
-def _properties_in(module: ModuleType) -> dict[str, Callable[..., Any]]:
-    """Find the property functions that a module defines or imports."""
+def _properties_in(module: ModuleType, spec: type) -> dict[str, Callable[..., Any]]:
+    """Find the property functions that a spec's module defines or imports."""
     found: dict[str, Callable[..., Any]] = {}
-    for key, value in vars(module).items():
-        if isinstance(value, FunctionType) and _property(key, value) is not None:
-            name = given_name(value) if value.__module__ == module.__name__ else None
-            found[name or key] = value
+    for key, value in own_names(module).items():
+        is_property = isinstance(value, FunctionType) and _property(key, value) is not None
+        if is_property and not names_another_spec(subject_of(value), spec):
+            given = given_name(value) if value.__module__ == module.__name__ else None
+            found[given or key] = value
     return found
 
 

@@ -6,6 +6,7 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 from ...checkers.code.places.locating import entered
+from ...language.base.sources import source_files
 from ...language.instance import Instance
 from ...support.omissions import SourceLine
 from ...traces.display.events import infer_event
@@ -47,7 +48,8 @@ def raced_lines(race: Interleaving, trace: Trace, adapter: ModuleType) -> StepLi
     """
     timeline = race.failure.rows if race.failure else ()
     rows = [row for row in timeline if row.who]
-    rows = [row for row in rows if row.file != adapter.__file__] or rows
+    adapters = source_files(adapter)
+    rows = [row for row in rows if row.file not in adapters] or rows
     start = trace.meta.overlap.start if trace.meta.overlap else 0
     found: list[tuple[SourceLine, ...]] = [()] * start
     for label in trace.labels[start:]:

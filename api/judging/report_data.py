@@ -5,7 +5,6 @@ from __future__ import annotations
 import ast
 import contextlib
 import inspect
-import sys
 import textwrap
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -19,6 +18,7 @@ from ...checkers.specs.review.result import ReviewResult
 from ...harness.judgement import judge_replay, of_correct, same_end
 from ...harness.lockstep.session_run import BY_ENVIRONMENT
 from ...language import Spec
+from ...language.base.sources import class_file
 from ...language.instance import Instance
 from ...language.ir.capacity import CapacityLimitReached
 from ...language.ir.nodes import Kind
@@ -317,7 +317,7 @@ def _listing(
 
     if not (instance.compiled and effort.seconds):
         return None
-    path = Path(sys.modules[model.spec.__module__].__file__ or "")
+    path = Path(class_file(model.spec))
     try:
         lines = line_coverage(instance, max_states=effort.max_states, time_limit=effort.seconds)
     except (SpecProblem, CapacityLimitReached):

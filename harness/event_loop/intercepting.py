@@ -31,6 +31,7 @@ from functools import cache, partial, wraps
 from types import BuiltinFunctionType, CellType, FunctionType, MemberDescriptorType, ModuleType
 from typing import Any
 
+from ...language.base.sources import file_of_globals
 from ..user_errors import is_own
 from . import hosts, switching, threads
 from .databases import sqlite_functions
@@ -324,7 +325,7 @@ def _replace_locks() -> None:
     for space in modules:
         if space.get("Lock") is _lock:  # `from threading import Lock`
             _put(space, "Lock", threads.SimulatedLock)
-    spaces = [space for space in modules if is_own(space.get("__file__") or "<")]
+    spaces = [space for space in modules if is_own(file_of_globals(space))]
     names = {space.get("__name__") for space in spaces}
     inner = (value for space in spaces for value in space.values())
     inner = (

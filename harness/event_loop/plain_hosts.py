@@ -14,6 +14,7 @@ from functools import partial, wraps
 from types import FunctionType, ModuleType
 from typing import Any
 
+from ...language.base.sources import file_of_globals
 from . import threads
 from .frames import function_name, is_own
 from .schedule import mortal_functions
@@ -36,9 +37,7 @@ def host_plain_functions(faults: Sequence[str]) -> None:
     if not mortal_functions(faults):
         return
     modules = [module for module in [*sys.modules.values()] if type(module) is ModuleType]
-    owners: list[Any] = [
-        module for module in modules if is_own(vars(module).get("__file__") or "<")
-    ]
+    owners: list[Any] = [module for module in modules if is_own(file_of_globals(vars(module)))]
     names = {owner.__name__ for owner in owners}
     classes = (
         value for owner in owners for value in vars(owner).values() if issubclass(type(value), type)

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 import asyncio
 import gc
-import sys
 import weakref
 from collections.abc import Callable, Iterator
 from functools import partial, partialmethod
 from typing import Any
 
+from ...language.base.sources import module_file
 from ..user_errors import is_own
 from .scheduler import here
 
@@ -78,10 +78,8 @@ def _is_plain(cls: Any) -> bool:
 
 
 def _may_change(cls: Any) -> bool:
-    module = sys.modules.get(name := str(vars(cls).get("__module__")))
-    if not (
-        name.startswith(("asyncio.", _FUTURES)) or is_own(getattr(module, "__file__", None) or "<")
-    ):
+    name = str(vars(cls).get("__module__"))
+    if not (name.startswith(("asyncio.", _FUTURES)) or is_own(module_file(name))):
         return False
     if issubclass(cls, asyncio.AbstractEventLoop):  # it is hashed for every step of a task
         return False

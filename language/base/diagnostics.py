@@ -134,6 +134,9 @@ def _pad(text: str) -> str:
 
 def read_source(path: str) -> str:
     """The text of a source file, or of a cell of a notebook; OSError where there is none."""
+    match linecache.cache.get(path):
+        case (_, None, list(lines), _) if lines:  # A debugger saves a cell with its magics.
+            return "".join(lines)
     try:
         return read_python(path)
     except FileNotFoundError:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 
 from .kinds import SourceSpan
@@ -20,6 +21,11 @@ def original_span(span: SourceSpan) -> SourceSpan:
     """The place that the author knows. It is empty for code that the author has not written."""
     pieces, lines = _MAPS.get(span.file, ({}, {}))
     return pieces.get(span) or lines.get(span.line, span)
+
+
+def written_in(path: str) -> str:
+    """The file of a code object's `co_filename`, which for a part also names the copy."""
+    return re.sub(r" \([\w.]+ as \w+\)$", "", path)
 
 
 def original_line(path: str, line: int) -> tuple[str, int]:

@@ -234,7 +234,8 @@ def _key(code: CodeType) -> tuple[object, ...]:
 def _compiled(path: str, source: str, sets: frozenset[str]) -> dict[tuple[object, ...], CodeType]:
     with warnings.catch_warnings(action="ignore"):  # The import has shown them.
         tree = _CodeInstrumenter(sets).visit(ast.parse(source))
-        codes = list(nested(compile(tree, path, "exec", dont_inherit=True)))
+        flags = ast.PyCF_ALLOW_TOP_LEVEL_AWAIT  # as in a notebook
+        codes = list(nested(compile(tree, path, "exec", flags, dont_inherit=True)))
     counts = Counter(map(_key, codes))
     return {_key(code): code for code in codes if counts[_key(code)] == 1}
 

@@ -13,6 +13,7 @@ from functools import cached_property, lru_cache, wraps
 from typing import Any
 
 from ...support.annotations import annotations_of
+from ..base.caches import depends_on_globals
 from ..base.kinds import Durability, SourceSpan
 from ..declare.assumptions import AssumptionError, require_assumptions
 from ..declare.binding import bind, node_sets
@@ -288,11 +289,13 @@ def program_of(spec: Any, given: Mapping[str, Any], inferred: Inferred) -> SpecP
         return SpecProgram(spec, given, inferred)
 
 
+@depends_on_globals
 @lru_cache(maxsize=256)
 def _known(spec: Any, given: tuple[tuple[str, type, Any], ...], inferred: Inferred) -> SpecProgram:
     return SpecProgram(spec, {name: value for name, _, value in given}, inferred)
 
 
+@depends_on_globals
 @lru_cache(maxsize=512)
 def attributes_of(spec: Any) -> tuple[DeclaredAttribute, ...]:
     """The parameters, and every attribute with data. Python does not tell constants apart."""

@@ -10,7 +10,6 @@ import ast
 import contextlib
 import dataclasses
 import dis
-import inspect
 from collections import Counter, deque
 from collections.abc import Collection, Iterator, Mapping
 from enum import Flag
@@ -20,6 +19,7 @@ from typing import Any
 
 from ...support.errors import UsageError
 from ..base.diagnostics import read_source
+from ..base.sources import class_statement
 from ..ir.types import DictType, MapType, NodeType, OptionType, SetType, Type
 from ..runtime.collections import Nodes
 from ..runtime.frozen import UniformMap
@@ -131,17 +131,11 @@ def defer(cls: type) -> None:
         if isinstance(one, cached_property):
             setattr(cls, name, CachedProperty(one.func))
     declared = {name for name, one in vars(cls).items() if isinstance(one, _DECLARED)}
-    frame = inspect.currentframe() if declared else None
-    while frame is not None:
-        codes = (one for one in frame.f_code.co_consts if isinstance(one, CodeType))
-        named = (one for one in codes if one.co_qualname == cls.__qualname__)
-        bodies = [one for one in named if one.co_firstlineno <= frame.f_lineno]
-        if bodies:
-            steps = dis.get_instructions(bodies[-1])
-            if any(one.opname == "LOAD_NAME" and one.argval in declared for one in steps):
-                _defer(cls, bodies[-1], {**frame.f_builtins, **frame.f_globals, **frame.f_locals})
-            return
-        frame = frame.f_back
+    if declared and (statement := class_statement(cls)):
+        body, frame = statement
+        steps = dis.get_instructions(body)
+        if any(step.opname == "LOAD_NAME" and step.argval in declared for step in steps):
+            _defer(cls, body, {**frame.f_builtins, **frame.f_globals, **frame.f_locals})
 
 
 def _class_at(path: str, line: int) -> ast.ClassDef | None:

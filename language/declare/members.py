@@ -18,6 +18,7 @@ from typing import Any
 
 from ...support.annotations import annotations_of, hint_in, without_aliases
 from ..base.origin import LANGUAGE_FOLDER
+from ..base.sources import is_generated
 from ..runtime.collections import Nodes
 from ..values.core import Node
 from .assumptions import Assumption, sentence
@@ -293,7 +294,11 @@ def own_code(code: CodeType) -> bool:
     path = code.co_filename
     if code.co_name == "__annotate__":  # Python 3.14 makes it of the annotations.
         return False
-    return not path.startswith(("<", LANGUAGE_FOLDER)) and os.path.dirname(path) not in _LIBRARIES
+    if path == "<string>":  # of `python -c` and `exec`, but also of dataclasses and named tuples
+        return "." in code.co_qualname and not code.co_qualname.startswith("__create_fn__")
+    if is_generated(path):
+        return False
+    return not path.startswith(LANGUAGE_FOLDER) and os.path.dirname(path) not in _LIBRARIES
 
 
 class AnnotationError(Exception):

@@ -20,6 +20,7 @@ from ...support.errors import UsageError
 from ...support.files import lines_of
 from ..base.diagnostics import read_source
 from ..base.kinds import PropertyKind
+from ..base.sources import class_file
 from .declarations import is_spec_itself, mark_of
 from .part_bounds import require_own_bounds
 from .processes import expansion_of
@@ -108,7 +109,7 @@ def _copy(one: NamedMixin) -> Any:
     """Compile a mixin under its prefix. The lines of the copy keep their numbers."""
     module, name = sys.modules[one.mixin.__module__], one.mixin.__qualname__
     try:
-        file = inspect.getfile(module)
+        file = class_file(one.mixin)
         text = read_source(file)
         (written,) = _defining(name, text)
     except (OSError, TypeError, ValueError):
@@ -123,11 +124,6 @@ def _copy(one: NamedMixin) -> Any:
     exec(compile(ast.Module([*_defining(name, text)], []), path, "exec"), vars(module), made)
     _require_renamed(made[name], one, path)
     return made[name]
-
-
-def written_in(path: str) -> str:
-    """The file of a code object's `co_filename`, which for a part also names the copy."""
-    return re.sub(r" \([\w.]+ as \w+\)$", "", path)
 
 
 def _require_renamed(copy: type, one: NamedMixin, path: str) -> None:

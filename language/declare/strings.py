@@ -10,14 +10,15 @@ import sys
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from enum import Enum
+from functools import lru_cache
 from pathlib import Path
 from types import FunctionType, ModuleType
 from typing import Any, Literal, get_args, get_origin
-from weakref import WeakKeyDictionary
 
-from ..base.diagnostics import read_source, syntax_tree
+from ..base.caches import depends_on_globals
 from ..base.loggers import LEVELS, LOGGERS
 from ..base.origin import LANGUAGE_FOLDER
+from ..base.sources import NOTEBOOK, file_of_globals, module_syntax, own_names
 from ..runtime.frozen import UniformMap
 from ..values.tuples import field_names, has_fields
 from .declarations import InitialValue
@@ -32,22 +33,20 @@ _PROSE = frozenset({
 
 _BUILDING = "str", "repr", "chr", "asdict", "_asdict"
 
-_known: WeakKeyDictionary[type, frozenset[str]] = WeakKeyDictionary()
 
-
+@depends_on_globals
+@lru_cache(maxsize=256)
 def named_strings(spec: type) -> frozenset[str]:
     """The literals and constants of the modules of a spec, and of their neighbours that they use.
 
     Docstrings, messages and quoted annotations do not count.
     """
-    if spec not in _known:
-        found: set[str] = set()
-        for module in _modules(spec):
-            tree = _without_logging(_syntax(module), module)
-            names = any(isinstance(n, ast.Attribute) and n.attr == "name" for n in ast.walk(tree))
-            found.update(_written(tree), _held(_public(module), module.__name__, names))
-        _known[spec] = frozenset(found)
-    return _known[spec]
+    found: set[str] = set()
+    for module in _modules(spec):
+        tree = _without_logging(module_syntax(module), module)
+        names = any(isinstance(n, ast.Attribute) and n.attr == "name" for n in ast.walk(tree))
+        found.update(_written(tree), _held(_globals(module), module.__name__, names))
+    return frozenset(found)
 
 
 def _without_logging(tree: ast.AST, module: ModuleType) -> ast.AST:
@@ -62,7 +61,7 @@ def _without_logging(tree: ast.AST, module: ModuleType) -> ast.AST:
 
 def syntax_of(spec: type) -> Iterator[ast.AST]:
     """Every node of the modules of a spec."""
-    return (node for module in _modules(spec) for node in ast.walk(_syntax(module)))
+    return (node for module in _modules(spec) for node in ast.walk(module_syntax(module)))
 
 
 def class_named(spec: type, name: str) -> type | None:
@@ -84,7 +83,7 @@ def _modules(spec: type) -> list[ModuleType]:
     owners = (sys.modules.get(owner.__module__) for owner in spec.__mro__)
     found = [m for m in dict.fromkeys(owners) if m is not None and _folder(m) is not None]
     for module in found:  # It grows on the way.
-        for value in _public(module):
+        for value in _globals(module):
             if isinstance(value, ModuleType | FunctionType | type):
                 used = inspect.getmodule(value)
                 if used is not None and used not in found and _folder(used) == _folder(module):
@@ -94,6 +93,8 @@ def _modules(spec: type) -> list[ModuleType]:
 
 def _folder(module: ModuleType) -> Path | None:
     """The folder of a module, unless it is part of Python or of the language."""
+    if file_of_globals(vars(module)) == NOTEBOOK:
+        return Path.cwd()
     file = getattr(module, "__file__", None)
     if file is None or file.startswith(LANGUAGE_FOLDER):
         return None
@@ -101,11 +102,13 @@ def _folder(module: ModuleType) -> Path | None:
     return None if folder == Path(ast.__file__).parent else folder
 
 
-def _syntax(module: ModuleType) -> ast.AST:
-    try:
-        return syntax_tree(path := module.__file__ or "", read_source(path))
-    except (OSError, UnicodeDecodeError, SyntaxError):
-        return ast.Pass()  # The front end reports source that it cannot read.
+def _globals(module: ModuleType) -> list[Any]:
+    """The values in a module. A notebook also has its history, so only those in use count."""
+    if file_of_globals(vars(module)) != NOTEBOOK:
+        return _public(module)
+    nodes = ast.walk(module_syntax(module))
+    used = {node.id if isinstance(node, ast.Name) else getattr(node, "name", "") for node in nodes}
+    return [value for name, value in own_names(module).items() if name in used and name[:2] != "__"]
 
 
 def _public(owner: object) -> list[Any]:

@@ -18,6 +18,7 @@ from itertools import chain, islice
 from typing import Any
 
 from ...support.annotations import without_aliases
+from ..base.caches import depends_on_globals
 from ..declare import records
 from ..declare.declarations import InitialValue
 from ..declare.dict_families import family_of
@@ -200,6 +201,7 @@ stored_boxes: ContextVar[list[AbstractBox] | None] = ContextVar("stored", defaul
 """The collections and records that the step at hand has put into the state, if that is asked."""
 
 
+@depends_on_globals
 @lru_cache(maxsize=256)
 def _field_hints(cls: type) -> dict[str, Any]:
     try:

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from ...support.annotations import annotations_of
 from ...support.suggestions import suggestion
+from ..base.caches import depends_on_globals
 from ..base.diagnostics import Diagnostic
 from ..declare.computed import ComputedDefault, parts_of
 from ..declare.declarations import (
@@ -47,6 +48,7 @@ if TYPE_CHECKING:
 _KEYS = "for ints or strings, write `{k: ... for k in range(3)}` in its place"
 
 
+@depends_on_globals
 @lru_cache(maxsize=512)
 def declarations(spec: type) -> tuple[DeclaredAttribute, ...]:
     """The parameters and variables of a spec class. Inferred annotations may have gaps."""
@@ -145,6 +147,7 @@ def field_hint(spec: type, record: type, name: str, hint: Any) -> Any:
     return hint if has_gap(found) else found
 
 
+@depends_on_globals
 @lru_cache(maxsize=16)
 def _program(spec: type) -> TypeInference:
     from .program import TypeInference

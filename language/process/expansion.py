@@ -17,8 +17,9 @@ from functools import cached_property
 from typing import Any
 
 from ...support.annotations import annotations_of
-from ..base.diagnostics import read_source, syntax_nodes, syntax_tree
+from ..base.diagnostics import syntax_nodes
 from ..base.kinds import Kind
+from ..base.sources import module_syntax
 from ..declare.declarations import InitialValue, MethodRole, marker
 from ..declare.flaws import GENERATED
 from ..declare.members import spec_classes, type_variables, value_of
@@ -75,9 +76,7 @@ class _ProcessClassExpander:
         """Every node of the modules of the class and its bases, and of what they call elsewhere."""
         found: list[ast.AST] = []
         for name in dict.fromkeys(one.__module__ for one in self.classes):
-            with contextlib.suppress(OSError, SyntaxError, ValueError):
-                path = getattr(sys.modules.get(name), "__file__", None) or ""
-                found += syntax_nodes(syntax_tree(path, read_source(path)))
+            found += syntax_nodes(module_syntax(sys.modules.get(name)))
         modules = {one.__module__ for one in self.classes}
         members = (member for one in self.classes for member in vars(one).values())
         for function in reached(members, self.spec):

@@ -15,7 +15,7 @@ from ...support.files import lines_of
 from ..base import source_maps
 from ..base.diagnostics import read_source, syntax_tree
 from ..base.kinds import SourceSpan
-from ..declare.parts import written_in
+from ..base.source_maps import written_in
 from .source import ParsedFunction, Untranslatable, code, origin, span_of
 
 

@@ -13,9 +13,9 @@ from typing import Any, Literal
 
 from ...support.annotations import annotations_of, type_parameters
 from ..base.kinds import Kind, SourceSpan
+from ..base.source_maps import written_in
 from ..declare.declarations import each, require
 from ..declare.members import evaluated
-from ..declare.parts import written_in
 from ..declare.processes import ENDED, START, ProcessTable, ProgramPoint, watch_loop
 from ..runtime.collections import Map
 from .graph import ControlFlowGraph

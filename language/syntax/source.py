@@ -4,18 +4,16 @@ from __future__ import annotations
 
 import ast
 import dataclasses
-import inspect
 import os
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from functools import lru_cache
 from types import CodeType
 from typing import Any
 
 from ...support.files import lines_of
 from ...support.lazy_imports import resolve_lazy_imports
-from ..base.diagnostics import read_source
 from ..base.source_maps import original_span
+from ..base.sources import class_file, source_in_context
 from ..declare.records import own_code
 from ..declare.strings import named_strings
 from ..ir.nodes import SourceSpan
@@ -138,7 +136,7 @@ class SourceCache:
     def class_body(self, owner: type) -> tuple[ast.ClassDef, SourceFile] | None:
         """The syntax of a class, where it can be had."""
         try:
-            file = self._file(_path_of(owner))
+            file = self._file(class_file(owner))
         except (SourceError, TypeError, OSError):
             return None
         body = file.classes.get(owner.__qualname__)
@@ -154,18 +152,13 @@ class SourceCache:
 _known: dict[tuple[object, ...], SourceFile] = {}
 
 
-@lru_cache(maxsize=256)
-def _path_of(owner: type) -> str:
-    return inspect.getsourcefile(owner) or ""
-
-
 def _parsed(path: str) -> SourceFile:
     """The file as it is on disk, parsed once for all instances."""
     try:
         stat = os.stat(path) if os.path.exists(path) else None  # A part's copy is in memory.
-        key = (path, stat.st_mtime_ns, stat.st_size) if stat else (path, read_source(path))
+        key = (path, stat.st_mtime_ns, stat.st_size) if stat else (path, source_in_context(path))
         if key not in _known:
-            text = read_source(path)
+            text = source_in_context(path)
             _known[key] = _index(SourceFile(path, lines_of(text)), desugared(path, text))
     except (OSError, UnicodeDecodeError, SyntaxError, RecursionError) as error:
         raise SourceError(f"the source file {path} cannot be read: {error}") from None

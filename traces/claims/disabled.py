@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from itertools import islice
 
-from ...language.base.diagnostics import syntax_tree
+from ...language.base.diagnostics import read_source, syntax_tree
 from ...language.evaluation.evaluator import IREvaluator, _ChoiceBranch
 from ...language.evaluation.expressions import EvaluationFrame
 from ...language.ir.nodes import (
@@ -33,7 +33,7 @@ from ...language.semantics import Semantics
 from ...language.values.core import State, Value
 from ...language.values.labels import Label, Trapped
 from ...language.values.universe import Universe
-from ...support.files import from_here, lines_of, read_python
+from ...support.files import from_here, lines_of
 from ..formatting import show, step_text
 from ..trace import Trace
 
@@ -285,7 +285,7 @@ def _text(span: SourceSpan | None, expr: Expr) -> str:
 
 def _comparison_around(span: SourceSpan) -> str:
     """The comparison that begins with a name: `key in some_dict` has the position of its key."""
-    tree = syntax_tree(span.file, read_python(span.file))
+    tree = syntax_tree(span.file, read_source(span.file))
     tests = (one for one in ast.walk(tree) if isinstance(one, ast.Compare))
     found = [one for one in tests if (one.lineno, one.col_offset + 1) == (span.line, span.column)]
     return ast.unparse(found[-1]) if found else ""
@@ -294,7 +294,7 @@ def _comparison_around(span: SourceSpan) -> str:
 def _source(span: SourceSpan) -> str:
     """The piece of source, in one line; empty where the file is not there any more."""
     try:
-        lines = lines_of(read_python(span.file))
+        lines = lines_of(read_source(span.file))
     except (OSError, UnicodeDecodeError, SyntaxError):
         return ""
     piece = lines[span.line - 1 : span.end_line]

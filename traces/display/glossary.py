@@ -15,7 +15,9 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Annotated, Any, get_args, get_origin
 
+from ...language.base.diagnostics import read_source
 from ...language.base.kinds import Kind
+from ...language.base.sources import class_file, in_notebook
 from ...language.declare.declarations import is_spec_itself, mark_of
 from ...language.declare.parts import NamedMixin
 from ...language.values.core import Node, singular
@@ -150,7 +152,13 @@ def attribute_meanings(spec: type) -> dict[str, str]:
 @functools.lru_cache(maxsize=256)  # to find a class, `inspect` parses its whole file
 def class_source(owner: type) -> tuple[Sequence[str], int]:
     """The lines of a class, and the number of the first. Raises OSError or TypeError without."""
-    return inspect.getsourcelines(owner)
+    if not in_notebook(owner):
+        return inspect.getsourcelines(owner)
+    text = read_source(class_file(owner))
+    for node in ast.walk(ast.parse(text)):
+        if isinstance(node, ast.ClassDef) and node.name == owner.__name__:
+            return text.splitlines(keepends=True)[node.lineno - 1 : node.end_lineno], node.lineno
+    raise OSError(f"{owner.__name__} has no source")
 
 
 def _meanings(owner: type) -> Iterator[tuple[str, str]]:

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import inspect
 from collections.abc import Collection, Iterator, Sequence
 from functools import cached_property
 from pathlib import Path
 
+from ....language.base.sources import class_file
 from ....language.cpython.program import SpecProgram
 from ....language.declare.declarations import mark_of
 from ....language.evaluation.evaluator import IREvaluator
@@ -54,7 +54,7 @@ def _chains(spec: type, abstract: type) -> Iterator[tuple[str, ...]]:
 
 def _origin(spec: type) -> tuple[Path, str]:
     """Identify a class whose file may have been imported under two names."""
-    return Path(inspect.getfile(spec)).resolve(), spec.__qualname__
+    return Path(class_file(spec)).resolve(), spec.__qualname__
 
 
 class RefinementChain:

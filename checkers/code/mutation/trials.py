@@ -23,7 +23,7 @@ from tempfile import TemporaryDirectory
 from types import CodeType, FrameType, MethodType, ModuleType
 from typing import Any
 
-from ....language.base.diagnostics import read_source
+from ....language.base.sources import NOTEBOOK, module_file, module_syntax
 from ....support.limits import Limit
 from ....support.processes import ProcessDied, ProcessPool, shared
 from ...specs.mutation.judging import MutantVerdict
@@ -110,11 +110,7 @@ def _named_in(module: ModuleType) -> Iterator[str]:
 
     Its namespace shows neither the `b` of `import a.b` nor the origin of an imported constant.
     """
-    try:
-        tree = ast.parse(read_source(module.__file__ or ""))
-    except (OSError, SyntaxError):  # the file has changed since it was imported
-        return
-    for node in ast.walk(tree):
+    for node in ast.walk(module_syntax(module)):
         if isinstance(node, ast.Import):
             yield from (alias.name for alias in node.names)
         elif isinstance(node, ast.ImportFrom):
@@ -135,8 +131,10 @@ def with_importers(modules: Sequence[str]) -> set[str]:
 
 def _is_code(name: str) -> bool:
     """Return True for implementation code, as opposed to the checker or an installed package."""
-    file = getattr(sys.modules.get(name), "__file__", None)
-    if not file or not file.endswith(".py"):
+    file = module_file(name)
+    if file == NOTEBOOK:
+        return bool(module_syntax(sys.modules[name]).body)
+    if not file.endswith(".py"):
         return False
     if name.startswith(_OURS):
         return name.startswith(_CODE)

@@ -10,6 +10,7 @@ from types import CodeType, FunctionType, ModuleType
 
 from ....harness.event_loop.frames import is_own
 from ....harness.user_errors import uses_harness
+from ....language.base.sources import class_file, source_files
 from ....language.cpython.reachable_code import ReachableCode
 from ..mutation.trials import implementation_modules
 
@@ -20,12 +21,14 @@ class ImplementationCode:
     def __init__(self, adapter: ModuleType, spec: type) -> None:
         self._spec = spec
         self._modules = [sys.modules[name] for name in implementation_modules(adapter)]
-        self._files = {one.__file__ for one in self._modules}
+        self._files = {file for module in self._modules for file in source_files(module)}
         classes = [one for module in self._modules for one in _classes(module)]
         harness = {one for one in (*classes, *spec.__mro__) if one in spec.__mro__ or _adapts(one)}
-        self._harness = {(_file(one), one.__qualname__.partition(".")[0]) for one in harness}
-        mixed = {adapter.__file__, *(file for file, _ in self._harness)}
-        mixed |= {one.__file__ for one in self._modules if uses_harness(vars(one))}
+        self._harness = {(class_file(one), one.__qualname__.partition(".")[0]) for one in harness}
+        mixed = {*source_files(adapter), *(file for file, _ in self._harness)}
+        for module in self._modules:
+            if uses_harness(vars(module)):
+                mixed.update(source_files(module))
         self._excluded = mixed if self._files - mixed else set()
 
     def owns(self, code: CodeType) -> bool:
@@ -57,7 +60,7 @@ class ImplementationCode:
             yield one
             kind = type(one)  # `isinstance` would run the code of a proxy
             if issubclass(kind, type):
-                todo += vars(one).values() if _file(one) in self._files else ()
+                todo += vars(one).values() if class_file(one) in self._files else ()
             elif kind is FunctionType:
                 todo += gc.get_referents(*one.__closure__ or ())
             elif hasattr(kind, "__get__"):
@@ -72,7 +75,3 @@ def _classes(module: ModuleType) -> Iterator[type]:
 def _adapts(kind: type) -> bool:
     """True for the class of an adapter or of a session."""
     return {"control", "start"} <= {*dir(kind)} or {"project", "close"} <= {*dir(kind)}
-
-
-def _file(kind: type) -> str | None:
-    return getattr(sys.modules.get(kind.__module__), "__file__", None)

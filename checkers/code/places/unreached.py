@@ -88,7 +88,8 @@ def _watch(
 
 def _compiled(tree: ast.Module, file: str) -> list[CodeType]:
     with warnings.catch_warnings(action="ignore"):  # The import has shown them.
-        return list(nested(compile(tree, file, "exec", dont_inherit=True)))
+        flags = ast.PyCF_ALLOW_TOP_LEVEL_AWAIT  # as in a notebook
+        return list(nested(compile(tree, file, "exec", flags, dont_inherit=True)))
 
 
 def _called_on_import(node: ast.AST) -> Iterator[str]:

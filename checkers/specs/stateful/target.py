@@ -8,6 +8,7 @@ import re
 import shlex
 from pathlib import Path
 
+from ....language.base.sources import in_notebook
 from ....language.instance import Instance
 from ....support.omissions import sentences
 from ....traces import itf
@@ -125,7 +126,7 @@ class HypothesisTarget:
 
 def _place(spec: type | None) -> str | None:
     """Name a spec for the command line: by file under the working directory, else by module."""
-    if spec is None or "." in spec.__qualname__:
+    if spec is None or "." in spec.__qualname__ or in_notebook(spec):
         return None
     file = Path(inspect.getfile(spec)).resolve()
     here = Path.cwd().resolve()

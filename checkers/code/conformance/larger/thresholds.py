@@ -7,9 +7,8 @@ import re
 import sys
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
 
-from .....language.base.diagnostics import read_source
+from .....language.base.sources import module_syntax
 
 THRESHOLDS = range(4, 65)
 """The usual sizes pass a lower number, and a run that passes a higher one costs too much."""
@@ -20,10 +19,7 @@ _SQL_LIMIT = re.compile(r"(?is)\bselect\b.*\blimit\b\s*(\d*)")
 
 def threshold_of(modules: Iterable[str]) -> int:
     """The highest threshold in the imported modules with these names, or 0 if they have none."""
-    trees = []
-    for name in modules:
-        with suppress(OSError, SyntaxError, ValueError):
-            trees.append(ast.parse(read_source(sys.modules[name].__file__ or "")))
+    trees = [module_syntax(sys.modules[name]) for name in modules]
     return max(thresholds_in(trees), default=0)
 
 

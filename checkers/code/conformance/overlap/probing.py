@@ -25,6 +25,7 @@ from .....harness.event_loop.sessions import SessionDriver
 from .....harness.history import CallerVariables
 from .....harness.lockstep.session_run import BY_ENVIRONMENT
 from .....harness.user_errors import is_foreign
+from .....language.base.sources import module_file
 from .....language.ir.nodes import Kind
 from .....traces.differences import state_differences
 from .....traces.display.events import SYSTEM
@@ -451,7 +452,7 @@ def _owners(frames: Iterable[FrameType], session: object) -> list[object]:
 
 
 def _is_programs(kind: type) -> bool:
-    return is_foreign(getattr(sys.modules.get(kind.__module__), "__file__", None) or "<")
+    return is_foreign(module_file(kind.__module__))
 
 
 def _can_be_node(candidate: object) -> bool:

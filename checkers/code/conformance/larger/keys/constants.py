@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import ast
-from contextlib import suppress
 from types import ModuleType
 
-from ......language.base.diagnostics import read_source
+from ......language.base.sources import module_syntax
 
 
 def followed_key(adapter: ModuleType) -> str:
@@ -15,9 +14,7 @@ def followed_key(adapter: ModuleType) -> str:
         isinstance(value, type) and hasattr(value, "select_key") for value in vars(adapter).values()
     ):
         return "key 0"  # The declaration is half done.
-    with suppress(OSError, SyntaxError, ValueError):
-        return key_constant(ast.parse(read_source(adapter.__file__ or "")))
-    return ""
+    return key_constant(module_syntax(adapter))
 
 
 def key_constant(tree: ast.Module) -> str:

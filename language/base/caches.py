@@ -1,0 +1,30 @@
+"""Caches of facts about a class that depend on the globals of its module.
+
+A caller of the library can change these between two calls, as by running a cell again.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Protocol, TypeVar
+
+
+class _Cached(Protocol):
+    def cache_clear(self) -> None: ...
+
+
+C = TypeVar("C", bound=_Cached)
+
+_clearers: list[Callable[[], None]] = []
+
+
+def depends_on_globals(cached: C) -> C:
+    """Decorate a cached function, so that `forget_globals` clears it."""
+    _clearers.append(cached.cache_clear)
+    return cached
+
+
+def forget_globals() -> None:
+    """Clear the caches that depend on the globals of users' modules."""
+    for clear in _clearers:
+        clear()
