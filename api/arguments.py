@@ -14,6 +14,7 @@ from ..language.base.caches import forget_globals
 from ..language.spec import Spec
 from ..support.errors import UsageError
 from ..support.suggestions import brief
+from .catalog.imports import require_unedited
 from .catalog.objects import hold
 from .catalog.registry import Model, find
 
@@ -39,6 +40,7 @@ def model_name(spec: SpecLike) -> str:
     if not (isinstance(spec, type) and issubclass(spec, Spec)) or spec is Spec:
         raise refusal("spec", spec, "a class that extends Spec, its file, or a model's name")
     forget_globals()
+    require_unedited(spec)
     return hold(spec)
 
 

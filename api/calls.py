@@ -13,9 +13,11 @@ from contextlib import contextmanager
 from typing import ParamSpec, TypeVar
 
 from ..language.base.stack import on_large_stack
+from ..language.cpython.failures import watched_without_signals
 from ..language.ir.capacity import OutOfCapacity
 from ..support.errors import UsageError
 from ..support.limits import Limit, LimitReached
+from .catalog.imports import fresh_imports
 from .catalog.objects import holding_objects
 from .observer import Observer, is_observed, notify, observed_by
 from .progress import CallbackObserver
@@ -42,7 +44,14 @@ def api_function(function: Callable[P, R]) -> Callable[P, R]:
 @contextmanager
 def library_call(progress: object = None) -> Iterator[None]:
     """Run a block in its turn, without the caller's event loop, and let nothing in it exit."""
-    with _turn, _reporting_to(progress), _outside_event_loop(), holding_objects():
+    with (
+        _turn,
+        _reporting_to(progress),
+        _outside_event_loop(),
+        watched_without_signals(),
+        holding_objects(),
+        fresh_imports(),
+    ):
         try:
             yield
         except OutOfCapacity as error:  # `except Exception` would miss it

@@ -5,8 +5,8 @@ on the other, and kills the fork at end of file.
 
 A fork has only the thread that made it, so the locks of all other threads stay taken there:
 
-- Our own threads are joined before a fork, which `tests/forks.py` enforces. Two remain, and hold no
-  lock at that moment: that of `_watch`, and the one that prints stages, which a fork waits out.
+- Our own threads are joined before a fork, which `tests/forks.py` enforces. Some remain, and hold
+  no lock at that moment: watchdogs, and the one that prints stages, which a fork waits out.
 - Others cannot be stopped: a user's, a library's such as Ray, or one that hangs in the code under
   test. Python renews its locks for imports and logging, and we renew those of the standard streams.
   A fork then waits only if it calls code that shares a lock with such a thread. That call hangs
@@ -119,8 +119,13 @@ def _watch(watched: Connection[Any, Any]) -> None:
         os.read(watched.fileno(), 1)
         os.kill(-os.getpid() if os.getpgrp() == os.getpid() else os.getpid(), signal.SIGKILL)
 
+    start_watchdog(wait)
+
+
+def start_watchdog(watch: Callable[[], None]) -> None:
+    """Run a function in a thread that nobody joins. For the sake of forks, it may take no lock."""
     with blocked(_ALL_SIGNALS):  # signals must go to the main thread
-        _thread.start_new_thread(wait, ())
+        _thread.start_new_thread(watch, ())
 
 
 @contextlib.contextmanager

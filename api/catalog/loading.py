@@ -29,6 +29,7 @@ from ...support.suggestions import unknown
 from ..observer import (
     running_user_code,
 )
+from .imports import note_imports, prepare_imports
 from .objects import IN_MEMORY
 
 PROJECT = "pyproject.toml"
@@ -77,7 +78,7 @@ def members(module: ModuleType, kind: type | None = None) -> list[str]:
         own = module.__name__
         return [k for k, v in public.items() if callable(v) and getattr(v, "__module__", "") == own]
     classes = {key: value for key, value in public.items() if isinstance(value, type)}
-    return [key for key, one in classes.items() if issubclass(one, kind) and one is not kind]
+    return [key for key, cls in classes.items() if issubclass(cls, kind) and cls is not kind]
 
 
 def _load_file(path: Path) -> ModuleType:
@@ -92,10 +93,15 @@ def _load_file(path: Path) -> ModuleType:
         return _import(".".join(["quorate", *parts]), str(path))
     # The file's neighbours are importable, and so are the packages it is in. At the end of the
     # search path: a neighbour called `queue.py` must not hide the standard library's.
-    folder, name = full.parent, full.stem
+    folder = full.parent
+    name = full.stem
     while (folder / "__init__.py").exists():
-        folder, name = folder.parent, f"{folder.name}.{name}"
+        name = f"{folder.name}.{name}"
+        folder = folder.parent
     _search_in(folder)
+    script = sys.modules["__main__"]
+    if Path(getattr(script, "__file__", None) or "").resolve() == full:
+        return script  # An import would run it a second time.
     module = _import_exactly(name, full, path)
     return module if module is not None else _import_as(f"_quorate_spec_{full.stem}", full, path)
 
@@ -111,7 +117,7 @@ def project_root(folder: Path) -> Path:
 def source_folders(folder: Path) -> list[str]:
     """The root and `src` of a folder's project. Quorate's own is imported as `quorate` only."""
     root = project_root(folder)
-    return [] if root == ROOT else [str(one) for one in (root, root / "src") if one.is_dir()]
+    return [] if root == ROOT else [str(entry) for entry in (root, root / "src") if entry.is_dir()]
 
 
 _project_folders: list[str] = []
@@ -120,13 +126,14 @@ _project_folders: list[str] = []
 
 def _search_in(folder: Path) -> None:
     """Make the modules of a folder importable, and those of its project after all others."""
-    last = [one for one in sys.path if one in _project_folders]
-    sys.path[:] = [one for one in sys.path if one not in last]
+    last = [entry for entry in sys.path if entry in _project_folders]
+    sys.path[:] = [entry for entry in sys.path if entry not in last]
     if str(folder) not in sys.path:
         sys.path.append(str(folder))
     last += source_folders(folder)
-    _project_folders[:] = [one for one in dict.fromkeys(last) if one not in sys.path]
+    _project_folders[:] = [entry for entry in dict.fromkeys(last) if entry not in sys.path]
     sys.path += _project_folders
+    prepare_imports(folder, source_folders(folder))
 
 
 def _parse(path: Path) -> None:
@@ -134,10 +141,7 @@ def _parse(path: Path) -> None:
     try:
         _require_syntax(str(path), read_python(path))
     except SyntaxError as error:
-        line, column = error.lineno or 1, error.offset or 1
-        end_line, end_column = error.end_lineno or line, error.end_offset or column + 1
-        span = SourceSpan(str(path), line, column, end_line, max(end_column, column + 1))
-        raise SpecErrors([Diagnostic(Code.SYNTAX, error.msg, span)]) from None
+        raise _syntax_error(error, str(path)) from None
     except UnicodeDecodeError as error:
         raise UsageError(f"{path}: not a Python file (byte {error.start} is not UTF-8)") from None
     except OSError as error:
@@ -146,6 +150,14 @@ def _parse(path: Path) -> None:
         raise UsageError(f"{path}: its expressions are nested too deeply") from None
     except ValueError as error:  # a null byte
         raise UsageError(f"{path}: not a Python file ({error})") from None
+
+
+def _syntax_error(error: SyntaxError, file: str) -> SpecErrors:
+    line = error.lineno or 1
+    column = error.offset or 1
+    end_column = max(error.end_offset or 0, column + 1)
+    span = SourceSpan(file, line, column, error.end_lineno or line, end_column)
+    return SpecErrors([Diagnostic(Code.SYNTAX, error.msg, span)])
 
 
 @functools.lru_cache(maxsize=64)  # a file is asked for once for each name that is taken from it
@@ -183,13 +195,17 @@ def _import_as(name: str, full: Path, shown: Path) -> ModuleType:
 
 
 def _import(name: str, what: str) -> ModuleType:
+    is_new = name not in sys.modules
     try:
         with running_user_code():
-            return importlib.import_module(name)
+            module = importlib.import_module(name)
     except KeyboardInterrupt:
         raise
     except BaseException as error:  # noqa: BLE001 - the user's code raises anything
         raise _import_error(error, what) from None
+    if is_new:
+        note_imports()
+    return module
 
 
 def _import_error(error: BaseException, what: str) -> Exception:
@@ -197,10 +213,7 @@ def _import_error(error: BaseException, what: str) -> Exception:
     if isinstance(error, SpecErrors):
         return error
     if isinstance(error, SyntaxError) and error.filename:
-        line, column = error.lineno or 1, error.offset or 1
-        end_line, end_column = error.end_lineno or line, error.end_offset or column + 1
-        span = SourceSpan(error.filename, line, column, end_line, end_column)
-        return SpecErrors([Diagnostic(Code.SYNTAX, error.msg, span)])
+        return _syntax_error(error, error.filename)
     frames = traceback.extract_tb(error.__traceback__)
     own = [f for f in frames if not f.filename.startswith("<") and f.filename != __file__]
     own = [f for f in own if f"{os.sep}importlib{os.sep}" not in f.filename]
@@ -214,11 +227,15 @@ def _import_error(error: BaseException, what: str) -> Exception:
 
 def _failure_at(frame: traceback.FrameSummary, error: BaseException, what: str) -> ImportFailure:
     """The failure of an import, at the last line of the user's that ran."""
-    file, number, text = frame.filename, frame.lineno or 0, frame.line or ""
+    file = frame.filename
+    number = frame.lineno or 0
+    text = frame.line or ""
     ours = isinstance(error, UsageError)
-    message, advice = str(error) if ours else f"{type(error).__name__}: {error}", ""
+    message = str(error) if ours else f"{type(error).__name__}: {error}"
+    advice = ""
     if ours and (own := re.search(rf"{re.escape(file)}:(\d*)", message)):  # it names its place
-        number, told = int(own[1] or number), message
+        number = int(own[1] or number)
+        told = message
     else:
         if re.search(r"\bpart\([\w.]+(\[.*\])?\(", text):
             advice = "part() takes a class, not an instance: leave out the inner parentheses"

@@ -69,16 +69,18 @@ def model_reference(model: str, trace: Path) -> TraceModelReference:
 def replay_command(trace: Path, model: str, against: str | None = None) -> str:
     """The command that replays a trace which was written here; `model` is what the trace names."""
     words = ["quorate", "replay", str(trace)]
-    words += ["--against", against] if against else []
-    words += [] if model_reference(model, trace).is_own else ["--model", model]
+    if against:
+        words += ["--against", against]
+    if not model_reference(model, trace).is_own:
+        words += ["--model", model]
     return shlex.join(words)
 
 
 def _file_of(file: str, trace: Path) -> Path | None:
     # Traces are written to a folder beside the spec unless another one is named.
     folders = (trace.parent, trace.absolute().parent.parent)
-    beside = [one for folder in folders for one in (folder / file, folder / Path(file).name)]
-    return next((one for one in (Path(file), *beside) if one.is_file()), None)
+    beside = [path for folder in folders for path in (folder / file, folder / Path(file).name)]
+    return next((path for path in (Path(file), *beside) if path.is_file()), None)
 
 
 def _modules(name: str) -> tuple[Path, ...]:
@@ -90,13 +92,13 @@ def _modules(name: str) -> tuple[Path, ...]:
         found = find_spec(top) or PathFinder.find_spec(top, searched)
     if found is None:
         return ()
-    folders = [Path(one) for one in found.submodule_search_locations or ()]
+    folders = [Path(path) for path in found.submodule_search_locations or ()]
     places = [*folders]
     if found.has_location and found.origin is not None:
         places.append(Path(found.origin))
     for part in below:  # `find_spec` would run the packages
-        inside = [one for folder in folders for one in folder.glob(f"{part}*")]
-        inside = [one for one in inside if one.name.partition(".")[0] == part]
+        inside = [path for folder in folders for path in folder.glob(f"{part}*")]
+        inside = [path for path in inside if path.name.partition(".")[0] == part]
         places += inside
-        folders = [one for one in inside if one.is_dir()]
+        folders = [path for path in inside if path.is_dir()]
     return tuple(places)

@@ -43,6 +43,11 @@ def held(name: str) -> object | None:
     return _held.get(name)
 
 
+def held_modules() -> list[ModuleType]:
+    """The modules that define the objects of this call."""
+    return [module_of(value) for value in _held.values()]
+
+
 def name_of(value: object) -> str:
     """An object's `file.py:Name` if a command would find it there, else `<memory>:Name`."""
     module = module_of(value)

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from ...checkers.specs.second_opinion.aliasing import may_differ
 from ...language.base.diagnostics import SpecErrors
 from ...reports.json_objects import Json
 from ...support.errors import UsageError
@@ -15,11 +16,11 @@ from ...traces.trace import Trace
 from .. import arguments
 from ..arguments import AdapterLike, PathLike, SpecLike
 from ..calls import api_function
-from ..catalog.registry import find
+from ..catalog.registry import Model, find
 from ..observer import doing, notify
 from ..progress import ProgressCallback
 from ..results import Counterexample, Result
-from ..running.instances import runnable
+from ..running.instances import runnable, under_python
 from ..running.replay import LoadedTrace, files_of, load
 from ..running.replay_verdict import (
     FinishedReplay,
@@ -123,14 +124,20 @@ def _sources(traces: TraceLike | Iterable[TraceLike], spec: str | None) -> Itera
         case Trace():
             if spec is None:
                 raise UsageError("a Trace does not know its spec: give that as `model`")
-            model = find(spec)
-            instance = runnable(model, traces.meta.parameters, traces.meta.flaws)
-            yield Counterexample(traces, None, model, instance)
+            yield _with_instance(traces, find(spec))
         case Iterable():
             for item in traces:
                 yield from _sources(item, spec)
         case _:
             raise arguments.refusal("traces", traces, "files, folders, traces or results")
+
+
+def _with_instance(trace: Trace, model: Model) -> Counterexample:
+    """A bare trace does not say if compiled code has its run, so CPython decides in doubt."""
+    instance = runnable(model, trace.meta.parameters, trace.meta.flaws)
+    if instance.compiled and may_differ(instance):
+        instance = under_python(model, trace.meta.parameters, trace.meta.flaws)
+    return Counterexample(trace, None, model, instance)
 
 
 def _path_of(source: _Source) -> Path:

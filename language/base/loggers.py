@@ -1,12 +1,14 @@
-"""Calls of `logging`, which a check treats like `print`."""
+"""The output of a spec: calls of `print`, and of `logging`, which a check treats alike."""
 
 from __future__ import annotations
 
 import contextlib
 import logging
 import sys
-from collections.abc import Iterator
-from typing import Any
+import threading
+from collections import deque
+from collections.abc import Callable, Iterator
+from typing import Any, Literal
 
 LEVELS = "debug", "info", "warning", "error", "critical", "exception"
 LOGGERS = logging.Logger, logging.RootLogger
@@ -32,8 +34,55 @@ def printing() -> Iterator[None]:
             line = f"print raises {error!r}"
         sys.stdout.write(f"{line}\n")
 
-    with contextlib.ExitStack() as stack:
-        for name, method in {"isEnabledFor": lambda *_: True, "handle": handle}.items():
-            stack.callback(setattr, logging.Logger, name, getattr(logging.Logger, name))
-            setattr(logging.Logger, name, method)
+    with _overridden("isEnabledFor", lambda *_: True), _overridden("handle", handle):
         yield
+
+
+def silenced() -> contextlib.AbstractContextManager[None]:
+    """Within it, this thread logs nothing."""
+    return _overridden("isEnabledFor", lambda *_: False)
+
+
+@contextlib.contextmanager
+def _overridden(name: str, method: Callable[..., object]) -> Iterator[None]:
+    """Replace a method of all loggers for this thread. Others belong to the calling program."""
+    usual = getattr(logging.Logger, name)
+    thread = threading.get_ident()
+
+    def routed(*args: object, **kwargs: object) -> object:
+        return (method if threading.get_ident() == thread else usual)(*args, **kwargs)
+
+    setattr(logging.Logger, name, routed)
+    try:
+        yield
+    finally:
+        setattr(logging.Logger, name, usual)
+
+
+class _ThreadStream:
+    """Stands for one stream in the thread that makes it, and for another in all others."""
+
+    def __init__(self, own: object, others: object) -> None:
+        self._own = own
+        self._others = others
+        self._thread = threading.get_ident()
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._own if threading.get_ident() == self._thread else self._others, name)
+
+
+_replaced: deque[_ThreadStream] = deque(maxlen=1024)
+"""`print` holds no reference to the stream, so another thread may still be using one of these."""
+
+
+@contextlib.contextmanager
+def redirected(stream: Literal["stdout", "stderr"], target: object) -> Iterator[None]:
+    """Redirect what this thread writes to a standard stream."""
+    usual = getattr(sys, stream)
+    routed = _ThreadStream(target, usual)
+    _replaced.append(routed)
+    setattr(sys, stream, routed)
+    try:
+        yield
+    finally:
+        setattr(sys, stream, usual)

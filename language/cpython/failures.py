@@ -7,6 +7,7 @@ import contextlib
 import dis
 import signal
 import threading
+import time
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
 from types import TracebackType
@@ -35,6 +36,14 @@ _RAISING = {dis.opmap["RAISE_VARARGS"]}
 
 class NonTerminatingStep(BaseException):
     """Raised inside a step that has taken too long."""
+
+
+class _ThreadState(threading.local):
+    def __init__(self) -> None:
+        self.watched: list[Callable[[], int | None]] = []
+
+
+_this_thread = _ThreadState()
 
 
 def trap_of(error: BaseException, files: Collection[str]) -> Trap:
@@ -97,10 +106,14 @@ def _claim(at: TracebackType, error: BaseException) -> str:
 def watching(under_way: Callable[[], int | None]) -> Iterator[None]:
     """Within it, `NonTerminatingStep` is raised if the number of the current run stays the same.
 
-    Only the main thread can be watched, since it alone gets signals.
+    Only the main thread gets signals. Another is watched inside `watched_without_signals`.
     """
     if threading.current_thread() is not threading.main_thread():
-        yield
+        _this_thread.watched.append(under_way)
+        try:
+            yield
+        finally:
+            _this_thread.watched.pop()
         return
     last, ticks = None, 0
 
@@ -118,3 +131,44 @@ def watching(under_way: Callable[[], int | None]) -> Iterator[None]:
     finally:
         signal.setitimer(signal.ITIMER_VIRTUAL, *timer)
         signal.signal(signal.SIGVTALRM, handler)
+
+
+@contextlib.contextmanager
+def watched_without_signals() -> Iterator[None]:
+    """Make `watching` work in this thread, even if it is not the main one."""
+    if threading.current_thread() is threading.main_thread():
+        yield
+        return
+    import ctypes
+
+    from ...support.lifeline import start_watchdog
+
+    thread = ctypes.c_ulong(threading.get_ident())
+    error = ctypes.py_object(NonTerminatingStep)
+    watched = _this_thread.watched
+    is_over = False
+
+    def current_run() -> int | None:
+        try:
+            return watched[-1]()
+        except IndexError:
+            return None
+
+    def watch() -> None:
+        last = None
+        since = 0.0
+        while not is_over:
+            now = current_run()
+            if now is None or now != last:
+                last = now
+                since = time.process_time()
+            elif time.process_time() - since >= PATIENCE:
+                last = None
+                ctypes.pythonapi.PyThreadState_SetAsyncExc(thread, error)
+            time.sleep(_TICK)
+
+    start_watchdog(watch)
+    try:
+        yield
+    finally:
+        is_over = True

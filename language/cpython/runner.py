@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import io
-import logging
 import sys
 from collections.abc import Callable, Iterator, Mapping
 from typing import TypeVar
 
 from ...support.errors import UsageError
 from ..base.kinds import TrapKind
-from ..base.loggers import printing
+from ..base.loggers import printing, redirected, silenced
 from ..declare.declarations import running
 from ..declare.members import DeclarationError
 from ..values.labels import Trap, Trapped
@@ -83,11 +82,10 @@ class SpecCodeRunner:
         stack = self._stack
         stack.enter_context(watching(lambda: self._runs if self._runs % 2 else None))
         stack.enter_context(running(self._run))
-        stack.enter_context(contextlib.redirect_stdout(self.output or _NullOutput()))
-        stack.callback(logging.disable, logging.root.manager.disable)
-        logging.disable()
+        stack.enter_context(redirected("stdout", self.output or _NullOutput()))
+        stack.enter_context(silenced())
         if self.output is not None:
-            stack.enter_context(contextlib.redirect_stderr(self.output))
+            stack.enter_context(redirected("stderr", self.output))
             stack.enter_context(printing())
         stack.callback(sys.setrecursionlimit, sys.getrecursionlimit())
         sys.setrecursionlimit(max(sys.getrecursionlimit(), _FRAMES))
