@@ -406,6 +406,27 @@ class CheckResult:
         idle = [name for name, n in self.coverage.items() if not n and name != ALL_ENDED]
         return [] if self.cut_short else idle
 
+    def has_no_start(self) -> bool:
+        """True if the spec has no initial state, so that every property holds vacuously."""
+        if self.stopped_by == NO_START:
+            return True
+        if any(violation.kind == "assertion" for violation in self.violations):
+            return False
+        # Solvers count no states, and search at least one level where there is a start.
+        is_solved = self.distinct_states is None and self.events is None
+        return is_solved and not self.depth and self.verdict in (Verdict.HOLDS, Verdict.VIOLATED)
+
+    def vacuity_doubts(self) -> list[Omission]:
+        """The doubts that the check says little: no claim, untaken actions, or a poor sample."""
+        doubts = []
+        if self.verdict is Verdict.HOLDS and not self.properties:
+            doubts.append(OmissionKind.NO_CLAIM.of())
+        idle = OmissionKind.UNSEEN_ACTION if self.skipped_steps else OmissionKind.UNTAKEN_ACTION
+        doubts += idle.each(self.never_taken())
+        if reach := self.reach or self.walked:
+            doubts += OmissionKind.POOR_SAMPLE.each(reach.warnings)
+        return doubts
+
     def is_open_for(self, names: Iterable[str]) -> bool:
         """True if the reason is about one of these properties, and not a limit of the search."""
         return not self.stopped_by and any(name in self.open_for for name in names)

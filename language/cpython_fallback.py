@@ -17,7 +17,7 @@ from .declare.members import assumptions_among, spec_classes
 from .declare.processes import CURSOR, UNWINDING
 from .declare.temporal import refined_claims
 from .implicit_parameters import with_parameters
-from .instance import Instance, check_flaws, declaration_errors
+from .instance import Instance, SpecArguments, check_flaws, declaration_errors
 from .mistakes import SpecMistakes, require_no_mistakes, with_causes
 from .outline import SLOWER, outline_of, universe_of
 from .schema.shape import flaws_of
@@ -72,6 +72,7 @@ def under_cpython(
     require_no_mistakes(spec)
     if isinstance(refused, SpecMistakes):
         raise refused
+    arguments = SpecArguments(spec, dict(parameters or {}), dict(properties or {}))
     guard = partial(_refusing, spec, refused)
     for function in (properties or {}).values():
         property_mark(function)
@@ -93,7 +94,15 @@ def under_cpython(
         outline_of(CPythonSemantics(machine, guard), refusal),
         universe_of(machine),
         assumptions_among(program.methods),
+        arguments=arguments,
     )
+
+
+def uncompiled(instance: Instance, variant: type[Spec] | None = None) -> Instance:
+    """An instance with the same arguments under CPython, of its class or of a variant of it."""
+    given = instance.arguments
+    assert given is not None, "IR from text has no class"
+    return under_cpython(variant or given.spec, given.parameters, instance.flaws, given.properties)
 
 
 def machine_of(

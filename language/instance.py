@@ -69,6 +69,15 @@ class _TranslationSource:
 
 
 @dataclass(frozen=True)
+class SpecArguments:
+    """The class, the parameters and the added properties of an instance, as they were given."""
+
+    spec: type[Spec]
+    parameters: Mapping[str, Any]
+    properties: Mapping[str, Callable[..., Any]]
+
+
+@dataclass(frozen=True)
 class Instance:
     """A spec ready for the engines.
 
@@ -86,6 +95,7 @@ class Instance:
     assumptions: tuple[Assumption, ...] = ()
     _reference: ReferenceSemantics | None = field(default=None, compare=False, repr=False)
     _origin: _TranslationSource | None = field(default=None, compare=False, repr=False)
+    arguments: SpecArguments | None = field(default=None, compare=False, repr=False)
 
     @classmethod
     def from_ir(cls, ir: SpecIR) -> Instance:
@@ -109,6 +119,15 @@ class Instance:
     def compiled(self) -> bool:
         """False if the spec runs under CPython, and `ir` is only its outline."""
         return not isinstance(self.ir, SpecOutline)
+
+    @property
+    def is_as_written(self) -> bool:
+        """True if `ir` stands for the author's class: it is not from text, edited or watched."""
+        if not self.compiled:
+            return self.arguments is not None
+        if self._origin is None or self._reference is None:
+            return False
+        return self._origin.ir is self.ir and self._origin.request.watched is None
 
     @property
     def refusal(self) -> str:
@@ -326,6 +345,7 @@ def _translated(request: _InstantiateArgs, capacities: CapacityTable) -> Instanc
         shape.assumptions,
         ReferenceSemantics(IREvaluator(ir, shape.universe), machine),
         _TranslationSource(ir, shape, found, request.translated, request),
+        SpecArguments(request.spec, request.parameters, request.properties),
     )
 
 

@@ -25,6 +25,7 @@ from ...checkers.result import CheckResult, Verdict
 from ...checkers.specs.assertions import TRAP_KINDS
 from ...checkers.specs.explorer.jit.cache import cache_directory, read, write
 from ...checkers.specs.explorer.queries.structure import SpecDigests
+from ...checkers.specs.second_opinion.budgets import budget
 from ...reports.summaries import CheckSummary, RunInputs
 from ...support.files import write_whole
 from ...support.installation import ROOT, TOOL_PACKAGES
@@ -32,7 +33,6 @@ from ...support.omissions import OmissionKind
 from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model
 from ..catalog.settings import CheckSettings, with_defaults
-from ..running.confirming import budget
 from ..running.engines import CheckLimits
 from ..running.results import CheckReport, command_line, inputs_of, omissions_of
 from .digests import identity

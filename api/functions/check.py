@@ -6,6 +6,7 @@ import math
 from collections.abc import Iterable, Iterator
 from typing import Literal
 
+from ...checkers.specs.second_opinion.budgets import confirm_seconds
 from ...reports.json_objects import Json
 from .. import arguments
 from ..arguments import AdapterLike, Parameters, PathLike, SpecLike
@@ -16,7 +17,6 @@ from ..progress import ProgressCallback
 from ..results import Counterexample, Result
 from ..running.check import run
 from ..running.check_verdict import check_result
-from ..running.confirming import confirm_seconds
 from ..running.engines import EXPLORE, CheckLimits, require_options
 from ..running.results import CheckReport, instance_of
 from ..running.saving import say_unsaved

@@ -13,6 +13,7 @@ from typing import Any
 from ...checkers.code.stages import CampaignCounts, CampaignStage
 from ...checkers.errors import SpecProblem
 from ...checkers.result import Verdict
+from ...checkers.specs.second_opinion.budgets import budget
 from ...harness.adapter import Control
 from ...harness.judgement import CodeGrade, ReplayVerdict, has_mistake, judge_replay, of_correct
 from ...harness.outside import stall_doubts
@@ -40,7 +41,6 @@ from ..observer import running_user_code
 from ..running import conform, replay
 from ..running.campaign_verdict import decisive, differs, further_details, summary
 from ..running.causes import cause_of
-from ..running.confirming import budget
 from ..running.engines import EXPLORE, CheckLimits
 from ..running.instances import CORRECT
 from ..running.lifts import lift_of

@@ -175,7 +175,7 @@ def _of_progress(
 
 
 def _without(model: Model, entry: str, text: str, claims: list[str], limits: CheckLimits) -> _Found:
-    from ...checkers.specs.explorer import explore
+    from ...checkers.specs.explorer import explore_compiled
 
     settings = resolve_settings(model, instance=entry)
     instance = runnable(model, settings.parameters, ())
@@ -183,7 +183,7 @@ def _without(model: Model, entry: str, text: str, claims: list[str], limits: Che
         raise UsageError("the spec is not compiled")
     instance = instance.edited(partial(without_assumption, assumption=text))
     budget: Any = {"max_states": limits.max_states, "time_limit": limits.time_limit}
-    return instance, explore(instance, properties=claims, workers=1, once=True, **budget)
+    return instance, explore_compiled(instance, properties=claims, workers=1, once=True, **budget)
 
 
 def _of_settings(

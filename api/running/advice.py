@@ -105,13 +105,13 @@ class SpeedupAdvisor:
 
 def trial(question: bytes) -> bytes:
     """The other process: a short search. Answers with its finished levels, and if they are all."""
-    from ...checkers.specs.explorer import explore
+    from ...checkers.specs.explorer import explore_compiled
 
     name, parameters, flaws, options = json.loads(question)
     with contextlib.redirect_stdout(sys.stderr):  # a spec's module may print
         instance = build(find(name), parameters, tuple(flaws))
         options |= {"time_limit": _SEARCH, "max_memory": _MEMORY, "workers": 1}
-        result = explore(instance, once=True, **options)
+        result = explore_compiled(instance, once=True, **options)
     only_witnesses = all(violation.kind == "sometimes" for violation in result.violations)
     whole = only_witnesses and not result.cut_short
     levels = result.levels if whole else result.levels[:-1]

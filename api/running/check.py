@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from ...checkers.result import NO_START, PYTHON, CheckResult, Verdict
+from ...checkers.result import PYTHON, CheckResult
 from ...language.base.diagnostics import Code, UnusableSpec
 from ...language.instance import Instance
 from ..catalog.registry import Model
@@ -50,10 +50,6 @@ def run(
 
 def _require_start(model: Model, result: CheckResult) -> None:
     """Raise UsageError if the spec has no initial state: every property would hold vacuously."""
-    # Solvers count no states, and search at least one level where there is a start.
-    solved = result.distinct_states is None and result.events is None
-    none = solved and not result.depth and result.verdict in (Verdict.HOLDS, Verdict.VIOLATED)
-    failed = any(violation.kind == "assertion" for violation in result.violations)
-    if (none and not failed) or result.stopped_by == NO_START:
+    if result.has_no_start():
         why = "the conditions of @start are never true"
         raise UnusableSpec(f"{model.name} has no initial state: {why}", Code.NO_START, model.spec)

@@ -357,7 +357,7 @@ def _with_largest_bounds(model: Model, small: ChosenInstance) -> ChosenInstance:
 
 def _threshold(adapter: ModuleType) -> int:
     from ...checkers.code.conformance.larger.thresholds import threshold_of
-    from ...checkers.code.mutation.trials import implementation_modules
+    from ...checkers.code.modules import implementation_modules
 
     return threshold_of(implementation_modules(adapter))
 

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ...checkers.result import PYTHON, CheckResult, SymmetryObstacle
+from ...checkers.specs.second_opinion.entry_points import engine_alone
 from ...language.instance import Instance
 from ...language.ir.nodes import PropertyKind, TrapKind
 from ...support.errors import UsageError
@@ -136,14 +137,14 @@ _Engine = Callable[[_EngineInputs], CheckResult]
 
 
 def _explore(job: _EngineInputs) -> CheckResult:
-    from ...checkers.specs.explorer import explore
+    from ...checkers.specs.explorer import explore_compiled
 
     advice = SpeedupAdvisor(job.model, job.instance, job.settings)
     stage = "compiling the spec"
     if job.limits.cluster:
         stage = f"joining the cluster and {stage}"
     with doing(stage), closing(advice):
-        return explore(
+        return explore_compiled(
             job.instance,
             properties=job.settings.properties,
             symmetry=job.settings.symmetry,
@@ -167,11 +168,11 @@ def _explore(job: _EngineInputs) -> CheckResult:
 
 def _python(job: _EngineInputs) -> CheckResult:
     from ...checkers.specs.cpython.search import PythonSearchLimits as Budget
-    from ...checkers.specs.second_opinion.verdict import under_python
+    from ...checkers.specs.second_opinion.plain_search import search_under_cpython
 
     limits = job.limits
     settings = job.settings
-    result = under_python(
+    result = search_under_cpython(
         job.instance,
         properties=settings.properties,
         limits=Budget(limits.max_states, limits.max_depth, limits.time_limit, limits.memory_bytes),
@@ -202,7 +203,7 @@ def _guided(job: _EngineInputs) -> CheckResult:
         against = ImplementationUnderTest(adapter, flaws)
     budget = RandomSearchLimits(limits.runs, limits.max_depth, limits.time_limit, limits.seed or 0)
     with running_user_code():
-        return search(
+        return engine_alone(search)(
             job.instance,
             properties=job.settings.properties,
             named=job.named,
@@ -240,7 +241,7 @@ def _simulate(job: _EngineInputs) -> CheckResult:
 def _walk(job: _EngineInputs) -> CheckResult:
     from ...checkers.code.simulation import walk
 
-    return walk(
+    return engine_alone(walk)(
         job.instance,
         properties=job.settings.properties,
         seed=job.limits.seed or 0,
@@ -307,7 +308,7 @@ def _with_seed(
 def _bmc(job: _EngineInputs) -> CheckResult:
     from ...checkers.specs.symbolic.bmc import search
 
-    return search(
+    return engine_alone(search)(
         job.instance,
         properties=job.settings.properties,
         named=job.named,
@@ -321,7 +322,7 @@ def _induction(job: _EngineInputs) -> CheckResult:
     from ...checkers.specs.symbolic.induction import prove
 
     named = job.named
-    return prove(
+    return engine_alone(prove)(
         job.instance,
         properties=named or job.model.inductive or job.settings.properties,
         named=named,
@@ -351,7 +352,7 @@ def _prove(job: _EngineInputs) -> CheckResult:
         parameters = {**settings.parameters, **sizes}
         return build(model, parameters, settings.flaws).watched(job.watched)
 
-    return prove(
+    return engine_alone(prove)(
         job.instance,
         resized,
         properties=names,

@@ -265,11 +265,6 @@ def _limits(
 
 
 def _doubts(result: CheckResult) -> Iterator[Omission]:
-    if result.verdict is Verdict.HOLDS and not result.properties:
-        yield OmissionKind.NO_CLAIM.of()
-    idle = OmissionKind.UNSEEN_ACTION if result.skipped_steps else OmissionKind.UNTAKEN_ACTION
-    yield from idle.each(result.never_taken())
-    if reach := result.reach or result.walked:
-        yield from OmissionKind.POOR_SAMPLE.each(reach.warnings)
+    yield from result.vacuity_doubts()
     unknown = (name for name in result.assumed if name not in result.fair_runs)
     yield from OmissionKind.UNKNOWN_FAIR_RUN.each(unknown)

@@ -4,13 +4,25 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
+from typing import NamedTuple
 
 from ...checkers.errors import CheckpointOfOtherCode, InternalDisagreement
-from ...checkers.result import PYTHON, CheckResult, PropertyVerdict, SecondOpinion, Verdict
-from ...checkers.specs.second_opinion.aliasing import may_differ, proof_and_store, store_that_ran
+from ...checkers.result import PYTHON, CheckResult, SecondOpinion, Verdict
+from ...checkers.specs.confirmed_instances import (
+    confirmed_or_uncompiled,
+    opinion_on,
+    search_for_store,
+)
+from ...checkers.specs.second_opinion.aliasing import (
+    may_differ,
+    proof_and_store,
+    result_and_store,
+)
 from ...checkers.specs.second_opinion.background import BackgroundCrossCheck
+from ...checkers.specs.second_opinion.budgets import SHORT_SEARCH, budget
+from ...checkers.specs.second_opinion.direct_calls import unproved
 from ...language.base.diagnostics import Code, SpecErrors
 from ...language.instance import Instance
 from ...language.outline import SLOWER
@@ -25,16 +37,11 @@ from ..observer import (
     doing,
     progress_meter,
 )
-from .confirming import budget
 from .engines import EXPLORE, OF_STORES, PROVE, CheckLimits, answer
 from .instances import runnable, under_python
 
-_BEYOND = 5
-"""Times the budget of a second opinion that CPython gets where compiled code has no room."""
 _UNASKED = 60.0
 """Seconds of the plain engine in place of an engine that does not have to visit all states."""
-
-_Run = Callable[[Instance], CheckResult]
 
 
 def decided(
@@ -50,7 +57,6 @@ def decided(
 
     Raises UsageError, SpecErrors.
     """
-    python = partial(under_python, model, settings.parameters, settings.flaws)
     if not instance.compiled:
         if engine == EXPLORE and (given := list(limits.given("cluster", *OF_STORES))):
             advice = f"Leave it out, or change what is {instance.refusal}"
@@ -58,122 +64,151 @@ def decided(
         return instance, answer(PYTHON, model, instance, settings, limits, quiet=quiet)
     if limits.against is not None:  # The verdict is about code.
         return instance, answer(engine, model, instance, settings, limits, quiet=quiet)
-    result, store, is_watched, allowed = None, "", False, budget(limits.confirm)
+    check = _CompiledCheck(
+        engine=engine,
+        model=model,
+        instance=instance,
+        settings=settings,
+        limits=limits,
+        quiet=quiet,
+        seconds=budget(limits.confirm),
+    )
+    return check.decided()
 
-    def run(one: Instance, within: CheckLimits = limits) -> CheckResult:
-        within = replace(within, shortest_runs=allowed if allowed < math.inf else 0)
-        return answer(engine, model, one, settings, within, quiet=quiet)
 
-    with BackgroundCrossCheck(instance, python, settings.properties, allowed) as asking:
+class _Search(NamedTuple):
+    """An engine's result, an unsafe store that runs, and whether the whole search was watched."""
+
+    result: CheckResult
+    store: str = ""
+    is_watched: bool = False
+
+
+@dataclass(frozen=True)
+class _CompiledCheck:
+    """The check of a compiled instance. `seconds` is the budget of the second opinion."""
+
+    engine: str
+    model: Model
+    instance: Instance
+    settings: CheckSettings
+    limits: CheckLimits
+    quiet: bool
+    seconds: float
+
+    def decided(self) -> tuple[Instance, CheckResult]:
+        """Search with the comparison beside it, and choose whose result counts."""
+        properties = self.settings.properties
+        with BackgroundCrossCheck(self.instance, self._python, properties, self.seconds) as asking:
+            try:
+                search = self._search()
+            except SpecErrors as errors:  # Some limits show only in native code.
+                if self.engine != EXPLORE or errors.diagnostics[0].code is not Code.SIZE:
+                    raise
+                return self._plain_search(self.engine, self.limits, refused=errors)
+            except InternalDisagreement:
+                opinion = asking.opinion()
+                if not opinion.difference:
+                    raise
+                return self._overruled(None, opinion)
+            if search.result.interrupted and not search.store:
+                return self.instance, search.result
+            opinion = self._await_opinion(asking, search)
+        return self._weigh(search, opinion)
+
+    def _python(self, refused: SpecErrors | None = None) -> Instance:
+        settings = self.settings
+        return under_python(self.model, settings.parameters, settings.flaws, refused=refused)
+
+    def _run(self, instance: Instance, limits: CheckLimits | None = None) -> CheckResult:
+        shortest_runs = self.seconds if self.seconds < math.inf else 0
+        limits = replace(limits or self.limits, shortest_runs=shortest_runs)
+        return answer(self.engine, self.model, instance, self.settings, limits, quiet=self.quiet)
+
+    def _plain_search(
+        self, engine: str, limits: CheckLimits, refused: SpecErrors | None = None
+    ) -> tuple[Instance, CheckResult]:
+        instance = self._python(refused)
+        return decided(engine, self.model, instance, self.settings, limits, quiet=self.quiet)
+
+    def _search(self) -> _Search:
+        """Run the engine. It watches for unsafe stores unless the user wants no second opinion."""
         try:
-            result, store, is_watched = _searched(engine, instance, run, allowed)
-        except SpecErrors as errors:  # Some limits show only in native code.
-            if engine != EXPLORE or errors.diagnostics[0].code is not Code.SIZE:
+            if not self.seconds:
+                return _Search(self._run(self.instance))
+            watch = proof_and_store if self.engine == PROVE else result_and_store
+            result, store = watch(self.instance, self._run)
+            return _Search(result, store, is_watched=True)
+        except CheckpointOfOtherCode:
+            if not may_differ(self.instance):
                 raise
-            return decided(engine, model, python(refused=errors), settings, limits, quiet=quiet)
-        except InternalDisagreement:
-            if not (opinion := asking.opinion()).difference:
-                raise
-        else:
-            if result.interrupted and not store:
-                return instance, result
-            if store and allowed and not quiet:
-                progress_meter().tell(f"note: CPython decides, since {store}")
-            if not quiet:
-                current_observer().idle()
-            with doing("asking CPython for a second opinion"):
-                opinion = asking.opinion(None if store else result)
-    # Copies make no difference in any state, or the user vouches for that.
-    if store and (opinion.whole or not allowed) and engine != PROVE:
-        in_memory = replace(limits, checkpoint=None, checkpoint_every=None, resume=None)
-        result, store = run(instance, in_memory), ""
-    if store:
-        result, opinion = None, replace(opinion, store=store, obstacle="", unconfirmed=())
-    elif is_watched and result is not None and (engine != PROVE or result.verdict is Verdict.HOLDS):
-        opinion = replace(opinion, unconfirmed=())
-    if result is not None and not opinion.difference:
+        return self._resume_as_saved()
+
+    def _resume_as_saved(self) -> _Search:
+        """Resume a search that may differ from this one only in whether it watches for stores."""
+        if not self.seconds:
+            result, store = result_and_store(self.instance, self._run)
+            return _Search(result, store)
+        result = self._run(self.instance)
+        if result.interrupted:
+            return _Search(result)
+        _, store = search_for_store(self.instance, self.seconds)
+        return _Search(result, store)
+
+    def _await_opinion(self, asking: BackgroundCrossCheck, search: _Search) -> SecondOpinion:
+        if not self.quiet:
+            if search.store and self.seconds:
+                progress_meter().tell(f"note: CPython decides, since {search.store}")
+            current_observer().idle()
+        with doing("asking CPython for a second opinion"):
+            return asking.opinion(None if search.store else search.result)
+
+    def _weigh(self, search: _Search, opinion: SecondOpinion) -> tuple[Instance, CheckResult]:
+        """Keep the engine's result, unless an unsafe store matters or CPython differs."""
+        result = search.result
+        if search.store:
+            # Copies make no difference in any state, or the user vouches for that.
+            is_harmless = opinion.whole or not self.seconds
+            if self.engine == PROVE or not is_harmless:
+                opinion = replace(opinion, store=search.store, obstacle="", unconfirmed=())
+                return self._overruled(None, opinion)
+            in_memory = replace(self.limits, checkpoint=None, checkpoint_every=None, resume=None)
+            result = self._run(self.instance, in_memory)
+        if search.is_watched and (self.engine != PROVE or result.verdict is Verdict.HOLDS):
+            opinion = replace(opinion, unconfirmed=())
+        if opinion.difference:
+            return self._overruled(result, opinion)
         result = replace(result, second_opinion=opinion, shortest_runs=())
-        seconds = _BEYOND * allowed
-        if not (engine == EXPLORE and result.at_capacity and seconds):
-            return instance, result
-        limits = replace(limits, time_limit=min(seconds, limits.time_limit or seconds))
-        other, own = decided(PYTHON, model, python(), settings, limits, quiet=quiet)
+        if self.engine == EXPLORE and result.at_capacity and self.seconds:
+            return self._beyond_capacity(result)
+        return self.instance, result
+
+    def _beyond_capacity(self, result: CheckResult) -> tuple[Instance, CheckResult]:
+        """Give CPython a short search where compiled code has run out of capacity."""
+        seconds = min(SHORT_SEARCH * self.seconds, self.limits.time_limit or math.inf)
+        instance, own = self._plain_search(PYTHON, replace(self.limits, time_limit=seconds))
         if own.verdict is Verdict.INCONCLUSIVE:
-            return instance, result
-        return other, replace(own, not_compiled=f"not compiled: {result.stopped_by}; {SLOWER}")
-    limits = in_place_of(engine, limits)
-    other, own = decided(PYTHON, model, python(), settings, limits, quiet=quiet)
-    if result is not None and result.verdict is own.verdict is Verdict.ERROR:
-        return instance, replace(result, second_opinion=SecondOpinion(opinion.states, failed=True))
-    return other, replace(unproved(own) if engine == PROVE else own, second_opinion=opinion)
+            return self.instance, result
+        return instance, replace(own, not_compiled=f"not compiled: {result.stopped_by}; {SLOWER}")
+
+    def _overruled(
+        self, result: CheckResult | None, opinion: SecondOpinion
+    ) -> tuple[Instance, CheckResult]:
+        """Let CPython decide. If both meet an error, the engine's report of it stays."""
+        instance, own = self._plain_search(PYTHON, in_place_of(self.engine, self.limits))
+        if result is not None and result.verdict is own.verdict is Verdict.ERROR:
+            agreement = SecondOpinion(opinion.states, failed=True)
+            return self.instance, replace(result, second_opinion=agreement)
+        if self.engine == PROVE:
+            own = unproved(own)
+        return instance, replace(own, second_opinion=opinion)
 
 
 def in_place_of(engine: str, limits: CheckLimits) -> CheckLimits:
     """The limits of the plain engine when it takes over from another."""
-    seconds = limits.time_limit or (None if engine in (EXPLORE, PYTHON) else _UNASKED)
-    return replace(limits, time_limit=seconds)
-
-
-def unproved(own: CheckResult) -> CheckResult:
-    """CPython's result for one size, in place of a proof for all."""
-    if own.verdict is not Verdict.HOLDS:
-        return own
-    unproved = dict.fromkeys(own.properties, PropertyVerdict.INCONCLUSIVE)
-    reason = "nothing is proved, which needs the spec compiled; it holds in this size"
-    return replace(own, verdict=Verdict.INCONCLUSIVE, reason=reason, properties=unproved)
-
-
-def _watching(instance: Instance, run: _Run) -> tuple[CheckResult, str]:
-    """An engine's result, and the unsafe store that has ended its search, if one has."""
-    if not may_differ(instance):
-        return run(instance), ""
-    watched = instance.watched()
-    result = run(watched)
-    instance.take_capacities(watched.capacities)
-    return result, store_that_ran(watched, result)
-
-
-def _short_search(instance: Instance, seconds: float) -> tuple[CheckResult, str]:
-    """A search for an unsafe store that runs, for `_BEYOND` times some seconds."""
-    from ...checkers.specs.explorer import explore
-
-    search = partial(explore, properties=(), workers=1, time_limit=_BEYOND * seconds)
-    return _watching(instance, search)
-
-
-def _searched(
-    engine: str, instance: Instance, run: _Run, seconds: float
-) -> tuple[CheckResult, str, bool]:
-    """An engine's result, an unsafe store that runs, and whether the whole search was watched."""
-    try:
-        if not seconds:
-            return run(instance), "", False
-        return *(proof_and_store if engine == PROVE else _watching)(instance, run), True
-    except CheckpointOfOtherCode:  # The saved search may differ from this one only in its traps.
-        if not may_differ(instance):
-            raise
-    if not seconds:
-        return *_watching(instance, run), False
-    result = run(instance)
-    return result, "" if result.interrupted else _short_search(instance, seconds)[1], False
-
-
-def _compared(instance: Instance, python: Callable[[], Instance]) -> SecondOpinion:
-    """The second opinion outside a check. A short search tells if an unsafe store runs."""
-    with BackgroundCrossCheck(instance, python, (), budget()) as asking:
-        opinion = asking.opinion()
-        if not (opinion.unconfirmed and budget()):
-            return opinion
-        try:
-            result, store = _short_search(instance, budget())
-        except SpecErrors:  # Steps that a log names may have too many arguments to search.
-            return opinion
-        if result.ended().verdict is Verdict.HOLDS:
-            abstract = tuple(one for one in opinion.unconfirmed if "." in one)
-            return replace(opinion, unconfirmed=abstract)
-        runs = [one.trace for one in result.violations if one.trace and store]
-        difference = asking.beyond(runs[0]).difference if runs else ""
-        return replace(opinion, store=store, difference=difference)
+    if limits.time_limit or engine in (EXPLORE, PYTHON):
+        return limits
+    return replace(limits, time_limit=_UNASKED)
 
 
 def require_same(
@@ -186,8 +221,7 @@ def require_same(
     """
     if not may_differ(instance):
         return ()
-    python = partial(under_python, model, stored(instance.parameters), instance.flaws)
-    opinion = _compared(instance, python)
+    opinion = opinion_on(instance)
     if opinion.difference:
         needs = "this command needs the spec compiled, and compiled code differs from CPython"
         raise UsageError(f"{needs}: {opinion.difference}")
@@ -216,13 +250,8 @@ def confirmed(
     model: Model, settings: CheckSettings, instance: Instance
 ) -> tuple[Instance, SecondOpinion]:
     """The same for an instance that is built already."""
-    if not instance.compiled:
-        return instance, SecondOpinion()
-    python = partial(under_python, model, settings.parameters, settings.flaws)
-    opinion = _compared(instance, python)
-    if opinion.difference or opinion.store:
-        return python(), replace(opinion, obstacle="", unconfirmed=())
-    return instance, opinion
+    del model, settings  # The instance has its arguments.
+    return confirmed_or_uncompiled(instance)
 
 
 def remarks_on(instance: Instance, opinion: SecondOpinion) -> list[str]:

@@ -174,11 +174,11 @@ def _unbounded(instance: Instance, settings: CheckSettings) -> Iterator[Omission
         yield OmissionKind.OUT_OF_SCOPE.of(text, ", ".join(names))
     if not instance.provisional:
         return
-    from ...checkers.specs.explorer import explore
+    from ...checkers.specs.explorer import explore_compiled
 
     # A claim can end the first search early or leave it inconclusive; TLC may be run without it.
     for properties in (settings.properties, ()):
-        found = explore(
+        found = explore_compiled(
             instance, workers=1, properties=properties, max_states=_SIZING, once=True
         ).ended()
         if not found.violations and (not found.reason or (found.distinct_states or 0) >= _SIZING):

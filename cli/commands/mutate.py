@@ -218,7 +218,7 @@ def _entries(model: Model, names: Sequence[str]) -> list[InstanceEntry]:
 def _expected(model: Model, entry: InstanceEntry, doubts: list[Omission]) -> MutationBaseline:
     """Explore the unmutated spec, and add to the doubts. Raises UsageError unless it holds."""
     from ...checkers.result import Verdict
-    from ...checkers.specs.explorer import explore
+    from ...checkers.specs.explorer import explore_compiled
     from ...checkers.specs.mutation.judging import MutationBaseline
 
     settings = resolve_settings(model, instance=entry.name)
@@ -227,7 +227,7 @@ def _expected(model: Model, entry: InstanceEntry, doubts: list[Omission]) -> Mut
     chosen = settings.properties
     names = chosen if chosen is not None else tuple(model.properties)
     properties = tuple(name for name in names if not model.is_witness(name))
-    result = explore(
+    result = explore_compiled(
         instance,
         workers=1,
         properties=(*properties, *entry.witnesses),

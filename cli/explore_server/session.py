@@ -217,9 +217,9 @@ class _OpenedInstance:
         return self._compiled(goal, seconds)
 
     def _compiled(self, goal: str, seconds: float) -> NamedPath | None:
-        from ...checkers.specs.explorer import explore
+        from ...checkers.specs.explorer import explore_compiled
 
-        result = explore(
+        result = explore_compiled(
             self.instance,
             properties=[] if goal == DEADLOCK else [goal],
             deadlock=goal == DEADLOCK,

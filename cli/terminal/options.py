@@ -12,7 +12,7 @@ from typing import Annotated, Any
 
 import typer
 
-from ...api.running.confirming import confirm_seconds
+from ...checkers.specs.second_opinion.budgets import confirm_seconds
 from ...support.errors import UsageError
 from ...support.suggestions import brief
 from .detail import Verbosity, detailed

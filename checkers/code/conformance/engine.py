@@ -24,13 +24,13 @@ from ....traces.claims.verification import variables_read
 from ....traces.trace import Outcome, stored
 from ...specs.explorer.bfs.search import SearchEnd
 from ...specs.explorer.queries.graph import StateGraph, graph_of
-from ...specs.second_opinion.graph import python_graph
 from ..stages import CampaignStage
 from .driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 from .findings import DivergenceCollector
 from .graph import SpecGraph
 from .moves import Mask, edge_coverage, pairs
 from .planning import ShortestPathTree, least_steps, plan_walks
+from .python_graph import python_graph
 from .result import Conformance, CoverageGoal, DrivenInstance
 from .timeouts import StopReason, run_with_timeouts
 from .workers import WorkerChannel, together

@@ -5,28 +5,25 @@ Each trial is forked from a process that has already prepared the runs, and repl
 
 from __future__ import annotations
 
-import ast
 import importlib
 import importlib.util
 import math
 import sys
-import sysconfig
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, is_dataclass
 from enum import Enum
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from types import CodeType, FrameType, MethodType, ModuleType
+from types import CodeType, FrameType
 from typing import Any
 
-from ....language.base.sources import NOTEBOOK, module_file, module_syntax
 from ....support.limits import Limit
 from ....support.processes import ProcessDied, ProcessPool, shared
 from ...specs.mutation.judging import MutantVerdict
+from ..modules import OURS, has_flaws, implementation_modules, imported_by, is_code
 from .checks import MutantCheck, select, turns
 from .import_hook import MutantImportHook
 from .sources import source_mutants
@@ -50,33 +47,12 @@ class MutationTarget:
     kept: frozenset[str] = frozenset()
 
 
-_OURS = "quorate."
-_CODE = ("quorate.implementations.", "quorate.integrations.", "quorate.runtime.event_log")
-_INSTALLED = tuple(f"{sysconfig.get_path(kind)}/" for kind in ("stdlib", "purelib", "platlib"))
-
-
-def implementation_modules(adapter: ModuleType) -> tuple[str, ...]:
-    """List the adapter's module and the implementation modules it imports, transitively.
-
-    Installed packages, code shared by all adapters and known flaws (`flaws.py`) are excluded.
-    """
-    found: dict[str, None] = {}
-    todo = [adapter.__name__]
-    while todo:
-        name = todo.pop()
-        if name in found or not _is_code(name) or _has_flaws(name):
-            continue
-        found[name] = None
-        todo += _imported(name)
-    return tuple(sorted(found))
-
-
 def spec_modules(spec: type) -> set[str]:
     """The modules of a spec, and those it imports that define enumerations or records.
 
     The prepared runs hold values of their classes, which equal no value of a second import.
     """
-    own = {base.__module__ for base in spec.__mro__ if _is_code(base.__module__)}
+    own = {base.__module__ for base in spec.__mro__ if is_code(base.__module__)}
     imported = {name for one in own for name in implementation_modules(sys.modules[one])}
     return own | set(filter(_defines_values, imported))
 
@@ -87,58 +63,13 @@ def _defines_values(name: str) -> bool:
     return any(issubclass(one, Enum | tuple) or is_dataclass(one) for one in own)
 
 
-def _has_flaws(name: str) -> bool:
-    return "flaws" in name.split(".")
-
-
-def _imported(name: str) -> Iterator[str]:
-    """Yield the modules that a loaded module imports from."""
-    if not name.startswith(_OURS):
-        yield from _named_in(sys.modules[name])
-    for value in vars(sys.modules[name]).values():
-        if isinstance(value, MethodType):  # such as the `persist` of a codec
-            yield value.__module__
-            yield type(value.__self__).__module__
-        elif not isinstance(value, ModuleType):
-            yield str(getattr(value, "__module__", None) or "")
-        elif not value.__name__.startswith(f"{name}."):  # others may have imported the submodule
-            yield value.__name__
-
-
-def _named_in(module: ModuleType) -> Iterator[str]:
-    """Yield what may be modules in a module's import statements.
-
-    Its namespace shows neither the `b` of `import a.b` nor the origin of an imported constant.
-    """
-    for node in ast.walk(module_syntax(module)):
-        if isinstance(node, ast.Import):
-            yield from (alias.name for alias in node.names)
-        elif isinstance(node, ast.ImportFrom):
-            with suppress(ImportError):  # a relative import outside a package
-                written = "." * node.level + (node.module or "")
-                base = importlib.util.resolve_name(written, module.__package__)
-                yield from (base, *(f"{base}.{alias.name}" for alias in node.names))
-
-
 def with_importers(modules: Sequence[str]) -> set[str]:
     """Add all transitive importers, which would otherwise keep using the unmutated code."""
-    others = {name: set(_imported(name)) for name in list(sys.modules) if _is_code(name)}
+    others = {name: set(imported_by(name)) for name in list(sys.modules) if is_code(name)}
     found = set(modules)
     while more := {name for name, imported in others.items() if imported & found} - found:
         found |= more
     return found
-
-
-def _is_code(name: str) -> bool:
-    """Return True for implementation code, as opposed to the checker or an installed package."""
-    file = module_file(name)
-    if file == NOTEBOOK:
-        return bool(module_syntax(sys.modules[name]).body)
-    if not file.endswith(".py"):
-        return False
-    if name.startswith(_OURS):
-        return name.startswith(_CODE)
-    return not file.startswith(_INSTALLED)
 
 
 def judge_code_mutants(
@@ -247,10 +178,10 @@ def _trial(stale: set[str], parts: Sequence[MutantCheck], wrong: _Mutated) -> st
     try:
         for module, loaded in list(sys.modules.items()):
             package, _, last = module.rpartition(".")
-            if package in stale and not module.startswith(_OURS):  # importing it would not bind it
+            if package in stale and not module.startswith(OURS):  # importing it would not bind it
                 setattr(importlib.import_module(package), last, loaded)
         # Flaws register on import, and the package that imported them may not be stale.
-        for module in sorted(filter(_has_flaws, stale)):
+        for module in sorted(filter(has_flaws, stale)):
             importlib.import_module(module)
         return next(filter(None, (part.apart() for part in parts)), "")
     except Exception as error:  # noqa: BLE001 - code with a mistake raises anything

@@ -12,7 +12,7 @@ from ....harness.event_loop.frames import is_own
 from ....harness.user_errors import uses_harness
 from ....language.base.sources import class_file, source_files
 from ....language.cpython.reachable_code import ReachableCode
-from ..mutation.trials import implementation_modules
+from ..modules import implementation_modules
 
 
 class ImplementationCode:

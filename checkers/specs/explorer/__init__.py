@@ -9,6 +9,8 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
+from ..second_opinion.entry_points import engine_alone, entry_point
+
 if TYPE_CHECKING:
     from os import PathLike
 
@@ -16,7 +18,7 @@ if TYPE_CHECKING:
     from ...result import CheckResult
     from .bfs.search import SearchProgress
 
-__all__ = ["SearchProgress", "explore"]
+__all__ = ["SearchProgress", "explore", "explore_compiled"]
 
 
 def __getattr__(name: str) -> object:
@@ -28,6 +30,7 @@ def __getattr__(name: str) -> object:
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
 
 
+@entry_point
 def explore(
     instance: Instance,
     *,
@@ -98,3 +101,7 @@ def explore(
         chosen = partial(check, instance, properties=properties, symmetry=bool(symmetry))
         options = options.remembering(instance, properties, bool(symmetry))
         return chosen(options=options, time_limit=time_limit)
+
+
+explore_compiled = engine_alone(explore)
+"""The explorer without CPython, for commands and other engines."""

@@ -17,7 +17,7 @@ from ....support.plurals import counted
 from ....support.processes import ProcessPool
 from ...errors import InternalDisagreement, SpecProblem
 from ...result import CheckResult, Verdict
-from ..explorer import explore
+from ..explorer import explore_compiled
 from ..explorer.queries.variants import ReachableStates
 from .sites import MutationSite, place_of
 from .specs import SpecMutation, mutations
@@ -143,7 +143,7 @@ def _in_time(expected: MutationBaseline, mistake: SpecMutation) -> _MutantDetect
 
 def _noticed(expected: MutationBaseline, mistake: SpecMutation) -> _MutantDetection:
     try:
-        seen = explore(
+        seen = explore_compiled(
             expected.instance.edited(lambda ir: mistake.made_in(ir) or ir),
             workers=1,
             properties=(*expected.properties, *expected.witnesses),

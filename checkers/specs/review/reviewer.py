@@ -26,14 +26,14 @@ from ....support.omissions import OmissionKind
 from ...errors import SpecProblem
 from ...result import MAY_LIE_BEYOND, CheckResult, PropertyVerdict, Verdict, Violation
 from ..cpython.search import PythonSearchLimits
-from ..explorer import explore
+from ..explorer import explore_compiled
 from ..explorer.compiled import CompiledCheck
 from ..explorer.queries.variants import ReachableStates
 from ..mutation.extremes import ExtremeMutation, extreme_mutations
 from ..mutation.schema import MutantSchema
 from ..mutation.specs import SpecMutation, mutations, mutations_at
 from ..second_opinion.aliasing import may_differ, store_that_ran
-from ..second_opinion.verdict import under_python
+from ..second_opinion.plain_search import search_under_cpython
 from .coverage import CoverageProbes, Site
 from .inputs import DEADLOCK, TOGETHER, Parameters, ReviewedInstance, ReviewedModel
 from .premises import premise_of
@@ -216,8 +216,10 @@ class InstanceReviewer:
         properties, deadlock = [name for name in names if name != DEADLOCK], DEADLOCK in names
         if not instance.compiled:
             limits = PythonSearchLimits(effort.states, seconds=effort.seconds)
-            return under_python(instance, properties=properties, limits=limits, deadlock=deadlock)
-        return explore(
+            return search_under_cpython(
+                instance, properties=properties, limits=limits, deadlock=deadlock
+            )
+        return explore_compiled(
             instance,
             properties=properties,
             deadlock=deadlock,

@@ -46,6 +46,18 @@ def store_that_ran(instance: Instance, result: CheckResult) -> str:
     return next((str(one) for one in unsafe if one.refinement in result.properties), "")
 
 
+def result_and_store(
+    instance: Instance, search: Callable[[Instance], CheckResult]
+) -> tuple[CheckResult, str]:
+    """An engine's result, and the unsafe store that has ended its search, if one has."""
+    if not may_differ(instance):
+        return search(instance), ""
+    watched = instance.watched()
+    result = search(watched)
+    instance.take_capacities(watched.capacities)
+    return result, store_that_ran(watched, result)
+
+
 def proof_and_store(
     instance: Instance, prove: Callable[[Instance], CheckResult]
 ) -> tuple[CheckResult, str]:

@@ -1,20 +1,17 @@
-"""Runs the plain engine on an instance, and confirms its lassos as those of any engine."""
+"""The entry point of the plain engine."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import replace
 
 from ....language.instance import Instance
-from ....language.outline import SpecOutline
-from ....traces.claims import lassos
-from ....traces.trace import TraceMeta, stored
-from ...errors import InternalDisagreement
-from ...result import PYTHON, CheckResult, Violation
-from ..cpython.check import check
+from ...result import CheckResult
 from ..cpython.search import PythonSearchLimits as PythonSearchLimits
+from .entry_points import entry_point
+from .plain_search import search_under_cpython
 
 
+@entry_point
 def under_python(
     instance: Instance,
     *,
@@ -28,32 +25,11 @@ def under_python(
 
     Raises UsageError for an unknown property, SpecErrors for a spec that has no meaning.
     """
-    outline = instance.ir
-    assert isinstance(outline, SpecOutline)
-    parameters = stored(instance.parameters)
-    meta = TraceMeta(instance.name, parameters=parameters, flaws=instance.flaws, engine=PYTHON)
-    meta = replace(meta, processes=instance.processes)
-    machine = outline.semantics.machine
-    with outline.semantics.guard():
-        result = check(
-            machine,
-            meta,
-            properties,
-            limits,
-            deadlock=deadlock,
-            progress=progress,
-            announce=announce,
-        )
-    violations = tuple(_explained(one, instance) for one in result.violations)
-    return replace(result, violations=violations, not_compiled=instance.not_compiled)
-
-
-def _explained(violation: Violation, instance: Instance) -> Violation:
-    trace = violation.trace
-    if trace is None or trace.loop is None:
-        return violation
-    found = lassos.judge_lasso(trace, instance.reference(), instance.ir, instance.universe)
-    if not found.answer:
-        raise InternalDisagreement(f"{PYTHON} says that {trace.claim}, but {found.reason}")
-    trace = replace(trace, meta=replace(trace.meta, note=found.note))
-    return replace(violation, trace=trace, message=f"{trace.claim}: {found.reason}")
+    return search_under_cpython(
+        instance,
+        properties=properties,
+        limits=limits,
+        deadlock=deadlock,
+        progress=progress,
+        announce=announce,
+    )

@@ -13,6 +13,7 @@ from ....support.plurals import counted
 from ...result import INTERRUPTED, NO_START, CheckResult, PropertyVerdict, Violation
 from ..capacity import retries_with_capacity
 from ..explorer.compiled import names_of, restricted_to
+from ..second_opinion.entry_points import entry_point
 from .search import RandomSearch, RandomSearchLimits
 from .stepper import BOUNDS, WITNESSES, PropertyHit
 from .walk import RandomWalk
@@ -24,6 +25,7 @@ AGAIN = 100_000
 """Steps spent looking for a shorter walk to the same violation."""
 
 
+@entry_point
 @retries_with_capacity(ENGINE)
 def walk(
     instance: Instance,

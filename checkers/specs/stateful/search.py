@@ -31,6 +31,7 @@ from ...result import (
 from .. import assertions
 from ..capacity import retries_with_capacity
 from ..explorer.compiled import restricted_to
+from ..second_opinion.entry_points import entry_point
 from .code import CompiledCodeTrapped
 from .coverage import AbstractStateCoverage
 from .fair_runs import LivenessFuzzer
@@ -55,6 +56,7 @@ class RandomSearchLimits:
     seed: int = 0
 
 
+@entry_point
 @retries_with_capacity(ENGINE)
 def search(
     instance: Instance,

@@ -40,6 +40,7 @@ from ...result import (
 from .. import assertions
 from ..capacity import retries_with_capacity
 from ..confirmation import TraceConfirmer
+from ..second_opinion.entry_points import entry_point
 from ..string_coverage import untried_strings
 from . import bits
 from .bits import Bit
@@ -64,6 +65,7 @@ _KINDS = (
 _WITNESSES = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
 
 
+@entry_point
 @retries_with_capacity(ENGINE)
 @deferring_interrupts()
 def search(

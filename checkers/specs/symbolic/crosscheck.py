@@ -26,10 +26,10 @@ def explore_within(
     instance: Instance, names: Sequence[str], seconds: float, states: int
 ) -> CheckResult:
     """Explore within a budget. Raises KeyboardInterrupt, and SpecErrors if it is too large."""
-    from ..explorer import explore
+    from ..explorer import explore_compiled
 
     with allowing_interrupts():
-        found = explore(
+        found = explore_compiled(
             instance, workers=1, properties=names, max_states=states, time_limit=seconds, once=True
         )
     return found.ended()

@@ -35,6 +35,7 @@ from ...result import (
 from .. import assertions
 from ..capacity import retries_with_capacity
 from ..confirmation import TraceConfirmer
+from ..second_opinion.entry_points import engine_alone, entry_point
 from ..string_coverage import untried_strings
 from . import bits, bmc
 from .conjuncts import PropertyConjunct, conjuncts
@@ -49,6 +50,7 @@ SECONDS = 300.0
 """The time limit where none is given."""
 
 
+@entry_point
 @retries_with_capacity(ENGINE)
 @deferring_interrupts()
 def prove(
@@ -128,7 +130,7 @@ class _InductionProof:
             broken = solver.literal(fails)
             self._note("", part, solver.ask(f"the start: {part.text}", broken))
         names = [item.name for item in self.selection.chosen]
-        found = bmc.search(
+        found = engine_alone(bmc.search)(
             self.instance,
             properties=names,
             max_depth=self.k,

@@ -173,11 +173,11 @@ def _any(traps: Sequence[tuple[Bit, Trap]]) -> Bit:
 
 def left_bounds(instance: Instance, deadline: Deadline) -> list[Violation] | None:
     """Look for a run that leaves a declared bound. None means unknown."""
-    from ..explorer import explore
+    from ..explorer import explore_compiled
 
     try:
         with allowing_interrupts():
-            found = explore(
+            found = explore_compiled(
                 instance,
                 workers=1,
                 properties=(),

@@ -172,7 +172,7 @@ def test_a_comparison_stops_once_the_mutant_has_more_steps(monkeypatch) -> None:
 
 def test_a_mutant_without_a_verdict_survives_and_the_next_is_judged(monkeypatch) -> None:
     monkeypatch.setattr(judging, "DEADLINE", 0)
-    monkeypatch.setattr(judging, "explore", lambda *_, **__: signal.pause())
+    monkeypatch.setattr(judging, "explore_compiled", lambda *_, **__: signal.pause())
     found = judged(2).values()
     assert len(found) > 1
     assert all(not one.noticed and "no verdict" in one.hint for one in found)

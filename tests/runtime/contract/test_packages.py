@@ -6,7 +6,7 @@ from importlib import import_module
 
 import pytest
 
-from quorate.checkers.code.mutation.trials import implementation_modules
+from quorate.checkers.code.modules import implementation_modules
 from quorate.harness import sessions
 from quorate.harness.simulation import Faults, simulate
 from quorate.harness.simulation.steps import ClockStep, TimeoutStep

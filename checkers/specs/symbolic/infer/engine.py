@@ -30,9 +30,10 @@ from .....support.limits import Deadline, Limit
 from .....support.omissions import OmissionKind
 from .....support.plurals import counted
 from ....result import INTERRUPTED, CheckResult, SolverQuery, Verdict
-from ...explorer import explore
+from ...explorer import explore_compiled
 from ...explorer.queries.visited import visited_states
 from ...second_opinion.aliasing import proof_and_store
+from ...second_opinion.entry_points import engine_alone
 from .. import induction
 from ..prove.engine import prove
 from ..prove.generalizing import SizeDependentSpec, SizeGenericSpec, generalize_sizes
@@ -241,7 +242,7 @@ class _InvariantSearch:
             instance = self.build({}, lemmas)
             result = self._proof(instance, names, lemmas) if proved else None
             if result is None:
-                result = induction.prove(
+                result = engine_alone(induction.prove)(
                     instance,
                     properties=names,
                     time_limit=self.deadline.check(),
@@ -260,7 +261,7 @@ class _InvariantSearch:
 
         def proof(one: Instance) -> CheckResult:
             trap = one.shape.watched if one.shape else None
-            return prove(
+            return engine_alone(prove)(
                 one,
                 lambda sizes: self.build(sizes, lemmas).watched(trap),
                 properties=names,
@@ -307,7 +308,7 @@ def infer(
     seconds = time_limit or SECONDS
     deadline = Deadline(seconds)
     with allowing_interrupts():
-        first = explore(
+        first = explore_compiled(
             instance, workers=1, properties=goals, max_states=MOST_STATES, time_limit=seconds
         )
     if first.verdict in (Verdict.VIOLATED, Verdict.ERROR):

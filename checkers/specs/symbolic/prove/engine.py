@@ -46,6 +46,7 @@ from ....result import (
     remark_lines,
 )
 from ... import assertions
+from ...second_opinion.entry_points import entry_point
 from ...string_coverage import untried_strings
 from ..conjuncts import PropertyConjunct, conjuncts, place_of
 from ..queries import SolverAnswer
@@ -69,6 +70,7 @@ _NAMED = 3
 _FAILS = {"failed": "does not keep", "unknown": "may not keep"}
 
 
+@entry_point
 @deferring_interrupts()
 def prove(
     instance: Instance,

@@ -11,7 +11,7 @@ from .....language.ir.types import BOOL
 from .....support.interrupts import allowing_interrupts
 from .....support.plurals import counted
 from ....result import EVERY_STATE, CheckResult, Verdict, Violation
-from ...explorer import explore
+from ...explorer import explore_compiled
 
 STATES = 1_000_000
 """States of an instance that are looked at."""
@@ -34,7 +34,7 @@ def explored(
 ) -> CheckResult:
     """Explore an instance. Raises KeyboardInterrupt."""
     with allowing_interrupts():
-        result = explore(
+        result = explore_compiled(
             instance, workers=1, properties=properties, max_states=STATES, time_limit=time_limit
         )
     return result.ended()

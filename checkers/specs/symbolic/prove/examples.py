@@ -19,6 +19,7 @@ from .....support.errors import UsageError
 from .....support.limits import Deadline, Limit
 from ....result import CheckResult, PropertyVerdict, SolverQuery, Violation
 from ...confirmation import TraceConfirmer
+from ...second_opinion.entry_points import engine_alone
 from .. import bmc
 from ..conjuncts import PropertyConjunct, conjuncts
 from ..queries import SolverAnswer
@@ -144,7 +145,7 @@ class SmallCounterexampleFinder:
         names = {claim.item.item.name for claim in claims}
         if not names:
             return
-        result = bmc.search(
+        result = engine_alone(bmc.search)(
             instance,
             properties=sorted(names),
             max_depth=1,

@@ -12,9 +12,9 @@ from ....language.outline import SpecOutline
 from ....language.values.core import State
 from ....language.values.labels import Label
 from ...result import INTERRUPTED
-from ..cpython.search import NO_MEMORY, OUTSIDE, CPythonStateSearch, PythonSearchLimits
-from ..explorer.bfs.search import SearchEnd
-from ..explorer.queries.graph import StateGraph, no_next_state
+from ...specs.cpython.search import NO_MEMORY, OUTSIDE, CPythonStateSearch, PythonSearchLimits
+from ...specs.explorer.bfs.search import SearchEnd
+from ...specs.explorer.queries.graph import StateGraph, no_next_state
 
 
 @dataclass(frozen=True)

@@ -1,0 +1,84 @@
+"""Finds the modules of the code that an adapter drives."""
+
+from __future__ import annotations
+
+import ast
+import importlib
+import importlib.util
+import sys
+import sysconfig
+from collections.abc import Iterator
+from contextlib import suppress
+from types import MethodType, ModuleType
+
+from ...language.base.sources import NOTEBOOK, module_file, module_syntax
+
+OURS = "quorate."
+
+
+_CODE = ("quorate.implementations.", "quorate.integrations.", "quorate.runtime.event_log")
+
+
+_INSTALLED = tuple(f"{sysconfig.get_path(kind)}/" for kind in ("stdlib", "purelib", "platlib"))
+
+
+def implementation_modules(adapter: ModuleType) -> tuple[str, ...]:
+    """List the adapter's module and the implementation modules it imports, transitively.
+
+    Installed packages, code shared by all adapters and known flaws (`flaws.py`) are excluded.
+    """
+    found: dict[str, None] = {}
+    todo = [adapter.__name__]
+    while todo:
+        name = todo.pop()
+        if name in found or not is_code(name) or has_flaws(name):
+            continue
+        found[name] = None
+        todo += imported_by(name)
+    return tuple(sorted(found))
+
+
+def has_flaws(name: str) -> bool:
+    """True if a module holds the known flaws of an implementation."""
+    return "flaws" in name.split(".")
+
+
+def imported_by(name: str) -> Iterator[str]:
+    """Yield the modules that a loaded module imports from."""
+    if not name.startswith(OURS):
+        yield from _named_in(sys.modules[name])
+    for value in vars(sys.modules[name]).values():
+        if isinstance(value, MethodType):  # such as the `persist` of a codec
+            yield value.__module__
+            yield type(value.__self__).__module__
+        elif not isinstance(value, ModuleType):
+            yield str(getattr(value, "__module__", None) or "")
+        elif not value.__name__.startswith(f"{name}."):  # others may have imported the submodule
+            yield value.__name__
+
+
+def _named_in(module: ModuleType) -> Iterator[str]:
+    """Yield what may be modules in a module's import statements.
+
+    Its namespace shows neither the `b` of `import a.b` nor the origin of an imported constant.
+    """
+    for node in ast.walk(module_syntax(module)):
+        if isinstance(node, ast.Import):
+            yield from (alias.name for alias in node.names)
+        elif isinstance(node, ast.ImportFrom):
+            with suppress(ImportError):  # a relative import outside a package
+                written = "." * node.level + (node.module or "")
+                base = importlib.util.resolve_name(written, module.__package__)
+                yield from (base, *(f"{base}.{alias.name}" for alias in node.names))
+
+
+def is_code(name: str) -> bool:
+    """Return True for implementation code, as opposed to the checker or an installed package."""
+    file = module_file(name)
+    if file == NOTEBOOK:
+        return bool(module_syntax(sys.modules[name]).body)
+    if not file.endswith(".py"):
+        return False
+    if name.startswith(OURS):
+        return name.startswith(_CODE)
+    return not file.startswith(_INSTALLED)

@@ -1,0 +1,56 @@
+"""Runs the plain engine on an instance, and confirms its lassos as those of any engine."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+from ....language.instance import Instance
+from ....language.outline import SpecOutline
+from ....traces.claims import lassos
+from ....traces.trace import TraceMeta, stored
+from ...errors import InternalDisagreement
+from ...result import PYTHON, CheckResult, Violation
+from ..cpython.check import check
+from ..cpython.search import PythonSearchLimits
+
+
+def search_under_cpython(
+    instance: Instance,
+    *,
+    properties: Sequence[str] | None = None,
+    limits: PythonSearchLimits = PythonSearchLimits(),  # noqa: B008 - a tuple
+    deadlock: bool = False,
+    progress: Callable[[str], None] = lambda _: None,
+    announce: Callable[[str], None] = lambda _: None,
+) -> CheckResult:
+    """The plain engine alone. See `under_python`."""
+    outline = instance.ir
+    assert isinstance(outline, SpecOutline)
+    parameters = stored(instance.parameters)
+    meta = TraceMeta(instance.name, parameters=parameters, flaws=instance.flaws, engine=PYTHON)
+    meta = replace(meta, processes=instance.processes)
+    machine = outline.semantics.machine
+    with outline.semantics.guard():
+        result = check(
+            machine,
+            meta,
+            properties,
+            limits,
+            deadlock=deadlock,
+            progress=progress,
+            announce=announce,
+        )
+    violations = tuple(_explained(one, instance) for one in result.violations)
+    return replace(result, violations=violations, not_compiled=instance.not_compiled)
+
+
+def _explained(violation: Violation, instance: Instance) -> Violation:
+    trace = violation.trace
+    if trace is None or trace.loop is None:
+        return violation
+    found = lassos.judge_lasso(trace, instance.reference(), instance.ir, instance.universe)
+    if not found.answer:
+        raise InternalDisagreement(f"{PYTHON} says that {trace.claim}, but {found.reason}")
+    trace = replace(trace, meta=replace(trace.meta, note=found.note))
+    return replace(violation, trace=trace, message=f"{trace.claim}: {found.reason}")
