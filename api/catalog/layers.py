@@ -51,7 +51,7 @@ def select_layer(
 ) -> tuple[Model, CheckSettings]:
     """Settle the options on the model, or on its smallest layer that has all of them.
 
-    A change of model is reported on stderr. Raises UsageError.
+    A change of model is reported in a note. Raises UsageError.
     """
     set_ = set_ or ()
     flaws = flaws or ()

@@ -10,6 +10,7 @@ import pytest
 from quorate.api.catalog.layers import select_layer
 from quorate.api.catalog.registry import find
 from quorate.api.catalog.settings import non_defaults, typed_parameters
+from quorate.api.observer import Observer, observed_by
 from quorate.cli.testing import checked
 from quorate.language.schema.shape import shape_of
 from quorate.tests.cli.conftest import Quorate
@@ -132,9 +133,11 @@ def test_flaws_of_two_layers_get_room_for_both() -> None:
     ]
 
 
-def test_properties_that_the_layer_lacks_are_named(capsys: pytest.CaptureFixture[str]) -> None:
-    select_layer(find("raft"), None, ["max_executions=1"])
-    lacking = capsys.readouterr().err.partition("not checked, as raft-sessions lacks them:")[2]
+def test_properties_that_the_layer_lacks_are_named() -> None:
+    observer = Observer()
+    with observed_by(observer):
+        select_layer(find("raft"), None, ["max_executions=1"])
+    lacking = observer.notes[-1].partition("not checked, as raft-sessions lacks them:")[2]
     assert "OneVotePerTerm" in lacking
     assert "ElectionSafety" not in lacking
 
