@@ -44,6 +44,10 @@ class InterleavingVerdict(StrVerdictEnum):
     NOT_SCHEDULED = "not scheduled", Status.INCONCLUSIVE
 
 
+def _string_hash() -> int:
+    return hash(FORMAT) % (1 << 32)
+
+
 @dataclass(frozen=True)
 class SavedSchedule:
     """A failing schedule with all that its repetition needs.
@@ -57,11 +61,24 @@ class SavedSchedule:
     hash_seed: str = field(default_factory=lambda: os.environ.get("PYTHONHASHSEED", ""))
     usual: tuple[str, ...] = ()
     """The exceptions that a test leaves unretrieved even without delays."""
+    string_hash: int | None = field(default_factory=_string_hash)
+    """The hash of a fixed string. It tells random seeds apart, and a seed that was set too late."""
+
+    @property
+    def has_our_hashes(self) -> bool:
+        """True if this process orders sets of strings as the one that found the failure did."""
+        if self.hash_seed != os.environ.get("PYTHONHASHSEED", ""):
+            return False
+        if self.string_hash is None:
+            return self.hash_seed.isdigit()
+        return self.string_hash == _string_hash()
 
     def document(self) -> dict[str, Any]:
         """The JSON object."""
         about: dict[str, Any] = {"format": FORMAT, "version": VERSION, "hash_seed": self.hash_seed}
         about |= {"usual": list(self.usual)} if self.usual else {}
+        if self.string_hash is not None:
+            about["string_hash"] = self.string_hash
         return {**about, "patience": self.patience, "schedule": self.schedule.document()}
 
     @classmethod
@@ -77,7 +94,7 @@ class SavedSchedule:
             raise ValueError("`patience` must be a number of turns, and `hash_seed` a string")
         if type(usual := found.get("usual", [])) is not list:
             raise ValueError("`usual` must be a list")
-        return cls(Schedule.read(found.get("schedule")), patience, seed, tuple(map(str, usual)))
+        return cls(Schedule.read(found.get("schedule")), patience=patience, hash_seed=seed, usual=tuple(map(str, usual)), string_hash=found.get("string_hash"))
 
     @classmethod
     def read(cls, path: Path) -> Self:

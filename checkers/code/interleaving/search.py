@@ -553,7 +553,7 @@ class _ScheduleSearch:
             what = counted(missed, "delay or fault", "delays or faults")
             note = f"{what} of the saved run did not happen again"
             found = [OmissionKind.STALE_SCHEDULE.of(note)] if missed > 0 else []
-            if saved.hash_seed != os.environ.get("PYTHONHASHSEED", ""):
+            if not saved.has_our_hashes:
                 note = f"it was found with PYTHONHASHSEED={saved.hash_seed or 'random'}"
                 found.append(OmissionKind.STALE_SCHEDULE.of(note))
             return Interleaving(
