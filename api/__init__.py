@@ -24,7 +24,11 @@ if TYPE_CHECKING:
     from .functions.check import check
     from .functions.ci import ci
     from .functions.conform import conform
+    from .functions.histories import JudgedHistory, histories
+    from .functions.import_trace import ImportReport, import_trace
+    from .functions.interleave import InterleavingReport, interleave
     from .functions.replay import replay
+    from .functions.resolve import ResolutionReport, resolve
     from .functions.stress import StressReport, stress
     from .functions.validate import LogCheckReport, validate
     from .progress import Progress
@@ -40,6 +44,10 @@ __all__ = [
     "replay",
     "conform",
     "ci",
+    "resolve",
+    "import_trace",
+    "histories",
+    "interleave",
     "Result",
     "Status",
     "Counterexample",
@@ -54,6 +62,10 @@ __all__ = [
     "ConformanceReport",
     "JobResult",
     "CiConfiguration",
+    "ResolutionReport",
+    "ImportReport",
+    "JudgedHistory",
+    "InterleavingReport",
     "UsageError",
     "SpecErrors",
     "SpecProblem",
@@ -68,6 +80,10 @@ _HOMES = {
     "replay": ".functions.replay",
     "conform": ".functions.conform",
     "ci": ".functions.ci",
+    "resolve": ".functions.resolve",
+    "import_trace": ".functions.import_trace",
+    "histories": ".functions.histories",
+    "interleave": ".functions.interleave",
     "Result": ".results",
     "Status": "..support.results",
     "Counterexample": ".results",
@@ -82,6 +98,10 @@ _HOMES = {
     "ConformanceReport": ".running.conform",
     "JobResult": "..reports.judged",
     "CiConfiguration": ".catalog.configuration",
+    "ResolutionReport": ".functions.resolve",
+    "ImportReport": ".functions.import_trace",
+    "JudgedHistory": ".functions.histories",
+    "InterleavingReport": ".functions.interleave",
     "UsageError": "..support.errors",
     "SpecErrors": "..language.base.diagnostics",
     "SpecProblem": "..checkers.errors",

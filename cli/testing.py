@@ -240,20 +240,25 @@ def linearized(
     doubted: Doubted = lambda _: None,
 ) -> HistoryResult:
     """Check a history. Raises UnexpectedResult unless it holds, and leaves a page in the folder."""
-    from ..api.catalog.history_models import spec_model
-    from ..checkers.code.histories import Recorder, check_history
-    from ..checkers.code.histories.isolation.choice import TRANSACTIONS
-    from ..checkers.code.histories.models import MODELS
+    from ..api.functions.histories import histories
+    from ..checkers.code.histories import Recorder
+    from ..checkers.code.histories.check import model_of
     from ..reports.histories import drawing, render
 
-    if isinstance(model, str) and model not in (*MODELS, *TRANSACTIONS):
-        model = spec_model(model, None, None, None, ())
-    found = check_history(history, model, **options)
-    doubted(found.omissions)
-    if found:
+    if isinstance(model, type) and options.keys().isdisjoint(
+        {"instance", "parameters", "flaws", "unlogged"}
+    ):
+        model = model_of(model)  # It has its own defaults here, whatever a manifest says.
+    result = histories(history, model, one_run=True, **options)
+    (judged,) = result.evidence
+    if (found := judged.found) is None:
+        raise UsageError(judged.error)
+    doubted(result.omissions)
+    if result:
         return found
-    page, saved = folder / "history.html", folder / "history.jsonl"
-    page.write_text(render([drawing(found)], omissions=found.omissions), encoding="utf-8")
+    page = folder / "history.html"
+    saved = folder / "history.jsonl"
+    page.write_text(render([drawing(found)], omissions=result.omissions), encoding="utf-8")
     if isinstance(history, Recorder):
         history.save(saved)
     kept = f"\nhistory: {saved}" if isinstance(history, Recorder) else ""

@@ -29,7 +29,8 @@ def spec_model(
         raise unknown("model", name, MODELS, "or a spec: path/to/file.py:Class") from None
     model, settings = select_layer(named, instance, set_, flaws)
     given = typed_parameters(model, settings.parameters)
-    if missing := [n for n, p in model.parameters.items() if p.default is None and n not in given]:
-        options = " ".join(f"--set {one}=..." for one in missing)
+    required = [key for key, parameter in model.parameters.items() if parameter.default is None]
+    if missing := [key for key in required if key not in given]:
+        options = " ".join(f"--set {key}=..." for key in missing)
         raise UsageError(f"{model.spec.__name__} needs values for its parameters: {options}")
     return SpecModel(model.spec, given, settings.flaws, unlogged)

@@ -7,6 +7,8 @@ import re
 import shutil
 import sys
 import tempfile
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 
 from ...support import programs
@@ -52,6 +54,44 @@ def installed(package: str, version: str) -> Path:
     finally:
         shutil.rmtree(making, ignore_errors=True)
     return place
+
+
+@contextmanager
+def importing_releases(releases: Sequence[str]) -> Iterator[None]:
+    """Let the block import these `NAME==VERSION` in place of the usual ones. Raises UsageError.
+
+    Afterwards the modules that may hold a release are forgotten, so that no later call gets it.
+    """
+    folders = [str(_release(wanted)) for wanted in releases]
+    before = set(sys.modules)
+    sys.path[:0] = folders
+    try:
+        yield
+    finally:
+        if folders:
+            sys.path[:] = [entry for entry in sys.path if entry not in folders]
+            kept = {"quorate", *sys.stdlib_module_names}
+            for name in sys.modules.keys() - before:
+                if name.partition(".")[0] not in kept:
+                    del sys.modules[name]
+
+
+def _release(wanted: str) -> Path:
+    """The folder of a release. Raises UsageError if an import would not reach it."""
+    from importlib.metadata import distributions
+
+    found = re.fullmatch(r"(([A-Za-z0-9][\w.-]*)(?:\[[\w,-]+\])?)==(.+)", wanted)
+    if found is None:
+        raise UsageError(f"--with takes NAME==VERSION, not {wanted!r}")
+    with_extras, package, version = found.groups()
+    folder = installed(with_extras, version)
+    for distribution in distributions(name=package, path=[str(folder)]):
+        for file in distribution.files or ():
+            module = ".".join([*file.parts[:-1], file.name.partition(".")[0]])
+            module = module.removesuffix(".__init__")
+            if file.suffix in (".py", ".so") and module in sys.modules:
+                raise UsageError(f"{wanted} cannot be used: this process has imported {module}")
+    return folder
 
 
 def versions(package: str) -> tuple[str, ...]:

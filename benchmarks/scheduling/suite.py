@@ -16,7 +16,8 @@ from pathlib import Path
 
 import pytest
 
-from ...cli.marker.kinds import FINDING, UNSCHEDULED, is_async
+from ...api.judging.schedules import UNSCHEDULED
+from ...cli.marker.kinds import FINDING, is_async
 
 Outcomes = dict[str, list[str]]
 """By test, the phase and the outcome of each report."""

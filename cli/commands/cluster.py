@@ -9,6 +9,7 @@ from contextlib import nullcontext, suppress
 from pathlib import Path
 from typing import Annotated
 
+from ...api.extras import needing_the_runtime
 from ...runtime.node.cluster import LocalCluster, LocalNode
 from ...runtime.node.config import USUAL_TIMEOUT
 from ...support.errors import UsageError
@@ -17,7 +18,7 @@ from ...support.programs import scratch_folder
 from ...support.results import CommandResult, Status
 from ..terminal.observer import say
 from ..terminal.options import FlawOption, int_option, path_option, seconds_option
-from ..terminal.serving import ProtocolArgument, SettingOption, TimeoutOption, needing_the_runtime
+from ..terminal.serving import ProtocolArgument, SettingOption, TimeoutOption
 from ..terminal.status import guarded, tell
 
 _HIDDEN = ("node", "ready", "peers", "connections", "open_requests", "log_bytes", "store_bytes")

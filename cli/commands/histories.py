@@ -3,30 +3,23 @@
 from __future__ import annotations
 
 import json as json_text
-from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Annotated, Any
 
 import typer
 
+from ...api.functions.histories import JudgedHistory, histories
 from ...checkers.code.histories import HistoryResult
-from ...checkers.code.histories.check import judge_history, model_of
-from ...checkers.code.histories.fields import USUAL_NAMES, mapped_names
-from ...checkers.code.histories.history import ORDERS
-from ...checkers.code.histories.isolation.choice import TRANSACTIONS, level_for
+from ...checkers.code.histories.fields import USUAL_NAMES
 from ...checkers.code.histories.isolation.levels import LEVELS
-from ...checkers.code.histories.limits import HistoryBudget
-from ...checkers.code.histories.models import MODELS, SequentialModel
+from ...checkers.code.histories.models import MODELS
 from ...support.errors import UsageError
-from ...support.omissions import INTERRUPTION, Omission, OmissionKind, within
-from ...support.results import CommandResult, Status, gravest
-from ...support.suggestions import unknown
+from ...support.omissions import INTERRUPTION
+from ...support.results import CommandResult, Status
 from ...traces.display.fitting import Line
 from ..terminal import options
 from ..terminal.detail import is_verbose
-from ..terminal.observer import say, stdout_is_ours
 from ..terminal.outputs import JsonOutput, OutputTarget
 from ..terminal.screen import more, present, verdict, window
 from ..terminal.status import guarded
@@ -42,20 +35,6 @@ _MODEL = f"{', '.join(MODELS)}; or a spec, as path/to/file.py[:Class]. Transacti
 _ISOLATION = f"Judge transactions at a level: {', '.join(LEVELS)}."
 _CUT = "Leave out a last line that is cut off."
 _ORDER = "lines or time. Default: time, if the events have times."
-
-
-@dataclass(frozen=True)
-class JudgedHistory:
-    """The part of a judgement that is kept for the output: a history may fill the memory."""
-
-    name: str
-    document: dict[str, Any]
-    word: str = "error"
-    status: Status = Status.USAGE
-    about: str = ""
-    omissions: tuple[Omission, ...] = ()
-    lines: Sequence[str] = ()
-    processes: frozenset[Any] = frozenset()
 
 
 def _flag(name: str, text: str) -> Any:
@@ -98,53 +77,50 @@ def command(
     json: options.JsonOption = None,
 ) -> CommandResult[Sequence[JudgedHistory]]:
     """Check that what clients saw is linearizable, or that transactions are isolated."""
-    data, page = JsonOutput(json), OutputTarget(html, "--html")
-    _require_options(files, order, html, json)
-    fields = _fields(field or ())
-    with stdout_is_ours():
-        chosen = _model(model or TRANSACTIONS[0], _initial(initial), instance, set_, flaw, unlogged)
-    level_for(chosen, isolation, is_plain=not (sequential or independent))
-    judged, drawn = list[JudgedHistory](), list[Any]()
-    for run in [files] if one_run else [[one] for one in files]:
-        try:
-            found = judge_history(
-                run,
-                chosen,
-                HistoryBudget(time_limit, max_memory, in_all=True),
-                isolation=isolation,
-                sequential=sequential,
-                independent=independent,
-                order=order,
-                drop_cut_line=drop_cut_line,
-                fields=fields,
-            )
-        except UsageError as error:
-            say(f"error: {error}")
-            judged.append(_unread(" + ".join(run), error))
-            continue
+    data = JsonOutput(json)
+    page = OutputTarget(html, "--html")
+    _require_outputs(files, html, json)
+    texts: list[list[str]] = []
+    drawings: list[Any] = []
+
+    def draw(found: HistoryResult) -> None:
+        texts.append(list(found.lines(window().width)))
         if page.wanted:
             from ...reports.histories import drawing
 
-            drawn.append(drawing(found))
-        judged.append(_kept(found))
-        del found  # before the next file is read
-    result = _result(judged)
-    if any(one.about for one in judged) and not (data.on_stdout or page.on_stdout):
-        present(result, _details)
-    if drawn:
+            drawings.append(drawing(found))
+
+    result = histories(
+        files,
+        model,
+        set_,
+        isolation=isolation,
+        sequential=sequential,
+        initial=_initial(initial),
+        independent=independent,
+        order=order,
+        fields=_fields(field or ()),
+        one_run=one_run,
+        drop_cut_line=drop_cut_line,
+        instance=instance,
+        flaws=flaw,
+        unlogged=unlogged,
+        time_limit=time_limit,
+        max_memory=max_memory,
+        whole_process=True,
+        on_judged=draw,
+    )
+    if texts and not (data.on_stdout or page.on_stdout):
+        present(result, lambda judged: _details(judged, texts))
+    if drawings:
         from ...reports.histories import render
 
-        page.write_text(render(drawn, omissions=result.omissions))
-    word = next(one.word for one in judged if one.status is result.status)
-    data.write({"verdict": word, "histories": [one.document for one in judged]}, result.omissions)
+        page.write_text(render(drawings, omissions=result.omissions))
+    data.write_result(result)
     return result
 
 
-def _require_options(
-    files: Sequence[str], order: str | None, html: str | None, json: str | None
-) -> None:
-    if order not in (None, *ORDERS):
-        raise unknown("order", str(order), ORDERS)
+def _require_outputs(files: Sequence[str], html: str | None, json: str | None) -> None:
     if html is not None and html == json:
         raise UsageError("--html and --json need different targets")
     for target in {html, json} - {None, "-"}:
@@ -154,12 +130,12 @@ def _require_options(
 
 def _fields(given: Sequence[str]) -> dict[str, list[str]]:
     found: dict[str, list[str]] = {}
-    for one in given:
-        role, _, names = one.partition("=")
+    for text in given:
+        role, _, names = text.partition("=")
         if not names:
-            raise UsageError(f"--field takes ROLE=NAME, such as key=k, not {one}")
+            raise UsageError(f"--field takes ROLE=NAME, such as key=k, not {text}")
         found.setdefault(role, []).extend(names.split(","))
-    return mapped_names(found)
+    return found
 
 
 def _initial(text: str | None) -> Any:
@@ -173,57 +149,14 @@ def _initial(text: str | None) -> Any:
         return text
 
 
-def _model(
-    name: str,
-    initial: Any,
-    instance: str | None,
-    set_: list[str] | None,
-    flaws: list[str] | None,
-    unlogged: list[str] | None,
-) -> SequentialModel:
-    if name in MODELS or name in TRANSACTIONS:
-        if instance or set_ or flaws or unlogged:
-            raise UsageError(f"--instance, --set, --flaw and --unlogged are for specs, not {name}")
-        return model_of(name, initial)
-    from ...api.catalog.history_models import spec_model  # the language takes long to load
-
-    return model_of(spec_model(name, instance, set_, flaws, unlogged or ()), initial)
-
-
-def _unread(name: str, error: UsageError) -> JudgedHistory:
-    return JudgedHistory(name, {"file": name, "verdict": "error", "error": str(error)})
-
-
-def _kept(found: HistoryResult) -> JudgedHistory:
-    name, status, lines = found.history.name, found.verdict.status, [*found.lines(window().width)]
-    about = f"{name} ({found.covered})"
-    processes = frozenset(one.process for one in found.history.operations)
-    return JudgedHistory(
-        name, found.document(), found.word, status, about, found.omissions, lines, processes
-    )
-
-
-def _result(judged: Sequence[JudgedHistory]) -> CommandResult[Sequence[JudgedHistory]]:
-    """The verdict of one history, or the counts of several."""
-    covered = "; ".join(one.about for one in judged if one.about)
-    if len(judged) == 1:
-        (one,) = judged
-        return CommandResult(one.status, one.word, one.about, judged, covered, one.omissions)
-    counts = Counter(one.word if one.about else "not read" for one in judged)
-    outcome = ", ".join(f"{n:,} {word}" for word, n in sorted(counts.items()))
-    omissions = tuple(each for one in judged for each in within(one.name, one.omissions))
-    every = [one.processes for one in judged]
-    if all(every) and len(frozenset().union(*every)) == sum(map(len, every)):
-        omissions += (OmissionKind.SEPARATE_FILES.of(),)
-    status = gravest([one.status for one in judged])
-    return CommandResult(status, outcome, "", judged, covered, omissions)
-
-
-def _details(judged: Sequence[JudgedHistory]) -> Iterator[Line]:
-    """Each history in full, but of the wrong ones only the first."""
-    wrong = [one for one in judged if one.status is Status.VIOLATED]
-    for one in (one for one in judged if one.about):
-        yield from [verdict(one.word, one.status, one.about)] * (len(judged) > 1)
-        if is_verbose() or one.status is not Status.VIOLATED or one is wrong[0]:
-            yield from one.lines
-    yield from more("the conflict in each history") if wrong[1:] else ()
+def _details(judged: Sequence[JudgedHistory], texts: Sequence[list[str]]) -> Iterator[Line]:
+    """The text of each history that was read, but of the wrong ones only the first."""
+    read = [history for history in judged if not history.error]
+    wrong = [history for history in read if history.status is Status.VIOLATED]
+    for history, lines in zip(read, texts, strict=True):
+        if len(judged) > 1:
+            yield verdict(history.word, history.status, history.about)
+        if is_verbose() or history.status is not Status.VIOLATED or history is wrong[0]:
+            yield from lines
+    if len(wrong) > 1:
+        yield from more("the conflict in each history")

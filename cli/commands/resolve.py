@@ -2,19 +2,17 @@
 
 from __future__ import annotations
 
-import asyncio
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
-from ...reports.json_objects import as_json
-from ...support.plurals import counted
-from ...support.results import CommandResult, Status, gravest
+from ...api.functions.resolve import ResolutionReport, resolve
+from ...support.results import CommandResult
 from ..terminal.options import JsonOption, path_option, text_option
 from ..terminal.outputs import JsonOutput
-from ..terminal.screen import publish
-from ..terminal.serving import needing_the_runtime
+from ..terminal.screen import show
 from ..terminal.status import guarded
 
 EPILOG = "Exit status: 0 none is left in doubt, 1 logs contradict each other, 3 some are in doubt."
@@ -30,26 +28,14 @@ def command(
         bool, typer.Option("--dry-run", help="Show the outcomes, and change nothing.")
     ] = False,
     json: JsonOption = None,
-) -> CommandResult[object]:
+) -> CommandResult[ResolutionReport]:
     """Commit or roll back prepared transactions, where the nodes' logs determine the outcome."""
     output = JsonOutput(json)
-    with needing_the_runtime("postgres"):
-        from ...runtime.postgres.resolve import resolve
+    result = resolve(database, data=data, dry_run=dry_run)
+    return show(result, output, _details, whole=True)  # a second run could not show the rest
 
-        found = asyncio.run(resolve(database, data or (), dry_run=dry_run))
-    statuses = [one.outcome.status for one in found]
-    resolved = statuses.count(Status.HOLDS)
-    done = f"{resolved} {'can be ' * dry_run}resolved, {len(found) - resolved} left"
-    outcome, covered = (
-        counted(len(found), "prepared transaction"),
-        counted(len(database), "database"),
-    )
-    return publish(
-        CommandResult(gravest(statuses), outcome, done, found, covered),
-        output,
-        lambda every: (
-            f"database {x.database}  {x.gid}\n  {x.outcome.value}: {x.reason}" for x in every
-        ),
-        lambda every: {"dry_run": dry_run, "transactions": as_json(every)},
-        whole=True,  # a second run could not show the rest
-    )
+
+def _details(report: ResolutionReport) -> Iterator[str]:
+    for transaction in report.transactions:
+        yield f"database {transaction.database}  {transaction.gid}"
+        yield f"  {transaction.outcome.value}: {transaction.reason}"

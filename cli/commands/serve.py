@@ -5,10 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Annotated
 
+from ...api.extras import needing_the_runtime
 from ...runtime.node.config import USUAL_TIMEOUT, NodeConfig
 from ...support.results import CommandResult, Status
 from ..terminal.options import FlawOption, int_option, path_option, text_option
-from ..terminal.serving import ProtocolArgument, SettingOption, TimeoutOption, needing_the_runtime
+from ..terminal.serving import ProtocolArgument, SettingOption, TimeoutOption
 from ..terminal.status import guarded
 
 _ADDRESS = "HOST:PORT"

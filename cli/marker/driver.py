@@ -17,9 +17,9 @@ import pytest
 def has_driver(item: Any) -> bool:
     """True if unittest or a plugin is in charge of an async test."""
     callers = {
-        one.plugin_name
-        for one in item.ihook.pytest_pyfunc_call.get_hookimpls()
-        if not (one.wrapper or one.hookwrapper)
+        hook.plugin_name
+        for hook in item.ihook.pytest_pyfunc_call.get_hookimpls()
+        if not (hook.wrapper or hook.hookwrapper)
     }
     has_asyncio = any(
         map(item.config.pluginmanager.has_plugin, ("asyncio", "pytest_asyncio.plugin"))
@@ -28,7 +28,7 @@ def has_driver(item: Any) -> bool:
         isinstance(item.instance, TestCase)
         or (has_asyncio and item.get_closest_marker("asyncio"))
         or "anyio_backend" in item.fixturenames
-        or any("aiohttp" in one for one in callers)
+        or any("aiohttp" in name for name in callers)
     )
 
 
@@ -53,7 +53,8 @@ class Driver:
         return asyncio.Runner()
 
     def _close(self) -> None:
-        runner, self._runner = self._runner, None
+        runner = self._runner
+        self._runner = None
         assert runner is not None
         runner.close()
 

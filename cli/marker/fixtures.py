@@ -33,13 +33,18 @@ def set_up_shared(item: Any) -> None:
 
 def forget_loops(item: Any) -> None:
     """Drop the fixtures that earlier tests have set up on real loops, without a teardown."""
-    finalizers = (one for some, _ in item.session._setupstate.stack.values() for one in some)
-    owners = (getattr(getattr(one, "func", None), "__self__", None) for one in finalizers)
-    active = {one.argname for one in owners if isinstance(one, pytest.FixtureDef)}
-    for name in [one for one in active if _has_loop(item, one, set())]:
-        for one in _definitions(item, name):
-            _FORGOTTEN.append((one.cached_result, one._finalizers))
-            one.cached_result, one._finalizers = None, []
+    finalizers = (
+        finalizer for some, _ in item.session._setupstate.stack.values() for finalizer in some
+    )
+    owners = (
+        getattr(getattr(finalizer, "func", None), "__self__", None) for finalizer in finalizers
+    )
+    active = {owner.argname for owner in owners if isinstance(owner, pytest.FixtureDef)}
+    for name in [name for name in active if _has_loop(item, name, set())]:
+        for fixture in _definitions(item, name):
+            _FORGOTTEN.append((fixture.cached_result, fixture._finalizers))
+            fixture.cached_result = None
+            fixture._finalizers = []
 
 
 _FORGOTTEN: list[object] = []  # if they were freed, their `finally` would run
@@ -53,22 +58,23 @@ def _definitions(item: Any, name: str) -> list[Any]:
 
 
 def _overridden(name: str, definitions: Any) -> Iterator[Any]:
-    for one in reversed(definitions):
-        yield one
-        if name not in one.argnames:
+    for fixture in reversed(definitions):
+        yield fixture
+        if name not in fixture.argnames:
             return
 
 
 def _has_loop(item: Any, name: str, seen: set[str]) -> bool:
     seen.add(name)
-    for one in _definitions(item, name):
-        function, value = inspect.unwrap(one.func), one.cached_result and one.cached_result[0]
+    for fixture in _definitions(item, name):
+        function = inspect.unwrap(fixture.func)
+        value = fixture.cached_result and fixture.cached_result[0]
         if (
             inspect.iscoroutinefunction(function)
             or inspect.isasyncgenfunction(function)
-            or getattr(one.func, "_force_asyncio_fixture", False)
+            or getattr(fixture.func, "_force_asyncio_fixture", False)
             or issubclass(type(value), asyncio.AbstractEventLoop | asyncio.Runner)
-            or any(_has_loop(item, other, seen) for other in one.argnames if other not in seen)
+            or any(_has_loop(item, other, seen) for other in fixture.argnames if other not in seen)
         ):
             return True
     return False

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from . import restart
-from .kinds import FINDING, KINDS, NOTHING, RACE, is_async
+from .kinds import FINDING, is_async
 
 MARKER = "interleave"
 _LATER = pytest.StashKey[dict[pytest.Item, int]]()
@@ -57,16 +57,19 @@ def pytest_runtestloop(session: pytest.Session) -> bool | None:
     config = session.config
     if session.testsfailed or config.getoption("collectonly") or not restart.is_needed(config):
         return None
-    marks = [mark for one in session.items if (mark := one.get_closest_marker(MARKER))]
+    marks = [mark for item in session.items if (mark := item.get_closest_marker(MARKER))]
     if marks:
-        restart.later(config, [one.kwargs["schedule"] for one in marks if "schedule" in one.kwargs])
+        restart.later(
+            config, [mark.kwargs["schedule"] for mark in marks if "schedule" in mark.kwargs]
+        )
     return True if marks else None
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> bool | None:
     """Run a marked test under many schedules, and with `--interleave` any async one."""
-    mark, config = item.get_closest_marker(MARKER), item.config
+    mark = item.get_closest_marker(MARKER)
+    config = item.config
     if mark is None and not (config.getoption("interleave") and is_async(item)):
         return None
     if config.getoption("setuponly", False):
@@ -84,10 +87,11 @@ def _share(item: pytest.Item) -> float:
     """The seconds of the budget that are left, divided among the tests that are left."""
     from ...support.limits import Deadline
 
-    config, stash = item.config, item.config.stash
+    config = item.config
+    stash = item.config.stash
     if _END not in stash:
         tests = [i for i in item.session.items if is_async(i) or i.get_closest_marker(MARKER)]
-        stash[_LATER] = {one: len(tests) - at for at, one in enumerate(tests)}
+        stash[_LATER] = {test: len(tests) - at for at, test in enumerate(tests)}
         stash[_END] = Deadline(config.getoption("interleave_time_limit"))
     sessions = getattr(config, "workerinput", {}).get("workercount", 1)
     left = max(1.0, stash[_LATER].get(item, 1) / sessions)
@@ -98,8 +102,10 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     """With `--interleave`, list the tests by what was found, the gravest first."""
     if not terminalreporter.config.getoption("interleave"):
         return
-    reports = (one for some in terminalreporter.stats.values() for one in some)
-    found = {one.nodeid: told for one in reports if (told := getattr(one, FINDING, None))}
+    from ...api.judging.schedules import KINDS, NOTHING, RACE
+
+    reports = (report for some in terminalreporter.stats.values() for report in some)
+    found = {report.nodeid: told for report in reports if (told := getattr(report, FINDING, None))}
     terminalreporter.section("schedules of Quorate")
     for kind in KINDS:
         lines = [f"  {test} - {text}" for test, (its, text, _) in found.items() if its == kind]

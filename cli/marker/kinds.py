@@ -1,4 +1,4 @@
-"""The kinds of tests: by their function, and by what a search has found in them."""
+"""Tells async tests from others, and names the place in a report for what a search has found."""
 
 from __future__ import annotations
 
@@ -7,14 +7,7 @@ import inspect
 import pytest
 
 FINDING = "quorate_finding"
-"""The attribute of a report with one of the `KINDS`, the reason, and the number of runs."""
-RACE, SHORT_DELAYS, UNDELAYED, UNSCHEDULED, NOTHING = KINDS = (
-    "races",
-    "tests that assume short delays",
-    "tests that fail without any delay",
-    "tests that could not be scheduled",
-    "tests in which nothing was found",
-)
+"""The attribute of a report with the kind of finding, the reason, and the number of runs."""
 
 
 def is_async(item: pytest.Item) -> bool:

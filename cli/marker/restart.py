@@ -30,9 +30,9 @@ def later(config: pytest.Config, schedules: Iterable[str]) -> None:
     from ..terminal.hash_seed import first_seed
 
     seeds = []
-    for one in schedules:
+    for schedule in schedules:
         with suppress(UsageError, TypeError):  # the test will tell
-            seeds.append(SavedSchedule.read(config.rootpath / one).hash_seed)
+            seeds.append(SavedSchedule.read(config.rootpath / schedule).hash_seed)
     seed = config.stash[SEED] = first_seed(*seeds, 0)
     if (terminal := config.pluginmanager.get_plugin("terminalreporter")) is not None:
         if config.get_verbosity() >= 0:

@@ -23,6 +23,7 @@ from typing import Any
 
 import pytest
 
+from ...checkers.code.interleaving.timing import TimingAssumptions
 from ...harness.event_loop.loop import SimulatedLoop
 from ...harness.event_loop.schedule import CANCEL
 from ...harness.event_loop.scheduler import AbortKind, AbortReason, RunAborted, here
@@ -30,7 +31,6 @@ from .driver import Driver, has_driver
 from .fixtures import forget_loops
 from .kinds import is_async
 from .sharing import SharedState
-from .timing import TimingAssumptions
 
 _SILENT = "pytest_exception_interact", "pytest_enter_pdb"
 _NAME = 256  # bytes
@@ -57,14 +57,18 @@ class TestProgram:
     """The program of a test's search. It is made in pytest's process, and called in a worker."""
 
     def __init__(self, item: Any, *, is_marked: bool) -> None:
-        self._item, self._config, self._is_marked = item, item.config, is_marked
-        self._filters, self._unraisable = list(warnings.filters), sys.unraisablehook
+        self._item = item
+        self._config = item.config
+        self._is_marked = is_marked
+        self._filters = list(warnings.filters)
+        self._unraisable = sys.unraisablehook
         self._lists = {name: list(getattr(item, name)) for name in _CHANGED}
         self._style = item.config.getoption("tbstyle", "auto")
         self._stack = dict(item.session._setupstate.stack)
         factory = getattr(item.config, "_tmp_path_factory", None)
         self._temporary: Path | None = factory and factory.getbasetemp()
-        self._process, self._kept = os.getpid(), list[object]()
+        self._process = os.getpid()
+        self._kept = list[object]()
         self.changed = multiprocessing.RawArray("c", _NAME)
         """The name of a wider fixture that any run has changed. All processes share it."""
 
@@ -72,15 +76,19 @@ class TestProgram:
         """Run the test. Nothing is left to await."""
         assert here.scheduler is not None
         loop: SimulatedLoop = here.scheduler.loop
-        self._loop, self._outcome = loop, RunOutcome()
+        self._loop = loop
+        self._outcome = RunOutcome()
         self._failure: AbortReason | None = None
         self._error: BaseException | None = None
-        self._is_cancelled, self._tasks = False, loop._made
-        loop.unread, loop.scheduler.outcome = [], self._outcome
+        self._is_cancelled = False
+        self._tasks = loop._made
+        loop.unread = []
+        loop.scheduler.outcome = self._outcome
         if self._process != os.getpid():
             self._process = os.getpid()
             self._take_over()
-            self._shared, self._changed = SharedState(self._item), set[str]()
+            self._shared = SharedState(self._item)
+            self._changed = set[str]()
         self._timing = TimingAssumptions(loop, getattr(self._item, "obj", None))
         runner = self._config.pluginmanager.get_plugin("runner")
         with self._afresh(), self._recording_warnings():
@@ -100,7 +108,8 @@ class TestProgram:
 
     def _take_over(self) -> None:
         """Cut this copy of pytest off from the files and the reporters of the original."""
-        manager, item = self._config.pluginmanager, self._item
+        manager = self._config.pluginmanager
+        item = self._item
         if (capture := manager.get_plugin("capturemanager")) is not None:
             self._kept.append(capture._global_capturing)
             capture._global_capturing = None
@@ -125,7 +134,8 @@ class TestProgram:
     @contextmanager
     def _afresh(self) -> Iterator[None]:
         """Begin as if the test had never run. All that the run sets up is torn down in it."""
-        item, state = self._item, self._item.session._setupstate
+        item = self._item
+        state = self._item.session._setupstate
         state.stack = {node: ([], None) for node in self._stack if node is not item}
         for name, values in self._lists.items():
             setattr(item, name, list(values))
@@ -133,7 +143,8 @@ class TestProgram:
             item._obj = None
         is_shown = self._loop.scheduler.is_recorded  # pytest's own styles take long
         self._config.option.tbstyle = self._style if is_shown else "native"
-        item._request, sys.unraisablehook = False, self._unraisable
+        item._request = False
+        sys.unraisablehook = self._unraisable
         vars(asyncio.events._event_loop_policy._local).clear()  # type: ignore[attr-defined]
         self._finalizers: list[list[Callable[[], object]]] = []
         if self._temporary is not None:
@@ -156,9 +167,11 @@ class TestProgram:
             warnings.resetwarnings()
             warnings.filters += self._filters  # type: ignore[operator]
             yield
-        for one in warned:
-            category = one.category if _can_leave(one.category) else Warning
-            self._outcome.warned.append((str(one.message), category, one.filename, one.lineno))
+        for warning in warned:
+            category = warning.category if _can_leave(warning.category) else Warning
+            self._outcome.warned.append(
+                (str(warning.message), category, warning.filename, warning.lineno)
+            )
 
     @pytest.hookimpl(wrapper=True, tryfirst=True)
     def pytest_runtest_teardown(self) -> Generator[None]:
@@ -184,7 +197,9 @@ class TestProgram:
     # -- the verdict -------------------------------------------------------------------------------
 
     def _reported(self, report: pytest.TestReport) -> None:
-        loop, scheduler, error = self._loop, self._loop.scheduler, self._error
+        loop = self._loop
+        scheduler = self._loop.scheduler
+        error = self._error
         is_subtest = hasattr(report, "context")  # one that is expected to fail ends nothing
         fails = report.failed or (report.skipped and hasattr(report, "wasxfail") and not is_subtest)
         if fails and self._failure is None and scheduler.ending is None:
@@ -199,28 +214,32 @@ class TestProgram:
                 scheduler.end(AbortReason(AbortKind.RAISED, f"{self._name} failed", "failed"))
             ending: AbortReason | None = scheduler.ending
             if ending is not None and ending.kind is AbortKind.RAISED:  # the teardown still runs
-                self._failure, scheduler.ending, scheduler.fault_free = ending, None, True
+                self._failure = ending
+                scheduler.ending = None
+                scheduler.fault_free = True
                 self._outcome.assumption = self._timing.broken(error)
         self._error = None
         if self._failure is not None:  # this fails a test for its subtests
             self._config.hook.pytest_report_teststatus(report=report, config=self._config)
         if scheduler.ending is None:
             report.user_properties = [
-                (name, one if _can_leave(one) else repr(one))
-                for name, one in report.user_properties
+                (name, value if _can_leave(value) else repr(value))
+                for name, value in report.user_properties
             ]
             serialized = self._config.hook.pytest_report_to_serializable
             self._outcome.reports.append(serialized(config=self._config, report=report))
 
     def _conclude(self, reports: list[pytest.TestReport]) -> None:
-        loop, scheduler = self._loop, self._loop.scheduler
+        loop = self._loop
+        scheduler = self._loop.scheduler
         if self._failure is None and self._is_cancelled:
             raise asyncio.CancelledError
-        is_skipped = any(one.skipped for one in reports)
+        is_skipped = any(report.skipped for report in reports)
         if self._failure is None and is_skipped and not scheduler.taken and not scheduler.ending:
             self._failure = AbortReason(AbortKind.RAISED, f"{self._name} is skipped", "skipped")
         if self._failure is not None:
-            scheduler.ending, self._outcome.is_reported = self._failure, True
+            scheduler.ending = self._failure
+            self._outcome.is_reported = True
         elif is_async(self._item) and loop._made == self._tasks and not is_skipped:
             scheduler.end(AbortReason(AbortKind.ESCAPED, "it does not run on a loop of asyncio"))
         if scheduler.ending is not None:
@@ -236,12 +255,12 @@ _CHANGED = "own_markers", "user_properties", "_report_sections"
 
 
 def _is_from_trio(error: BaseException) -> bool:
-    modules = (one.f_globals.get("__name__", "") for one, _ in walk_tb(error.__traceback__))
-    return any(one.startswith("trio.") for one in modules)
+    modules = (frame.f_globals.get("__name__", "") for frame, _ in walk_tb(error.__traceback__))
+    return any(module.startswith("trio.") for module in modules)
 
 
 def _has_cancelled(loop: SimulatedLoop) -> bool:
-    return any(one.kind == CANCEL for one, _ in loop.scheduler.taken)
+    return any(decision.kind == CANCEL for decision, _ in loop.scheduler.taken)
 
 
 def _can_leave(value: object) -> bool:

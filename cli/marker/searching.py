@@ -11,8 +11,14 @@ from typing import Any
 
 import pytest
 
-from ...checkers.code.interleaving import Interleaving, interleave
-from ...checkers.code.interleaving.result import SavedSchedule
+from ...api.judging.schedules import (
+    NOTHING,
+    UNDELAYED,
+    UNSCHEDULED,
+    ScheduleJudgement,
+    judge_schedules,
+)
+from ...checkers.code.interleaving import Interleaving
 from ...harness.event_loop.scheduler import AbortKind
 from ...support.errors import UsageError
 from ...support.escaping import plain
@@ -41,10 +47,13 @@ class InterleavedTest:
     """A test with its marker, if it has one, and its seconds of the budget of `--interleave`."""
 
     def __init__(self, item: Any, mark: pytest.Mark | None, share: float | None) -> None:
-        self._item, self._config, self._mark, self._share = item, item.config, mark, share
+        self._item = item
+        self._config = item.config
+        self._mark = mark
+        self._share = share
         self._reports: list[pytest.TestReport] = []
         self._doubts: list[Omission] = []
-        self._finding: tuple[str, str, int] | None = None
+        self._judged: ScheduleJudgement | None = None
         self._runs_plainly = False
         self._has_changed = False
         """True if the run without delays has changed a wider fixture."""
@@ -58,13 +67,15 @@ class InterleavedTest:
         item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
         reports = self._stand_in(nextitem)
         if self._is_only_for_fixtures:
-            kept = [one for one in reports if one.when != "teardown"]
+            kept = [report for report in reports if report.when != "teardown"]
             reports = [*kept, self._plainly(nextitem)[-1]]
         elif self._runs_plainly:
             reports = self._plainly(nextitem)
-        main = [one for one in reports if one.when == "call"][-1:] or reports[:1]
+        main = [report for report in reports if report.when == "call"][-1:] or reports[:1]
         main[0].user_properties = [*main[0].user_properties, *doubt_properties(self._doubts)]
-        setattr(main[0], kinds.FINDING, self._finding)
+        judged = self._judged
+        finding = judged and (judged.kind, plain(judged.reason), judged.found.schedules)
+        setattr(main[0], kinds.FINDING, finding)
         for report in reports:
             item.ihook.pytest_runtest_logreport(report=report)
         item.ihook.pytest_runtest_logfinish(nodeid=item.nodeid, location=item.location)
@@ -73,12 +84,11 @@ class InterleavedTest:
         """Run a test without the scheduler, so that `--interleave` takes nothing from a suite."""
         reports: list[pytest.TestReport]
         reports = self._runner.runtestprotocol(self._item, log=False, nextitem=nextitem)
-        assert self._finding is not None
-        kind, reason, runs = self._finding
-        if kind == kinds.UNDELAYED and all(one.passed for one in reports):
-            self._finding = kinds.UNSCHEDULED, f"only under the scheduler, {reason}", runs
-        elif kind == kinds.UNDELAYED and not any(one.failed for one in reports):
-            self._finding = None  # it was expected to fail
+        assert self._judged is not None
+        self._judged = self._judged.after_plain_run(
+            passed=all(report.passed for report in reports),
+            failed=any(report.failed for report in reports),
+        )
         return reports
 
     def _stand_in(self, nextitem: pytest.Item | None) -> list[pytest.TestReport]:
@@ -86,7 +96,8 @@ class InterleavedTest:
         item = self._item
         if not getattr(item, "_request", True):
             item._initrequest()
-        item.setup, item.teardown = lambda: set_up_shared(item), lambda: None
+        item.setup = lambda: set_up_shared(item)
+        item.teardown = lambda: None
         try:
             reports = [self._runner.call_and_report(item, "setup", log=False)]
         finally:
@@ -100,7 +111,8 @@ class InterleavedTest:
         elif item.session.shouldfail or item.session.shouldstop:
             nextitem = None
         teardown = self._runner.call_and_report(item, "teardown", log=False, nextitem=nextitem)
-        item._request, item.funcargs = False, None
+        item._request = False
+        item.funcargs = None
         if reports[-1].when == "teardown" and reports[-1].passed:
             teardown.sections = [*reports.pop().sections, *teardown.sections]
         return (
@@ -114,16 +126,21 @@ class InterleavedTest:
             failure = self._item.ihook.pytest_runtest_makereport(item=self._item, call=call)
             failure.sections += reports[-1].sections if reports else []
             return [setup, failure]
-        for one in reports:
-            one.duration, one.start, one.stop = 0, call.stop, call.stop
-        reports[0].duration, reports[0].start = setup.duration, setup.start
+        for report in reports:
+            report.duration = 0
+            report.start = call.stop
+            report.stop = call.stop
+        reports[0].duration = setup.duration
+        reports[0].start = setup.start
         reports[0].sections = [*setup.sections, *reports[0].sections]
-        for one in [one for one in reports if one.when == "call"][-1:]:
-            one.duration, one.start = call.duration, call.start
+        for report in [report for report in reports if report.when == "call"][-1:]:
+            report.duration = call.duration
+            report.start = call.start
         return reports
 
     def _options(self) -> dict[str, Any]:
-        given, config = dict(self._mark.kwargs if self._mark else {}), self._config
+        given = dict(self._mark.kwargs if self._mark else {})
+        config = self._config
         if (self._mark and self._mark.args) or given.keys() - {*OPTIONS, "schedule"}:
             raise UsageError(
                 f"the marker interleave takes only {'=, '.join(OPTIONS)}= and schedule="
@@ -131,7 +148,7 @@ class InterleavedTest:
         if not isinstance(self._item, pytest.Function):
             raise UsageError("the marker interleave needs a test function")
         if (saved := given.pop("schedule", None)) is not None:
-            given["saved"] = SavedSchedule.read(from_root(config, saved))
+            given["schedule"] = from_root(config, saved)
         if self._share is None:
             return given
         return {
@@ -147,8 +164,11 @@ class InterleavedTest:
         try:
             options = self._options()
             program = TestProgram(self._item, is_marked=bool(self._mark))
-            text = self._judged(interleave(program, **options), is_saved="saved" in options)
-            is_clean = self._finding is not None and self._finding[0] == kinds.NOTHING
+            judged = judge_schedules(
+                program, assumption_of=lambda found: _outcome(found).assumption, **options
+            )
+            text = self._reported(judged, is_saved="schedule" in options)
+            is_clean = judged.kind == NOTHING
             if is_clean and not self._has_changed and (name := program.changed.value):
                 self._doubts.append(OmissionKind.UNSEEN_CHANGE.of(name.decode(errors="ignore")))
         except UsageError as error:
@@ -156,43 +176,35 @@ class InterleavedTest:
         if text:
             pytest.fail(plain(text), pytrace=False)
 
-    def _judged(self, found: Interleaving, *, is_saved: bool) -> str:
-        deciding = found.failure or found.first
-        outcome: RunOutcome = (deciding and deciding.outcome) or RunOutcome()
+    def _reported(self, judged: ScheduleJudgement, *, is_saved: bool) -> str:
+        """Take the reports of the deciding run. Return a message if they do not show a failure."""
+        found = judged.found
+        outcome = _outcome(found)
         if INTERRUPTION in found.omissions:
             raise KeyboardInterrupt
         if outcome.exit is not None:
             pytest.exit(*outcome.exit)
         revived = self._config.hook.pytest_report_from_serializable
-        self._reports = [revived(config=self._config, data=one) for one in outcome.reports]
+        self._reports = [revived(config=self._config, data=report) for report in outcome.reports]
         if found.failure and found.ending and found.ending.signature == "skipped":
             return ""
-        kind, reason = _kind(found, outcome), found.reason
-        self._doubts = list(found.omissions)
-        if (
-            kind == kinds.NOTHING
-            and found.schedules == 1
-            and self._share is not None
-            and not is_saved
-        ):
-            self._doubts.append(OmissionKind.UNDELAYED_TEST.of())
-        is_ours = kind == kinds.UNDELAYED and found.ending and found.ending.kind is AbortKind.RAISED
-        self._runs_plainly = self._mark is None and bool(kind == kinds.UNSCHEDULED or is_ours)
-        reason += f"; {outcome.assumption}" * (kind == kinds.SHORT_DELAYS)
-        reason = "; ".join(found.hindrances) if found and kind == kinds.UNSCHEDULED else reason
-        self._finding = kind, plain(reason), found.schedules
+        self._judged = judged
+        self._doubts = list(judged.omissions)
+        has_raised = found.ending is not None and found.ending.kind is AbortKind.RAISED
+        may_be_our_fault = judged.kind == UNSCHEDULED or (judged.kind == UNDELAYED and has_raised)
+        self._runs_plainly = self._mark is None and may_be_our_fault
         if self._runs_plainly:
             return ""
         for text, category, file, line in outcome.warned:
             warnings.showwarning(text, category, file, line)
-        if kind == kinds.NOTHING:
+        if judged.kind == NOTHING:
             self._warn(found.notes if is_saved else found.hindrances)
             self._pass_on_changes(outcome)
             return ""
         text = "\n".join((str(found), *self._saved(found, is_saved=is_saved)))
         if not (found.failure and outcome.is_reported):
             return text
-        for report in [one for one in self._reports if one.failed][:1]:
+        for report in [report for report in self._reports if report.failed][:1]:
             if add_section := getattr(report.longrepr, "addsection", None):
                 add_section("schedule", plain(text))
             else:
@@ -206,7 +218,8 @@ class InterleavedTest:
         if self._mark and (needs_loop or outcome.virtual_seconds > _BRIEF):
             self._doubts += OmissionKind.UNSEEN_CHANGE.each(sorted(outcome.changed))
         elif outcome.changed:
-            self._runs_plainly, self._is_only_for_fixtures = True, self._mark is not None
+            self._runs_plainly = True
+            self._is_only_for_fixtures = self._mark is not None
 
     def _warn(self, notes: Iterable[str]) -> None:
         for note in notes if self._mark else ():
@@ -225,9 +238,6 @@ class InterleavedTest:
         return lines
 
 
-def _kind(found: Interleaving, outcome: RunOutcome) -> str:
-    if found.failure is None:
-        return kinds.UNSCHEDULED if found.is_doubtful else kinds.NOTHING
-    if found.first is not None and found.first.ending and not found.failure.schedule.decisions:
-        return kinds.UNDELAYED
-    return kinds.SHORT_DELAYS if outcome.assumption else kinds.RACE
+def _outcome(found: Interleaving) -> RunOutcome:
+    deciding = found.failure or found.first
+    return (deciding and deciding.outcome) or RunOutcome()

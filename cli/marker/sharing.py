@@ -27,36 +27,40 @@ class SharedState:
 
     def __init__(self, item: Any) -> None:
         self._item = item
-        known = (one for some in item._fixtureinfo.name2fixturedefs.values() for one in some)
-        shared = (one for one in known if one.scope != "function" and one.cached_result)
-        self._before = {one: self._reached(one) for one in shared}
+        known = (
+            fixture for some in item._fixtureinfo.name2fixturedefs.values() for fixture in some
+        )
+        shared = (
+            fixture for fixture in known if fixture.scope != "function" and fixture.cached_result
+        )
+        self._before = {fixture: self._reached(fixture) for fixture in shared}
 
     def changed(self) -> set[str]:
         """The names of the fixtures for which any of that is no longer the same."""
         return {
-            one.argname
-            for one, before in self._before.items()
-            if len(now := self._reached(one)) != len(before)
+            fixture.argname
+            for fixture, before in self._before.items()
+            if len(now := self._reached(fixture)) != len(before)
             or not all(map(operator.is_, now, before))
         }
 
     def _reached(self, fixture: Any) -> list[object]:
         found = self._roots(fixture)
         seen = set[int]()
-        for one in found:
-            module = str(getattr(type(one), "__module__", ""))
-            is_data = not (issubclass(type(one), _CODE) or module.startswith(_MACHINERY))
-            if is_data and id(one) not in seen and len(found) < _MOST_OBJECTS:
-                seen.add(id(one))
+        for value in found:
+            module = str(getattr(type(value), "__module__", ""))
+            is_data = not (issubclass(type(value), _CODE) or module.startswith(_MACHINERY))
+            if is_data and id(value) not in seen and len(found) < _MOST_OBJECTS:
+                seen.add(id(value))
                 with suppress(Exception):
-                    object.__getattribute__(one, "__dict__")  # Python makes it on first use
-                found += gc.get_referents(one)
+                    object.__getattribute__(value, "__dict__")  # Python makes it on first use
+                found += gc.get_referents(value)
         return found
 
     def _roots(self, fixture: Any) -> list[object]:
         if fixture.argname.startswith(_OF_CLASS):
-            owners = (one for one in self._item.cls.__mro__ if one is not object)
-            return [x for one in owners for name, x in vars(one).items() if name[:2] != "__"]
+            owners = (owner for owner in self._item.cls.__mro__ if owner is not object)
+            return [x for owner in owners for name, x in vars(owner).items() if name[:2] != "__"]
         function = inspect.unwrap(fixture.func)
         if fixture.argname.startswith("_xunit_setup_module"):
             module = vars(self._item.module)
@@ -64,7 +68,7 @@ class SharedState:
         code = getattr(function, "__code__", None)
         if code is None or not is_own(code.co_filename) or not fixture.cached_result:
             return []
-        teardowns = [one for one in fixture._finalizers if not _is_pytests(one)]
+        teardowns = [finalizer for finalizer in fixture._finalizers if not _is_pytests(finalizer)]
         named = [function.__globals__.get(name) for name in code.co_names]
         return [*teardowns, fixture.cached_result[0], *named] if teardowns else []
 

@@ -94,7 +94,13 @@ class SavedSchedule:
             raise ValueError("`patience` must be a number of turns, and `hash_seed` a string")
         if type(usual := found.get("usual", [])) is not list:
             raise ValueError("`usual` must be a list")
-        return cls(Schedule.read(found.get("schedule")), patience=patience, hash_seed=seed, usual=tuple(map(str, usual)), string_hash=found.get("string_hash"))
+        return cls(
+            Schedule.read(found.get("schedule")),
+            patience=patience,
+            hash_seed=seed,
+            usual=tuple(map(str, usual)),
+            string_hash=found.get("string_hash"),
+        )
 
     @classmethod
     def read(cls, path: Path) -> Self:

@@ -8,10 +8,10 @@ import traceback
 from types import FrameType
 from typing import Any
 
-from ...harness.event_loop.loop import SimulatedLoop
-from ...harness.event_loop.schedule import LATE, STALL, ScheduleDecision
-from ...harness.event_loop.scheduler import SLACK
-from ...harness.user_errors import is_foreign, place
+from ....harness.event_loop.loop import SimulatedLoop
+from ....harness.event_loop.schedule import LATE, STALL, ScheduleDecision
+from ....harness.event_loop.scheduler import SLACK
+from ....harness.user_errors import is_foreign, place
 
 _LONG = 1.0  # seconds of delays: tests give their leases and caches about so long to live
 _CLOCKS = {"time", "monotonic", "perf_counter", "current_time", "now", "utcnow"}
@@ -21,15 +21,17 @@ class TimingAssumptions:
     """Watches the timers that the test function itself sets: its sleeps and its time-outs."""
 
     def __init__(self, loop: SimulatedLoop, test: Any) -> None:
-        self._scheduler, self._note = loop.scheduler, loop.scheduler.note
+        self._scheduler = loop.scheduler
+        self._note = loop.scheduler.note
         self._code = getattr(inspect.unwrap(test), "__code__", None)
         self._timers: list[tuple[float, str]] = []
         self._delays: list[tuple[float, float]] = []
-        loop.on_timer, loop.scheduler.note = self._set, self._decided
+        loop.on_timer = self._set
+        loop.scheduler.note = self._decided
 
     def _set(self, when: float) -> None:
         callers = traceback.walk_stack(sys._getframe())
-        frame, line = next((one for one in callers if _is_caller(one[0])), (None, 0))
+        frame, line = next((caller for caller in callers if _is_caller(caller[0])), (None, 0))
         if frame is not None and frame.f_code is self._code:
             self._timers.append((when, place(frame.f_code.co_filename, line)))
 
@@ -39,13 +41,15 @@ class TimingAssumptions:
 
     def broken(self, error: BaseException | None) -> str:
         """The assumption that the delays so far have broken; empty if there is none, or a fault."""
-        taken = [one for one, _ in self._scheduler.taken]
-        if any(one.kind not in (LATE, STALL) for one in taken) or not any(o.seconds for o in taken):
+        taken = [decision for decision, _ in self._scheduler.taken]
+        if any(decision.kind not in (LATE, STALL) for decision in taken):
+            return ""
+        if not any(decision.seconds for decision in taken):
             return ""
         for when, line in self._timers:
             if any(began - 2 * SLACK <= when <= ended + 2 * SLACK for began, ended in self._delays):
                 return f"a delay outlasts its own sleep or time-out ({line})"
-        if sum(one.seconds for one in taken) >= _LONG:
+        if sum(decision.seconds for decision in taken) >= _LONG:
             return "it needs delays of a second or more"
         if isinstance(error, TimeoutError):
             return "a delay outlasts a time-out"

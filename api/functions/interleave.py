@@ -1,0 +1,150 @@
+"""The function behind `quorate interleave`."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from ...checkers.code.interleaving import Interleaving
+from ...checkers.code.interleaving.search import TIME_LIMIT
+from ...support.annotations import signature_of
+from ...support.errors import UsageError
+from ...support.omissions import OmissionKind
+from ...support.plurals import counted
+from ...support.results import CommandResult
+from .. import arguments
+from ..arguments import PathLike
+from ..calls import api_function
+from ..catalog.loading import load_module, member, split
+from ..catalog.objects import held
+from ..catalog.packages import importing_releases
+from ..folders import DEFAULT_TRACE_DIR, require_trace_dir
+from ..judging.schedules import judge_schedules
+from ..observer import notify
+from ..progress import ProgressCallback
+from ..results import Result
+
+MOST_PREEMPTIONS = 1000
+
+
+@dataclass(frozen=True)
+class InterleavingReport:
+    """The search of a `program`, and the file in which its failing schedule is `saved`."""
+
+    program: str
+    found: Interleaving
+    saved: Path | None = None
+
+    def document(self) -> dict[str, Any]:
+        """The search as JSON data."""
+        saved = str(self.saved) if self.saved else None
+        return {"program": self.program, **self.found.document(), "saved": saved}
+
+
+class InterleavedProgram(Result[InterleavingReport]):
+    """The result of `interleave`."""
+
+    def _document(self) -> dict[str, Any]:
+        return self.evidence.document()
+
+
+@api_function
+def interleave(
+    program: Callable[[], object] | str,
+    *,
+    faults: Iterable[str] | None = None,
+    max_delay: float | None = None,
+    lines: bool = False,
+    preemptions: int | None = None,
+    time_limit: float = TIME_LIMIT,
+    schedules: int | None = None,
+    seed: int = 0,
+    workers: int | None = None,
+    schedule: PathLike | None = None,
+    releases: Iterable[str] | None = None,
+    trace_dir: PathLike | None = None,
+    progress: ProgressCallback | None = None,
+) -> Result[InterleavingReport]:
+    """Run a function without arguments under many schedules, as `quorate interleave` does.
+
+    `releases` are the `NAME==VERSION` of `--with`, for libraries that are not imported yet.
+    A sample never shows that a program is right, so the status is at best `Status.INCONCLUSIVE`.
+    A saved `schedule` that passes has a doubt if it was found under another PYTHONHASHSEED.
+    """
+    arguments.require_whole(0, MOST_PREEMPTIONS, preemptions=preemptions)
+    arguments.require_whole(0, arguments.LARGEST_SEED, seed=seed)
+    arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
+    arguments.require_whole(schedules=schedules)
+    arguments.require_seconds(time_limit=time_limit, max_delay=max_delay)
+    faults = [kind for text in arguments.names_of("faults", faults) for kind in text.split(",")]
+    schedule = arguments.optional_path("schedule", schedule)
+    folder = arguments.optional_path("trace_dir", trace_dir)
+    require_trace_dir(folder)
+    is_of_threads = lines or preemptions is not None
+    if schedule is not None and (faults or max_delay or schedules or seed or is_of_threads):
+        raise UsageError("--schedule repeats a run: it takes no option of the search")
+    if not (isinstance(program, str) or callable(program)):
+        raise arguments.refusal("program", program, "a function, or its FILE.py:FUNCTION")
+    name = arguments.code_name(program)
+    with importing_releases(arguments.names_of("releases", releases)):
+        judged = judge_schedules(
+            _function_named(name),
+            schedule=schedule,
+            time_limit=time_limit or TIME_LIMIT,
+            schedules=schedules,
+            seed=seed,
+            faults=faults,
+            max_delay=max_delay,
+            workers=workers,
+            lines=lines,
+            preemptions=preemptions,
+        )
+    found = judged.found
+    saved = None
+    if found.failure is not None:
+        saved = schedule or _save(found, name, folder or DEFAULT_TRACE_DIR)
+    covered = counted(found.different, "different schedule")
+    verdict = CommandResult(
+        status=found.verdict.status,
+        outcome=found.verdict.value,
+        reason=found.reason,
+        evidence=InterleavingReport(name, found, saved),
+        covered=covered,
+        omissions=(*judged.omissions, OmissionKind.SAMPLE.of(f"all but {covered}")),
+    )
+    return InterleavedProgram.of(verdict)
+
+
+def _function_named(program: str) -> Callable[[], object]:
+    try:
+        place, name = split(program)
+    except UsageError:
+        raise UsageError(f"{program!r} is not FILE.py:FUNCTION or MODULE:FUNCTION") from None
+    function = held(program)
+    if function is None:
+        function = member(load_module(place), name, "function")
+    if not callable(function) or inspect.isclass(function) or _is_generator(function):
+        raise UsageError(f"{name} in {place} is not an `async def` or a `def` without `yield`")
+    try:
+        signature_of(function, follow_wrapped=False).bind()
+    except TypeError as error:
+        raise UsageError(f"{name} in {place} must run without arguments: {error}") from None
+    return function
+
+
+def _is_generator(function: Callable[..., object]) -> bool:
+    inner = inspect.unwrap(function)
+    return inspect.isgeneratorfunction(inner) or inspect.isasyncgenfunction(inner)
+
+
+def _save(found: Interleaving, program: str, folder: Path) -> Path | None:
+    place, name = split(program)
+    stem = Path(place).name.removesuffix(".py").strip("<>")
+    path = folder / f"{stem}.{name}.schedule.json"
+    if problem := found.save(path, program):
+        notify(f"error: {problem}")
+        return None
+    return path
