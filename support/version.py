@@ -4,3 +4,4 @@ It stands here and not in the metadata of the installed distribution: a checkout
 """
 
 VERSION = "0.2.0"
+"""The version of Quorate."""
