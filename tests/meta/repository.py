@@ -13,7 +13,9 @@ import sys
 import tomllib
 from collections import Counter
 from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from functools import cache
+from importlib.util import resolve_name
 from pathlib import Path
 from typing import NamedTuple, TypeGuard
 
@@ -67,6 +69,11 @@ LAYERS: dict[str, set[str] | None] = {
     "docs": EVERYTHING,
 }
 STANDARD_LIBRARY_ONLY = {"implementations", *SHARED}
+# Messages and generated code rightly name the other layers, as in advice to import from `models`.
+ENTRY_LAYERS = {"api", "cli", "tools"}
+MODULE_IN_STRING = re.compile(
+    r"""(?:^|\b(?:from|import) +|-m +|["'])(quorate\.[\w.]+)|^(\.+\w[\w.]*)$"""
+)
 COMPILER = re.compile(
     r"quorate\.(checkers\.specs\.(explorer|symbolic)|language\.(compiler|ir|inference|tla|schema"
     r"|evaluation|symmetry|syntax|instance|reference|outline))\b"
@@ -229,6 +236,36 @@ def layering(root: Path) -> list[str]:
             if rest and other != layer and other not in allowed and not hook:
                 found.append(f"{where}:{line}: {layer} may not import {other} ({target})")
     return sorted(found)
+
+
+def layering_in_strings(root: Path) -> list[str]:
+    """Strings that lead up into an entry layer: code for `-c`, or a module to run or import."""
+    found = []
+    for path in python_files(root):
+        layer = layer_of(module_name(root, path))
+        allowed = LAYERS.get(layer)
+        if allowed is EVERYTHING:
+            continue
+        for line, target in _modules_in_strings(root, path):
+            other = layer_of(target.removeprefix("quorate."))
+            if other in ENTRY_LAYERS - allowed - {layer}:
+                found.append(f"{path.relative_to(root)}:{line}: {layer} may not import {other}")
+    return found
+
+
+def _modules_in_strings(root: Path, path: Path) -> Iterator[tuple[int, str]]:
+    text = path.read_text(encoding="utf-8")
+    if not re.search(rf"[. ]({'|'.join(ENTRY_LAYERS)})\b", text):
+        return  # Parsing every file takes seconds.
+    package = ".".join(["quorate", *path.relative_to(root).parent.parts])
+    nodes = list(ast.walk(ast.parse(text)))
+    docstrings = {node.value for node in nodes if isinstance(node, ast.Expr)}
+    for node in nodes:
+        if isinstance(node, ast.Constant) and node not in docstrings:
+            code = str(node.value).replace("from quorate import ", "import quorate.")
+            for absolute, relative in MODULE_IN_STRING.findall(code):
+                with suppress(ImportError):  # More dots than packages: it is no module.
+                    yield node.lineno, resolve_name(absolute or relative, package)
 
 
 def plain_engine(root: Path) -> list[str]:

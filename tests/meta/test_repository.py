@@ -16,6 +16,7 @@ ROOT = Path(__file__).parents[2]
 Rule = Callable[[Path], list[str]]
 RULES: list[Rule] = [
     repository.layering,
+    repository.layering_in_strings,
     repository.plain_engine,
     repository.handlers,
     repository.circles,
@@ -132,6 +133,28 @@ def test_the_made_up_repository_keeps_every_rule(tree: Path) -> None:
 def test_a_breach_is_found(tree: Path, rule: Rule, name: str, text: str, complaint: str) -> None:
     write(tree, name, text)
     assert complaint in "\n".join(rule(tree))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        'CODE = "from quorate.cli.main import main; main()"',
+        'CODE = f"import quorate.cli.{name}"',
+        'CODE = "from quorate import cli"',
+        'run([python, "-m", "quorate.cli"])',
+        'system("python -m quorate.cli")',
+        'import_module("..cli.main", __package__)',
+    ],
+)
+def test_an_import_in_a_string_is_found(tree: Path, text: str) -> None:
+    write(tree, "tools/x.py", text)
+    write(tree, "api/x.py", text)
+    assert repository.layering_in_strings(tree) == ["api/x.py:1: api may not import cli"]
+
+
+def test_a_docstring_or_advice_is_no_import(tree: Path) -> None:
+    write(tree, "language/x.py", '"""See python -m quorate.cli."""\nx = "use `quorate.api.check`"')
+    assert repository.layering_in_strings(tree) == []
 
 
 def test_the_language_has_no_circle_either(tree: Path) -> None:
