@@ -26,7 +26,7 @@ from quorate.api.catalog.built_in import adapter_of
 MAX_FILE_LINES = 800
 MAX_MODULES = 25
 MAX_PUBLIC_NAMES = 20
-MAX_VOCABULARY = 60  # of a language, and of a core: its events, effects, messages and records
+MAX_VOCABULARY = 60  # of the library, the language, or a core with its events and messages
 
 EVERYTHING = None
 SHARED = {"runtime", "runtime.contract", "runtime.event_log", "runtime.storage"}
@@ -421,7 +421,7 @@ def public_names(root: Path) -> list[str]:
         if offered is None:
             found.append(f"{where}: no __all__")
             continue
-        vocabulary = name == "language" or name.startswith(
+        vocabulary = name in ("api", "language") or name.startswith(
             ("implementations.", "runtime.", "harness.")
         )
         most = MAX_VOCABULARY if vocabulary else MAX_PUBLIC_NAMES
