@@ -121,6 +121,7 @@ PAGES = {  # each with the pages whose files it continues
     "start.md": (),
     "tutorial.md": (),
     "test-your-code.md": LEASE,
+    "library.md": LEASE,
     "kafka.md": (),
     "from-tla.md": (),
     "language.md": (),
