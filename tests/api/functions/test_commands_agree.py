@@ -42,6 +42,7 @@ class Mirror(Spec):
 """
 KEEPS_HOLDERS = "server.py", "self.holders.discard(client)", "pass"
 OVERFLOWS = "lease.py", "between(0, 2)", "between(0, 1)"
+LENDS_TWICE = "server.py", "return False", "pass"
 SAVE_TRACE = "check lease --flaw impatient"
 
 
@@ -88,6 +89,39 @@ CASES = [
         2,
         before=SAVE_TRACE,
     ),
+    Case("validate good.ndjson --model lease", lambda: api.validate("good.ndjson", "lease"), 0),
+    Case("validate bad.ndjson --model lease", lambda: api.validate(Path("bad.ndjson"), "lease"), 1),
+    Case("validate none.ndjson --model lease", lambda: api.validate("none.ndjson", "lease"), 2),
+    Case(
+        "histories fresh.jsonl --model register",
+        lambda: api.histories("fresh.jsonl", "register"),
+        0,
+    ),
+    Case(
+        "histories fresh.jsonl stale.jsonl --model register",
+        lambda: api.histories(["fresh.jsonl", Path("stale.jsonl")], "register"),
+        1,
+    ),
+    Case(
+        "histories none.jsonl stale.jsonl --model register",
+        lambda: api.histories(["none.jsonl", "stale.jsonl"], "register"),
+        2,
+    ),
+    Case("histories fresh.jsonl --order any", lambda: api.histories("fresh.jsonl", order="any"), 2),
+    Case(
+        "interleave server.py:two_clients --schedules 3",
+        lambda: api.interleave("server.py:two_clients", schedules=3),
+        3,
+    ),
+    Case(
+        "interleave server.py:two_clients",
+        lambda: api.interleave("server.py:two_clients"),
+        1,
+        edit=LENDS_TWICE,
+    ),
+    Case("interleave server.py:Server", lambda: api.interleave("server.py:Server"), 2),
+    Case("stress raft --faults flood", lambda: api.stress("raft", faults=["flood"]), 2),
+    Case("resolve --database none --data none", lambda: api.resolve("none", data="none"), 2),
     Case("conform lease", lambda: api.conform("lease"), 0),
     Case("conform lease", lambda: api.conform("lease"), 1, edit=KEEPS_HOLDERS),
     Case("conform turns.py", lambda: api.conform("turns.py"), 2),
