@@ -15,20 +15,29 @@ from ..support.version import VERSION as __version__  # noqa: N811
 if TYPE_CHECKING:
     from ..checkers.code.stress.target import NodeGroup, StressTarget
     from ..checkers.errors import SpecProblem
+    from ..checkers.specs.review.result import ReviewResult
     from ..language.base.diagnostics import SpecErrors
+    from ..reports.contents import ReportContents
     from ..reports.judged import JobResult
+    from ..reports.measures import MarkovReport
     from ..support.errors import UsageError
     from ..support.limits import LimitReached
     from ..support.results import Status
     from .catalog.configuration import CiConfiguration
+    from .functions.bisect import BisectReport, bisect
     from .functions.check import check
     from .functions.ci import ci
     from .functions.conform import conform
     from .functions.histories import JudgedHistory, histories
     from .functions.import_trace import ImportReport, import_trace
+    from .functions.infer import InferenceReport, infer
     from .functions.interleave import InterleavingReport, interleave
+    from .functions.measure import measure
+    from .functions.mutate import MutationReport, mutate
     from .functions.replay import replay
+    from .functions.report import ReportResult, report
     from .functions.resolve import ResolutionReport, resolve
+    from .functions.review import review
     from .functions.stress import StressReport, stress
     from .functions.validate import LogCheckReport, validate
     from .progress import Progress
@@ -48,6 +57,12 @@ __all__ = [
     "import_trace",
     "histories",
     "interleave",
+    "review",
+    "mutate",
+    "infer",
+    "measure",
+    "bisect",
+    "report",
     "Result",
     "Status",
     "Counterexample",
@@ -66,6 +81,13 @@ __all__ = [
     "ImportReport",
     "JudgedHistory",
     "InterleavingReport",
+    "ReviewResult",
+    "MutationReport",
+    "InferenceReport",
+    "MarkovReport",
+    "BisectReport",
+    "ReportResult",
+    "ReportContents",
     "UsageError",
     "SpecErrors",
     "SpecProblem",
@@ -84,6 +106,12 @@ _HOMES = {
     "import_trace": ".functions.import_trace",
     "histories": ".functions.histories",
     "interleave": ".functions.interleave",
+    "review": ".functions.review",
+    "mutate": ".functions.mutate",
+    "infer": ".functions.infer",
+    "measure": ".functions.measure",
+    "bisect": ".functions.bisect",
+    "report": ".functions.report",
     "Result": ".results",
     "Status": "..support.results",
     "Counterexample": ".results",
@@ -102,6 +130,13 @@ _HOMES = {
     "ImportReport": ".functions.import_trace",
     "JudgedHistory": ".functions.histories",
     "InterleavingReport": ".functions.interleave",
+    "ReviewResult": "..checkers.specs.review.result",
+    "MutationReport": ".functions.mutate",
+    "InferenceReport": ".functions.infer",
+    "MarkovReport": "..reports.measures",
+    "BisectReport": ".functions.bisect",
+    "ReportResult": ".functions.report",
+    "ReportContents": "..reports.contents",
     "UsageError": "..support.errors",
     "SpecErrors": "..language.base.diagnostics",
     "SpecProblem": "..checkers.errors",

@@ -7,6 +7,7 @@ import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from enum import Enum
 from pathlib import Path
+from typing import Any
 
 from ..checkers.code.stages import CampaignStage, stages_named
 from ..harness.adapter import Adapter
@@ -88,6 +89,13 @@ def path_of(option: str, place: PathLike) -> Path:
     if not text.strip() or "\0" in text:  # Path("") would be the current folder
         raise refusal(option, place, "the path of a file or folder")
     return Path(text)
+
+
+def one_or_many(given: object) -> list[Any]:
+    """The values of an option that takes None, a single value or several."""
+    if given is None:
+        return []
+    return list(given) if isinstance(given, Iterable) and not isinstance(given, str) else [given]
 
 
 def optional_path(option: str, place: PathLike | None) -> Path | None:

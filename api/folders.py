@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
 from ..support.errors import UsageError
+from ..support.files import write_whole
 from .observer import notify
 
 DEFAULT_TRACE_DIR = Path("quorate-traces")
@@ -49,3 +51,23 @@ def require_writable(folder: Path, what: str, *, create: bool = False) -> None:
             pass
     except OSError as error:
         raise UnwritablePath(f"{what}: cannot write in {there}: {error.strerror}") from None
+
+
+def require_file(path: Path, what: str) -> None:
+    """Raise UsageError for a path that cannot be a file, UnwritablePath for a protected one."""
+    if path.is_dir():
+        raise UsageError(f"{what}: is a folder")
+    if path.is_file() or not path.exists():  # else a device, or a pipe
+        require_writable(path.parent, what)
+    if path.exists() and not os.access(path, os.W_OK):
+        raise UnwritablePath(f"{what}: the file is not writable")
+
+
+def write_or_note(path: Path, text: str, option: str) -> bool:
+    """Write the file of an option and return True. A failure is only noted, to keep the verdict."""
+    try:
+        write_whole(path, text)
+    except OSError as error:
+        notify(f"error: {option} {path}: not written: {error.strerror}")
+        return False
+    return True

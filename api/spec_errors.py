@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from ..checkers.errors import FailingSpec, SpecProblem
 from ..language.base.diagnostics import Code, Diagnostic, ImportFailure, SpecErrors, UnusableSpec
+from ..support.errors import UsageError
 from ..support.files import from_here
 from ..support.omissions import SourceLine
 
@@ -19,8 +20,18 @@ SpecErrorEntry = dict[str, object]
 _PLACE = ("line", "column", "end_line", "end_column")
 
 
+class FailedCheck(UsageError):
+    """A spec that has to hold does not. `entries` are the errors that its check has found."""
+
+    def __init__(self, message: str, entries: tuple[SpecErrorEntry, ...] = ()) -> None:
+        super().__init__(message)
+        self.entries = entries
+
+
 def entries_of(error: BaseException) -> tuple[SpecErrorEntry, ...]:
     """The errors in a spec that an exception reports. A wrong call reports none."""
+    if isinstance(error, FailedCheck):
+        return error.entries
     if isinstance(error, SpecErrors):
         return tuple(map(_entry, error.diagnostics))
     for cause in (error, error.__context__):  # a caller may raise it again with more words

@@ -413,6 +413,8 @@ def from_manifest(manifest: Manifest) -> Model:
     """The model that a manifest describes, under the name by which `find` has it: `file.py:Class`
     for one that is not the suite's.
     """
+    if held(manifest.spec) is not None:
+        return dataclasses.replace(find(manifest.spec), manifest=manifest)
     place, name = loading.split(spec_place(manifest))
     spec = _spec_class(loading.load_module(place), name)
     known = manifest.name if is_built_in(manifest.path) else f"{place}:{name}"

@@ -6,6 +6,7 @@ A core may have several specs, each with its own adapter and options. The checks
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from functools import cache, partial
 from pathlib import Path
 from types import ModuleType
@@ -16,13 +17,16 @@ from ...checkers.code.mutation.trials import MutationTarget, spec_modules
 from ...support.errors import UsageError
 from ..catalog.built_in import CODE_PACKAGES, CORPUS
 from ..catalog.flaws import corpus_file
+from ..catalog.loading import split
 from ..catalog.manifest import InstanceEntry
+from ..catalog.objects import IN_MEMORY, module_of, name_of
 from ..catalog.registry import Model, from_manifest, manifests
 from ..catalog.settings import resolve_settings
+from ..observer import notify
 from ..running.instances import build
 from ..running.replay import load
 
-_BUILT_IN = tuple(f"quorate.{one}." for one in CODE_PACKAGES)
+_BUILT_IN = tuple(f"quorate.{package}." for package in CODE_PACKAGES)
 
 
 @cache
@@ -33,6 +37,26 @@ def _modules(adapter: ModuleType) -> tuple[str, ...]:
         return found
     package = adapter.__name__.split(".")[:3]
     return tuple(name for name in found if name.split(".")[:3] == package)
+
+
+def importable_name(model: Model, adapter: object) -> str:
+    """The name by which each trial imports an adapter again. Raises UsageError if it has none.
+
+    The object itself would go on using the unmutated code, and every mutant would survive.
+    """
+    if isinstance(adapter, str):
+        return adapter
+    for listed, place in model.adapters.items():  # The reasons for survivors go by these names.
+        with suppress(UsageError):  # Another implementation may need a library that is missing.
+            if getattr(model.adapter_module(listed), split(place)[1], None) is adapter:
+                return listed
+    name = name_of(adapter)
+    if name.startswith(IN_MEMORY) or module_of(adapter).__name__ == "__main__":
+        raise UsageError(
+            f"{split(name)[1]} cannot be imported again for each mutant: give a class or a "
+            "function from the top of an imported module, or the adapter's `file.py:name`"
+        )
+    return name
 
 
 def code_of(model: Model, name: str, tests: Sequence[str] = ()) -> MutationTarget:
@@ -49,8 +73,13 @@ def code_of(model: Model, name: str, tests: Sequence[str] = ()) -> MutationTarge
         modules |= dict.fromkeys(_modules(other.adapter_module(called)))
         checks += _parts(other, called)
     checks.sort(key=lambda part: isinstance(part, MutantConformanceCheck))
-    kept = frozenset(spec_modules(model.spec) - {model.adapter_module(name).__name__})
-    mutated = tuple(one for one in modules if one not in kept)
+    adapter = model.adapter_module(name).__name__
+    kept = frozenset(spec_modules(model.spec) - {adapter})
+    mutated = tuple(module for module in modules if module not in kept)
+    spared = ", ".join(module for module in modules if module in kept)
+    if spared and adapter in implementation_modules(module_of(model.spec)):
+        advice = "give the spec a module of its own"
+        notify(f"warning: not mutated, since the spec's module imports it: {spared}; {advice}")
     return MutationTarget(mutated, tuple(checks), tuple(tests), kept)
 
 

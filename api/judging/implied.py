@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import inspect
 from collections.abc import Sequence
 from pathlib import Path
 
 from ..catalog.manifest import Manifest, PropertyEntry
+from ..catalog.objects import IN_MEMORY, module_of
 from ..catalog.registry import Model
 from ..catalog.settings import InstanceWithoutManifest, assignments, resolve_settings
 from ..running.instances import runnable
@@ -19,14 +19,31 @@ def implied_manifest(model: Model, set_: Sequence[str]) -> Manifest:
     """
     parameters = resolve_settings(model, set_=set_).parameters
     runnable(model, parameters, ())
-    file, name = Path(inspect.getfile(model.spec)), model.spec.__name__
+    module = module_of(model.spec)
+    file = Path(getattr(module, "__file__", None) or IN_MEMORY)
+    name = model.spec.__name__
     place = model.name.rpartition(":")[0]
-    place = file.stem if place.endswith(".py") else place
-    own = vars(inspect.getmodule(model.spec))
+    if place.endswith(".py"):
+        place = file.stem
     outside = []
-    for claim, one in model.outside.items():
-        module = place if own.get(one.__name__) is one else one.__module__
-        outside.append(PropertyEntry(claim, f"{module}:{one.__name__}"))
+    for claim, function in model.outside.items():
+        home = place if vars(module).get(function.__name__) is function else function.__module__
+        outside.append(PropertyEntry(claim, f"{home}:{function.__name__}"))
     called = "-".join(assignments(parameters)).replace("=", "-") or "default"
-    entries = tuple(outside), (InstanceWithoutManifest(called, parameters),)
-    return Manifest(file, name.lower(), f"{place}:{name}", name, "", (), (), *entries, ())
+    return Manifest(
+        path=file,
+        name=name.lower(),
+        spec=f"{place}:{name}",
+        title=name,
+        source="",
+        asked_for=(),
+        inductive=(),
+        properties=tuple(outside),
+        instances=(InstanceWithoutManifest(called, parameters),),
+        implementations=(),
+    )
+
+
+def is_implied(manifest: Manifest) -> bool:
+    """Return True for a manifest that `implied_manifest` has made."""
+    return any(isinstance(entry, InstanceWithoutManifest) for entry in manifest.instances)

@@ -37,7 +37,8 @@ MOST_STATES = 1_000_000
 """States of one search without an assumption."""
 FAULT_SWITCHES = {"lossy": Kind.DROP, "duplicating": Kind.DUPLICATE}
 """The parameters with which Quorate's networks allow a fault. One that is on assumes nothing."""
-_FARTHEST, _MOST_CHANGES = 3, 3  # from a parameter's value; and searches for a condition
+_FARTHEST = 3  # from a parameter's value
+_MOST_CHANGES = 3  # searches for one condition
 
 _Found = tuple[Instance, CheckResult]
 _Checker = Callable[[CheckLimits], _Found]
@@ -51,22 +52,22 @@ def premises(
     conditions: Sequence[Assumption] = (),
 ) -> tuple[ModelAssumption, ...]:
     """The assumptions under which claims hold. All searches together take about `seconds`."""
-    holding = [one for one in cases if one.holds and not (one.flaws or one.is_proof)]
+    holding = [case for case in cases if case.holds and not (case.flaws or case.is_proof)]
     trials = _AssumptionChecks(model, Deadline(seconds), seconds / 3)
     limits = list(_limits(cases, holding, meanings, trials))
     found = [
         *(premise for _, premise in limits),
         *_of_flaws(holding, trials),
-        *_of_progress([one for one in cases if not one.flaws], meanings, trials),
+        *_of_progress([case for case in cases if not case.flaws], meanings, trials),
         *_of_settings(holding, {name for names, _ in limits for name in names}, meanings, trials),
-        *(_of_condition(one, holding, trials) for one in conditions),
+        *(_of_condition(condition, holding, trials) for condition in conditions),
     ]
     once: dict[str, ModelAssumption] = {}
-    for one in sorted(found, key=lambda one: not one.breaks):
-        first = once.setdefault(one.text, one)
-        if one is not first and one.breaks:
-            claims = tuple(dict.fromkeys((*first.claims, *one.claims)))
-            once[one.text] = replace(first, claims=claims)
+    for premise in sorted(found, key=lambda premise: not premise.breaks):
+        first = once.setdefault(premise.text, premise)
+        if premise is not first and premise.breaks:
+            claims = tuple(dict.fromkeys((*first.claims, *premise.claims)))
+            once[premise.text] = replace(first, claims=claims)
     return tuple(once.values())
 
 
@@ -92,20 +93,22 @@ def _limits(
     for case in cases:
         if case.flaws or case.shown is None or case.judged.expected == "holds":
             continue
-        name, own = case.shown.property, _parameters(case)
+        name = case.shown.property
+        own = _parameters(case)
         differences = [
-            (one, tuple(key for key, value in own.items() if _parameters(one).get(key) != value))
-            for one in holding
-            if name in one.judged.result.properties
+            (other, tuple(key for key in own if _parameters(other).get(key) != own[key]))
+            for other in holding
+            if name in other.judged.result.properties
         ]
-        nearest, names = min(differences, key=lambda one: len(one[1]), default=(case, ()))
+        nearest, names = min(differences, key=lambda pair: len(pair[1]), default=(case, ()))
         alone = [_alone(key, nearest, case, name, trials) for key in names if names[1:]]
-        if any(one.breaks for one in alone):
-            for key, one in zip(names, alone, strict=True):
-                if not one.is_spare:
-                    yield (key,), replace(one, meaning=_descriptions([key], meanings))
+        if any(premise.breaks for premise in alone):
+            for key, premise in zip(names, alone, strict=True):
+                if not premise.is_spare:
+                    yield (key,), replace(premise, meaning=_descriptions([key], meanings))
         elif names:
-            kept, tried = _settings(nearest, names), f"With {_settings(case, names)}"
+            kept = _settings(nearest, names)
+            tried = f"With {_settings(case, names)}"
             found = ModelAssumption(kept, _descriptions(names, meanings), (name,), tried)
             yield names, replace(found, breaks=name, instance=case.judged.instance)
 
@@ -118,7 +121,8 @@ def _alone(
     trials: _AssumptionChecks,
 ) -> ModelAssumption:
     """Try a claim where it holds, with one parameter of the instance in which it fails."""
-    other, entry = _settings(breaks, [name]), keeps.judged.instance
+    other = _settings(breaks, [name])
+    entry = keeps.judged.instance
     search = partial(_changed, trials.model, entry, set_=[other], properties=[claim])
     found = ModelAssumption(_settings(keeps, [name]), "", (claim,))
     return trials.tried(found, keeps, search, f" with {other}")
@@ -129,8 +133,8 @@ def _of_flaws(
 ) -> Iterator[ModelAssumption]:
     """The spec's own flaws of which the manifest says nothing, tried on the first instance."""
     model = trials.model
-    told = {flaw for one in model.instances for flaw in one.flaws}
-    told |= {one.name for one in model.nearest.out_of_reach} if model.nearest else set()
+    told = {flaw for entry in model.instances for flaw in entry.flaws}
+    told |= {entry.name for entry in model.nearest.out_of_reach} if model.nearest else set()
     for flaw, text in model.flaws.items() if holding else ():
         if flaw not in told and flaw in annotations_of(model.spec):
             search = partial(_changed, model, holding[0].judged.instance, flaws=[flaw])
@@ -143,17 +147,18 @@ def _of_progress(
 ) -> Iterator[ModelAssumption]:
     """Fairness and the like. Each is tried where its claims hold, until one breaks."""
     uses: dict[str, list[tuple[ReportedInstance, ProgressAssumption, list[str]]]] = {}
-    for case in sorted(cases, key=lambda one: states(one) or 0):
+    for case in sorted(cases, key=lambda case: states(case) or 0):
         assumed = case.judged.result.progress_assumptions
-        for own in dict.fromkeys(one for some in assumed.values() for one in some):
+        for own in dict.fromkeys(assumption for some in assumed.values() for assumption in some):
             if own != NO_FAIRNESS:
                 claims = [name for name in assumed if own in assumed[name]]
                 uses.setdefault(own.title, []).append((case, own, claims))
     for title, used in uses.items():
         fullest = max((own for _, own, _ in used), key=lambda own: len(own.detail))
         claims = list(dict.fromkeys(name for *_, names in used for name in names))
-        words = meanings.get(title, "").removesuffix("."), fullest.detail
-        found = ModelAssumption(title, "; ".join(filter(None, words)), tuple(claims))
+        meaning = meanings.get(title, "").removesuffix(".")
+        about = "; ".join(filter(None, [meaning, fullest.detail]))
+        found = ModelAssumption(title, about, tuple(claims))
         if fullest.is_bound:
             yield replace(found, claims=(), told="Nothing is known beyond this bound.")
             continue
@@ -182,8 +187,15 @@ def _without(model: Model, entry: str, text: str, claims: list[str], limits: Che
     if not instance.compiled:
         raise UsageError("the spec is not compiled")
     instance = instance.edited(partial(without_assumption, assumption=text))
-    budget: Any = {"max_states": limits.max_states, "time_limit": limits.time_limit}
-    return instance, explore_compiled(instance, properties=claims, workers=1, once=True, **budget)
+    result = explore_compiled(
+        instance,
+        properties=claims,
+        workers=1,
+        once=True,
+        max_states=limits.max_states,
+        time_limit=limits.time_limit,
+    )
+    return instance, result
 
 
 def _of_settings(
@@ -194,7 +206,7 @@ def _of_settings(
 ) -> Iterator[ModelAssumption]:
     """The switches, and the numbers that are 0, on which all instances that hold agree."""
     for name, value in _parameters(holding[0]).items() if holding else ():
-        fixed = all(_parameters(one).get(name) == value for one in holding)
+        fixed = all(_parameters(case).get(name) == value for case in holding)
         assumes = value == 0 or (value is True and name not in FAULT_SWITCHES)
         if fixed and assumes and name not in shown:
             other = assignments({name: not value if isinstance(value, bool) else 1})
@@ -210,7 +222,8 @@ def _of_condition(
     found = ModelAssumption(condition.text.removesuffix("."), "a condition on the parameters")
     if not holding or trials.deadline.is_over:
         return found
-    model, told = trials.model, []
+    model = trials.model
+    told = []
     same = {name: getattr(model.spec, name) for name in ("__module__", "__qualname__", "__doc__")}
     body = {**same, GENERATED: True, condition.name: _waived}
     waived = replace(model, spec=type(model.spec.__name__, (model.spec,), body))
@@ -239,8 +252,10 @@ def _falsifying(model: Model, waived: Model, parameters: Mapping[str, Any]) -> I
             kind = model.parameters[name].kind if name in model.parameters else ()
             if kind in ("int", "nodes"):
                 others = [value - distance, value + distance]
+            elif distance == 1:
+                others = list(kind) if isinstance(kind, tuple) else [not value]
             else:
-                others = [*(kind if isinstance(kind, tuple) else [not value])] * (distance == 1)
+                continue
             for other in others:
                 changed = {**parameters, name: other}
                 if not accepts(model, changed) and accepts(waived, changed):
@@ -258,7 +273,9 @@ class _AssumptionChecks:
     """Searches that end by `deadline`, and take at most `each` seconds."""
 
     def __init__(self, model: Model, deadline: Deadline, each: float) -> None:
-        self.model, self.deadline, self._each = model, deadline, each
+        self.model = model
+        self.deadline = deadline
+        self._each = each
 
     def tried(
         self, premise: ModelAssumption, case: ReportedInstance, search: _Checker, change: str = ""
@@ -274,12 +291,13 @@ class _AssumptionChecks:
             return replace(premise, told=f"{where}, it cannot be tried: {error}")
         if result.verdict is Verdict.HOLDS:
             return replace(premise, told=f"{where}, nothing breaks.", is_spare=True)
-        violation = next((one for one in result.violations if one.trace), None)
+        violation = next((violation for violation in result.violations if violation.trace), None)
         if violation is None or violation.trace is None:
-            why = result.reason or "; ".join(one.message for one in result.violations)
+            why = result.reason or "; ".join(violation.message for violation in result.violations)
             return replace(premise, told=f"{where}, there is no answer: {why}.")
         meta = replace(violation.trace.meta, roles=roles_of(self.model.spec))
         trace = replace(violation.trace, meta=meta)
-        spec = instance.evaluator(), instance.ir, instance.universe
-        shown = counterexample(trace, *spec, {}, instance=instance)
+        shown = counterexample(
+            trace, instance.evaluator(), instance.ir, instance.universe, {}, instance=instance
+        )
         return replace(premise, told=where, breaks=violation.property, shown=shown)

@@ -64,8 +64,10 @@ from .premises import FAULT_SWITCHES, premises
 from .reviewing import subject_of
 from .specs import claims
 
-FLAWED, CORRECT, CODE = "code with the flaw", "code without the flaw", "code"
-"""Lanes beside a counterexample: the last where the code has no switch for the flaw."""
+FLAWED = "code with the flaw"
+CORRECT = "code without the flaw"
+CODE = "code"
+"""The only lane beside a counterexample if the code has no switch for the flaw."""
 _WIDE = 400  # columns of a race's table: a page wraps its lines, so none is cut
 _FAULTS = *BY_ENVIRONMENT, Kind.TIMEOUT
 _LANGUAGE = "quorate.language"
@@ -95,7 +97,7 @@ def protocol_of(
     instance = runnable(model, settings.parameters, settings.flaws)
     entry = settings.entry.name if settings.entry else ""
     cases = tuple(
-        _case(model, one, flaws, _code_of(model, one.instance, judged)) for one in instances(judged)
+        _case(model, job, flaws, _code_of(model, job.instance, judged)) for job in instances(judged)
     )
     return ProtocolReport(
         name=manifest.name,
@@ -104,13 +106,13 @@ def protocol_of(
         about=_about(model.spec),
         cases=cases,
         faults=tuple(_faults(model, cases)),
-        assumptions=tuple(one.text for one in instance.assumptions),
-        conformed=tuple(_conformed(one) for one in judged if one.engine == ENGINE),
+        assumptions=tuple(condition.text for condition in instance.assumptions),
+        conformed=tuple(_conformed(job) for job in judged if job.engine == ENGINE),
         code=tuple(implementations(judged)),
-        untested=tuple(one for one in judged if one.is_untested),
+        untested=tuple(job for job in judged if job.is_untested),
         out_of_reach=tuple(
-            UnreachedFlaw(one.name, one.about, one.source, one.reason, one.tried)
-            for one in manifest.out_of_reach
+            UnreachedFlaw(entry.name, entry.about, entry.source, entry.reason, entry.tried)
+            for entry in manifest.out_of_reach
         ),
         listing=_listing(model, instance, entry, effort),
         declared=claims(model, replace(settings, properties=None, deadlock=False)),
@@ -121,9 +123,9 @@ def protocol_of(
         ),
         glossary=glossary_of(model, instance),
         measurements=tuple(
-            for_report(model, one)
-            for one in manifest.measures
-            if effort.seconds and (one.fast or effort.slow)
+            for_report(model, entry)
+            for entry in manifest.measures
+            if effort.seconds and (entry.fast or effort.slow)
         ),
         review=_review(model, cases, effort.trials),
     )
@@ -131,9 +133,9 @@ def protocol_of(
 
 def _review(model: Model, cases: Iterable[ReportedInstance], seconds: float) -> ReviewResult | None:
     """Review the instances that hold as they should, unless only CPython may run them."""
-    held = (one for one in cases if one.holds and not one.flaws and not one.is_proof)
-    names = [one.judged.instance for one in held if one.judged.result.engine != PYTHON]
-    names = [one.name for one in model.instances if one.name in names and not one.violates]
+    held = (case for case in cases if case.holds and not case.flaws and not case.is_proof)
+    names = [case.judged.instance for case in held if case.judged.result.engine != PYTHON]
+    names = [entry.name for entry in model.instances if entry.name in names and not entry.violates]
     if not (names and seconds):
         return None
     from ...checkers.specs.review.engine import review
@@ -148,9 +150,13 @@ def glossary_of(model: Model, instance: Instance) -> SpecGlossary:
     for process in instance.processes:
         about = summary(getattr(model.spec, process.name).__doc__ or "")
         steps |= dict.fromkeys(process.actions, about)
-        meanings |= {process.variable(one): f"a local of {process.name}" for one in process.locals}
+        meanings |= {
+            process.variable(local): f"a local of {process.name}" for local in process.locals
+        }
         meanings[process.variable()] = f"the point at which {process.name} waits"
-    variables = {one.name: meanings.get(one.name, "") for one in instance.ir.variables}
+    variables = {
+        variable.name: meanings.get(variable.name, "") for variable in instance.ir.variables
+    }
     return SpecGlossary(steps, variables, record_meanings(instance.universe.records.values()))
 
 
@@ -192,15 +198,15 @@ def without_more(manifest: Manifest, judged: Sequence[JobResult], problem: str) 
         title=manifest.title,
         source=manifest.source,
         about=(f"Only verdicts are available: {problem}",),
-        cases=tuple(ReportedInstance(one) for one in instances(judged)),
+        cases=tuple(ReportedInstance(job) for job in instances(judged)),
         code=tuple(implementations(judged)),
-        untested=tuple(one for one in judged if one.is_untested),
+        untested=tuple(job for job in judged if job.is_untested),
     )
 
 
 def _about(spec: type[Spec]) -> tuple[str, ...]:
     """The paragraphs of a spec's docstring, unless it is that of `Spec` or of the environment."""
-    owner = next(one for one in spec.__mro__ if one.__doc__)
+    owner = next(owner for owner in spec.__mro__ if owner.__doc__)
     if owner in Spec.__mro__ or owner.__module__.startswith(environment.__name__):
         return ()
     text = inspect.getdoc(owner) or ""
@@ -211,8 +217,11 @@ def _flaws(model: Model) -> dict[str, FlawDescription]:
     """The flaws of a model. Their sources are its own manifest's, or that of a spec it extends."""
     own = model.manifest.flaws if model.manifest else {}
     others = () if own.keys() >= model.flaws.keys() else manifests().values()
-    bases = {one.__name__ for one in model.spec.__mro__}  # to load all models takes a second
-    known = [model, *(from_manifest(one) for one in others if split(one.spec)[1] in bases)]
+    bases = {owner.__name__ for owner in model.spec.__mro__}  # to load all models takes a second
+    known = [
+        model,
+        *(from_manifest(manifest) for manifest in others if split(manifest.spec)[1] in bases),
+    ]
     found = {}
     for switch, told in model.flaws.items():
         identifier, text = split_identifier(told)
@@ -239,16 +248,17 @@ def _case(
 def _code_of(model: Model, instance: str, judged: Iterable[JobResult]) -> str | None:
     """Choose the implementation to show: one with the bug, else the instance's, else the first."""
     known = model.manifest.implementations if model.manifest else ()
-    tried = [one for one in judged if one.engine == REPLAY and one.instance == instance]
-    wrong = [one.implementation for one in tried if one.ci_verdict is CiVerdict.SURPRISING]
-    names = [*wrong, model.instance(instance).implementation, *(one.name for one in known)]
+    tried = [job for job in judged if job.engine == REPLAY and job.instance == instance]
+    wrong = [job.implementation for job in tried if job.ci_verdict is CiVerdict.SURPRISING]
+    names = [*wrong, model.instance(instance).implementation, *(entry.name for entry in known)]
     return next((name for name in names if name), None)
 
 
 def _shown(trace: Path | ItfDocument, implementation: str | None) -> CounterexampleView:
     """A counterexample, replayed on an implementation if there is one."""
     loaded = replay.load(trace, anywhere=True)  # its code was judged just now
-    replays, readings = {}, {}
+    replays = {}
+    readings = {}
     about = loaded.trace.meta
     with contextlib.suppress(UsageError):  # reported with the implementation's verdict
         if implementation is not None:
@@ -256,21 +266,29 @@ def _shown(trace: Path | ItfDocument, implementation: str | None) -> Counterexam
             flawed = replay.run(loaded, implementation) if about.flaws else correct
             title = CODE if same_end(flawed, correct) else CORRECT
             if title == CORRECT:
-                replays[FLAWED], readings[FLAWED] = flawed, judge_replay(about, flawed, correct)
+                replays[FLAWED] = flawed
+                readings[FLAWED] = judge_replay(about, flawed, correct)
             replays[title] = correct
             readings[title] = of_correct(about, correct, accepted=replay.accepted(loaded))
-    replays = {title: one.along(loaded.trace) for title, one in replays.items()}
+    replays = {title: result.along(loaded.trace) for title, result in replays.items()}
     instance = loaded.instance
-    spec = instance.evaluator(), instance.ir, instance.universe
-    shown = counterexample(loaded.trace, *spec, replays, readings, instance=instance)
+    shown = counterexample(
+        loaded.trace,
+        instance.evaluator(),
+        instance.ir,
+        instance.universe,
+        replays,
+        readings=readings,
+        instance=instance,
+    )
     return replace(shown, implementation=implementation or "")
 
 
 def _faults(model: Model, cases: Sequence[ReportedInstance]) -> Iterator[FaultDescription]:
     """The kinds of environment steps that were taken in instances without flaws."""
-    correct = [one.judged for one in cases if not one.flaws]
-    taken = {action for one in correct for action, times in one.result.coverage.items() if times}
-    given = (one.check.inputs.parameters for one in correct)
+    correct = [case.judged for case in cases if not case.flaws]
+    taken = {action for job in correct for action, times in job.result.coverage.items() if times}
+    given = (job.check.inputs.parameters for job in correct)
     switched = {name for parameters in given for name, value in parameters.items() if value is True}
     for kind in _FAULTS:
         actions = [name for name, own in step_kinds(model.spec).items() if own is kind]
@@ -281,23 +299,27 @@ def _faults(model: Model, cases: Sequence[ReportedInstance]) -> Iterator[FaultDe
 
 def _conformed(judged: JobResult) -> ConformanceRow:
     """An implementation that was driven through a state graph, with the run to a difference."""
-    name, test = judged.implementation, judged.evidence
+    name = judged.implementation
+    test = judged.evidence
     if not isinstance(test, ConformanceSummary):
         answer = judged.verdict.value if judged.verdict else "not compared"
         why = judged.problem or judged.reason
-        return ConformanceRow(name, judged.instance, answer, 0, 0, (why,))
-    result, overlaps = test.result, test.result.overlaps
-    notes = [f"in {counted(one.count, 'step')}, {one.happened}" for one in test.groups]
+        return ConformanceRow(name, judged.instance, answer, edges=0, driven=0, notes=(why,))
+    result = test.result
+    overlaps = test.result.overlaps
+    notes = [f"in {counted(group.count, 'step')}, {group.happened}" for group in test.groups]
     gaps = *result.reasons, *sentences(OmissionKind.HIDDEN_STATE.each(result.never_shown))
     notes += gaps if judged.diverges else filter(None, [judged.reason])
     trace = judged.counterexamples.get(name)
     shown = None if trace is None else _shown(trace, name)
     if shown and (race := test.race) is not None and race.failure:
         course = *race.failure.told, *table_lines(race.failure.rows, _WIDE)
-        shown = replace(shown, lanes=tuple(replace(one, notes=course) for one in shown.lanes))
+        shown = replace(shown, lanes=tuple(replace(lane, notes=course) for lane in shown.lanes))
     return ConformanceRow(
         implementation=name,
-        instance=judged.instance if shown else ", ".join(one.name for one in result.instances),
+        instance=judged.instance
+        if shown
+        else ", ".join(instance.name for instance in result.instances),
         answer=test.verdict.value,
         edges=result.edges,
         driven=result.driven,

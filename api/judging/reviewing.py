@@ -56,20 +56,22 @@ def subject_of(
 
     Parameters in `set_` change the named instances, or else the first.
     """
-    clean = [one for one in model.instances if one.expected == "holds" and not one.flaws]
+    clean = [entry for entry in model.instances if entry.expected == "holds" and not entry.flaws]
     names: Sequence[str | None] = list(dict.fromkeys(instances))
     if not names and not set_:
-        names = [one.name for one in clean if one.fast or slow]
+        names = [entry.name for entry in clean if entry.fast or slow]
         if clean and not names:
             raise UsageError(f"{model.name} has only slow instances: add --slow")
     settled = [resolve_settings(model, instance=name, set_=set_) for name in names or [None]]
     sizes = size_attributes(model.spec)
-    cases = tuple(_case(model, one, sizes) for one in settled)
-    unflawed = (resolve_settings(model, instance=e.name) for e in model.instances if not e.flaws)
-    settings = [with_defaults(model, one.parameters) for one in unflawed]
+    cases = tuple(_case(model, chosen, sizes) for chosen in settled)
+    unflawed = (
+        resolve_settings(model, instance=entry.name) for entry in model.instances if not entry.flaws
+    )
+    settings = [with_defaults(model, chosen.parameters) for chosen in unflawed]
     environment = frozenset(map(str, (ROOT / "models" / "environment").glob("*.py")))
     inherited = inherited_files(model)
-    bases = [one for manifest in extended(model) for one in manifest.instances]
+    bases = [entry for manifest in extended(model) for entry in manifest.instances]
     return ReviewedModel(
         name=model.name,
         build=partial(runnable, model),
@@ -112,8 +114,9 @@ def _case(model: Model, settings: CheckSettings, sizes: SizeAttributes) -> Revie
     listed = model.properties if settings.properties is None else settings.properties
     claims = [name for name in listed if not model.is_witness(name)]
     given_or_usual = with_defaults(model, settings.parameters)
-    parameters = {n: v for n, v in given_or_usual.items() if v is not None}
-    name, own = (entry.name, entry.parameters) if entry else ("", None)
+    parameters = {name: value for name, value in given_or_usual.items() if value is not None}
+    name = entry.name if entry else ""
+    own = entry.parameters if entry else None
     given = " ".join(f"{key}={value}".lower() for key, value in settings.given.parameters.items())
     accepted = {key: str(why) for key, why in entry.empty.items()} if entry else {}
     for key in accepted.keys() - {*claims, DEADLOCK}:
@@ -126,7 +129,7 @@ def _case(model: Model, settings: CheckSettings, sizes: SizeAttributes) -> Revie
         symmetry=bool(settings.symmetry),
         states=(entry and entry.distinct) or 0,
         accepted={} if given else accepted,
-        broken=_broken(model, (one for one in model.instances if one.parameters == own)),
+        broken=_broken(model, (entry for entry in model.instances if entry.parameters == own)),
         sizes=_sizes(model, parameters, sizes),
         command=partial(_command, model, settings),
     )
@@ -135,7 +138,8 @@ def _case(model: Model, settings: CheckSettings, sizes: SizeAttributes) -> Revie
 def _sizes(model: Model, parameters: Parameters, sizes: SizeAttributes) -> dict[str, int]:
     """The value of each bound and each node set that can be changed."""
     plain = ((name, value) for name, value in sizes.plain.items() if name not in parameters)
-    values = {n: v for n, v in plain if accepts(model, {**parameters, n: v})} | dict(parameters)
+    allowed = {name: value for name, value in plain if accepts(model, {**parameters, name: value})}
+    values = allowed | dict(parameters)
     found = ((name, values.get(name)) for name in (*sizes.bounds, *sizes.node_sets))
     return {name: value for name, value in found if type(value) is int}
 
@@ -153,10 +157,10 @@ def _known_violations(
 ) -> dict[str, list[Parameters]]:
     """The parameters with which each claim is expected to fail, although no flaw is on."""
     found: dict[str, list[Parameters]] = {}
-    for one in entries:
-        if one.violates and not one.flaws:
+    for entry in entries:
+        if entry.violates and not entry.flaws:
             with suppress(UsageError):  # a layer may have fixed a parameter of its base
-                found.setdefault(one.violates, []).append(with_defaults(model, one.parameters))
+                found.setdefault(entry.violates, []).append(with_defaults(model, entry.parameters))
     return found
 
 
@@ -165,16 +169,16 @@ def _limits(model: Model, sizes: SizeAttributes) -> dict[tuple[str, str], str]:
     parameters = [*model.parameters, *sizes.plain]
     claims = [*model.properties, DEADLOCK, ASSERTIONS]
     own = model.manifest.limits if model.manifest else ()
-    for one in own:
-        for name in set(one.parameters).difference(parameters):
+    for limit in own:
+        for name in set(limit.parameters).difference(parameters):
             raise unknown("parameter in [[limits]]", name, parameters)
-        for name in set(one.claims).difference(claims):
+        for name in set(limit.claims).difference(claims):
             raise unknown("claim in [[limits]]", name, claims)
-    entries = (*(one for manifest in extended(model) for one in manifest.limits), *own)
+    entries = (*(limit for manifest in extended(model) for limit in manifest.limits), *own)
     return {
-        pair: one.because
-        for one in entries
-        for pair in product(one.parameters, one.claims or claims)
+        pair: entry.because
+        for entry in entries
+        for pair in product(entry.parameters, entry.claims or claims)
     }
 
 
@@ -185,8 +189,14 @@ def _fault_steps(spec: type) -> dict[str, set[str]]:
         todo = list(names)
         for name in todo:
             members = (vars(owner).get(name) for owner in spec.__mro__)
-            functions = (one.fget if isinstance(one, property) else one for one in members)
-            codes = (inspect.unwrap(one).__code__ for one in functions if inspect.isfunction(one))
+            functions = (
+                member.fget if isinstance(member, property) else member for member in members
+            )
+            codes = (
+                inspect.unwrap(member).__code__
+                for member in functions
+                if inspect.isfunction(member)
+            )
             new = {used for code in codes for part in nested(code) for used in part.co_names}
             todo += new - names
             names |= new
@@ -196,10 +206,10 @@ def _fault_steps(spec: type) -> dict[str, set[str]]:
 def _broken(model: Model, entries: Iterable[InstanceEntry]) -> dict[str, frozenset[str]]:
     """The flaws that violate claims in some of the instances, with those claims."""
     found: dict[str, frozenset[str]] = {}
-    for one in entries:
-        if one.violates and one.flaws and set(one.flaws) <= model.flaws.keys():
-            name = TOGETHER.join(one.flaws)
-            found[name] = found.get(name, frozenset()) | {one.violates}
+    for entry in entries:
+        if entry.violates and entry.flaws and set(entry.flaws) <= model.flaws.keys():
+            name = TOGETHER.join(entry.flaws)
+            found[name] = found.get(name, frozenset()) | {entry.violates}
     return found
 
 
@@ -211,16 +221,25 @@ def _options(
             base.__name__
             for base in model.spec.__mro__
             if getattr(sys.modules.get(base.__module__), "__file__", None) in files
-            and any(name in annotations_of(one) for one in base.__mro__)
+            and any(name in annotations_of(owner) for owner in base.__mro__)
         )
 
     faults = _fault_steps(model.spec)
-    for name, one in model.parameters.items():
-        default = None if one.default is None else with_defaults(model, {})[name]
-        choices: tuple[Setting, ...] = (False, True) if one.kind == "bool" else ()
-        if isinstance(one.kind, tuple):
-            choices = tuple(member.name for member in one.type)
-        bases, assumed = declaring(name, inherited), bool(declaring(name, environment))
-        is_fault = _FAULT.fullmatch(name) is not None and one.kind in ("bool", "int")
+    for name, parameter in model.parameters.items():
+        default = None if parameter.default is None else with_defaults(model, {})[name]
+        choices: tuple[Setting, ...] = (False, True) if parameter.kind == "bool" else ()
+        if isinstance(parameter.kind, tuple):
+            choices = tuple(member.name for member in parameter.type)
+        bases = declaring(name, inherited)
+        assumed = bool(declaring(name, environment))
+        is_fault = _FAULT.fullmatch(name) is not None and parameter.kind in ("bool", "int")
         steps = frozenset(step for step, names in faults.items() if name in names)
-        yield ReviewedParameter(name, default, choices, bases, assumed, is_fault, steps)
+        yield ReviewedParameter(
+            name=name,
+            default=default,
+            values=choices,
+            bases=bases,
+            assumed=assumed,
+            is_fault=is_fault,
+            fault_steps=steps,
+        )

@@ -68,9 +68,9 @@ class RevisionCheckout:
         """A PYTHONPATH on which the copy hides the project, even if that is installed."""
         if self.original == ROOT:
             return str(self.root.parent)
-        own = [self.of(Path(one)) for one in (*entries, ".", "src") if one]
+        own = [self.of(Path(entry)) for entry in (*entries, ".", "src") if entry]
         own += [self.root, self.root / "src"]
-        return os.pathsep.join(str(one) for one in own if one.is_relative_to(self.root))
+        return os.pathsep.join(str(path) for path in own if path.is_relative_to(self.root))
 
 
 def _git(folder: Path, words: list[str], problem: str = "", **environment: str) -> str:

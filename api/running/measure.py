@@ -51,7 +51,11 @@ from .second_opinion import confirmed_instance, remarks_on
 if TYPE_CHECKING:  # it needs SciPy
     from ...checkers.specs.measure.chain import MarkovChain
 
-_MOST_POINTS, _POINTS = 100, 7
+RateSource = Path | TomlEntry
+"""A file of rates, or the tables that one would have."""
+
+_MOST_POINTS = 100
+_POINTS = 7
 
 
 @dataclass(frozen=True)
@@ -65,14 +69,18 @@ class MarkovLimits:
     export: Callable[[MarkovChain, MarkovQuery], None] | None = None
 
 
-def read_rates(path: Path) -> tuple[RateTables, AvailabilityDiagram | None]:
-    """The tables of a file of rates, or of a manifest. Raises FileError."""
+def _parsed(path: Path) -> TomlEntry:
     text = text_of(path)
     try:
-        whole = parse(path, text)
+        return parse(path, text)
     except FileError as error:
         quotes = 'durations, and keys with parentheses, need plain quotes: "fail(a)" = "2 min"'
         raise FileError(f"{error}\n  {quotes}") from None
+
+
+def read_rates(path: RateSource) -> tuple[RateTables, AvailabilityDiagram | None]:
+    """The tables of a file of rates, or of a manifest. Raises FileError."""
+    whole = path if isinstance(path, TomlEntry) else _parsed(path)
     for entry in whole.table().values():
         if isinstance(entry.value, str):
             raise entry.error("this belongs in a table: write the line [rates] above it")
@@ -102,19 +110,22 @@ def _conditions(model: Model) -> dict[str, Callable[..., Any]]:
         is_bool = annotations_of(function).get("return", bool) in (bool, "bool")
         return is_bool and (mark is None or mark.role in ("property", "constraint"))
 
-    return {name: one for name, one in found.items() if fits(one)}
+    return {name: member for name, member in found.items() if fits(member)}
 
 
 def _as_properties(model: Model, question: MarkovQuery) -> Model:
     """The model with the measured methods as its only properties from outside."""
-    known, outside = _conditions(model), {}
+    known = _conditions(model)
+    outside = {}
     for name in question.methods:
         if name not in known:
             hint = "a measured method takes only `self`, and returns a bool"
             raise unknown(f"method of {model.name}", name, known, hint)
-        one: Any = known[name]
-        copy = FunctionType(one.__code__, one.__globals__, name, one.__defaults__, one.__closure__)
-        copy.__annotations__ = annotations_of(one)
+        method: Any = known[name]
+        copy = FunctionType(
+            method.__code__, method.__globals__, name, method.__defaults__, method.__closure__
+        )
+        copy.__annotations__ = annotations_of(method)
         outside[property_of(name)] = witness(copy)
     return replace(model, outside=outside)
 
@@ -122,8 +133,8 @@ def _as_properties(model: Model, question: MarkovQuery) -> Model:
 def _require_number(model: Model, name: str, entry: TomlEntry) -> None:
     """Raise UsageError unless the spec has a variable, or a method of the state, with this name."""
     spec: Any = model.spec
-    known = {one for cls in spec.__mro__ for one in vars(cls)}
-    known |= {one.name for one in attributes_of(spec)}
+    known = {key for cls in spec.__mro__ for key in vars(cls)}
+    known |= {attribute.name for attribute in attributes_of(spec)}
     known -= set(dir(Spec))
     member = inspect.getattr_static(model.spec, name, None)
     if name not in known:
@@ -143,8 +154,16 @@ def _question(
         raise UsageError("--by needs --reach METHOD")
     with _option("--by").blamed():
         by = units.duration(entry.by) if entry.by else None
-    question = MarkovQuery(entry.share, entry.recovery, entry.reach, by, entry.per, mean=entry.mean)
-    question, per = replace(question, sensitivity=entry.sensitivity), entry.per
+    per = entry.per
+    question = MarkovQuery(
+        share=entry.share,
+        recovery=entry.recovery,
+        reach=entry.reach,
+        by=by,
+        per=per,
+        sensitivity=entry.sensitivity,
+        mean=entry.mean,
+    )
     if per and not rates.counters.keys() - {per}:
         raise UsageError(f"--per needs a counter: in {rates.file}, [counters.messages] deliver = 1")
     if not per or per in rates.counters:
@@ -152,7 +171,7 @@ def _question(
     if method_of(per) in _conditions(model):
         return replace(question, per_condition=True), rates
     subject = per.partition("(")[0]
-    if mark_of(getattr(model.spec, subject, None)) or subject in (one.value for one in Kind):
+    if mark_of(getattr(model.spec, subject, None)) or subject in (kind.value for kind in Kind):
         counter = (RateRule.of(TomlEntry(1, "--per", (per,)), 1.0),)
         return question, replace(rates, counters={**rates.counters, per: counter})
     with _option("--per").blamed():
@@ -169,10 +188,11 @@ def _sweep(text: str, model: Model) -> tuple[str, list[str], bool]:
     found = re.fullmatch(r"\s*([\w.]+(?:\(.*\))?)\s*=(.+)", text)
     if found is None:
         raise UsageError(f"--sweep {brief(text)}: write NAME=A,B,C or NAME=A..B")
-    name, values = found[1], [one.strip() for one in found[2].split(",")]
+    name = found[1]
+    values = [part.strip() for part in found[2].split(",")]
     is_number = isinstance(getattr(model.spec, name, None), int) and name not in model.flaws
     is_parameter = name in model.parameters or is_number
-    first, dots, last = (one.strip() for one in found[2].partition(".."))
+    first, dots, last = (part.strip() for part in found[2].partition(".."))
     if dots and is_parameter:
         if not re.fullmatch(r"-?[0-9]{1,9} -?[0-9]{1,9}", f"{first} {last}"):
             raise UsageError(f"--sweep {brief(text)}: the ends of a parameter's range are ints")
@@ -183,7 +203,7 @@ def _sweep(text: str, model: Model) -> tuple[str, list[str], bool]:
         if not all(ends):
             raise UsageError(f"--sweep {brief(text)}: a range of rates cannot end at 0")
         steps = ((ends[0] / ends[1]) ** (n / (_POINTS - 1)) for n in range(1, _POINTS - 1))
-        values = [first, *(units.duration_text(one / ends[0]) for one in steps), last]
+        values = [first, *(units.duration_text(step / ends[0]) for step in steps), last]
     if not 0 < len(values) <= _MOST_POINTS:
         raise UsageError(f"--sweep {brief(text)}: give from 1 to {_MOST_POINTS} values")
     return name, values, is_parameter
@@ -222,15 +242,21 @@ def _measured(
     export = limits.export
     on_chain = (lambda chain: export(chain, question)) if export else None
     options = MarkovAnalysisOptions(
-        limits.symmetry, limits.max_states, limits.time_limit, limits.seed, on_chain
+        symmetry=limits.symmetry,
+        max_states=limits.max_states,
+        time_limit=limits.time_limit,
+        seed=limits.seed,
+        on_chain=on_chain,
     )
-    named = [(one.method, one.entry) for one in rates.rates] + [(question.mean, _option("--mean"))]
+    named = [(rule.method, rule.entry) for rule in rates.rates] + [
+        (question.mean, _option("--mean"))
+    ]
     for name, entry in named:
         if name:
             _require_number(model, name, entry)
 
-    def solved(one: Model) -> MarkovResult:
-        instance, opinion = confirmed_instance(_as_properties(one, question), settings)
+    def solved(variant: Model) -> MarkovResult:
+        instance, opinion = confirmed_instance(_as_properties(variant, question), settings)
         with doing("building and solving the chain"):
             found = measure(instance, rates, question, options)
         found.omissions += OmissionKind.UNCOMPILED.each(remarks_on(instance, opinion))
@@ -242,7 +268,11 @@ def _measured(
 
 
 def run(
-    model: Model, settings: CheckSettings, entry: MeasureEntry, path: Path, limits: MarkovLimits
+    model: Model,
+    settings: CheckSettings,
+    entry: MeasureEntry,
+    path: RateSource,
+    limits: MarkovLimits,
 ) -> MarkovReport:
     """Answer an entry's questions with the rates of a file. Raises UsageError, SpecErrors."""
     rates, needs = read_rates(path)
@@ -254,20 +284,23 @@ def run(
         require_no_variation(entry)
         return of_dependencies(needs, rates.file)
     if not rates.rates:
-        layers = ", ".join(name for name, one in manifests().items() if one.measures)
+        layers = ", ".join(name for name, manifest in manifests().items() if manifest.measures)
         advice = f"add some, or give --rates FILE (built-in models with rates: {layers})"
         raise UsageError(f"{rates.file} has no [rates]: {advice}")
     swept, cases = _cases(entry.sweep, model, settings, rates)
-    points = [SweepPoint(at, _measured(model, s, r, question, limits)) for at, s, r in cases]
+    points = [
+        SweepPoint(value, _measured(model, own_settings, own_rates, question, limits))
+        for value, own_settings, own_rates in cases
+    ]
     fixed = {name: value for name, value in settings.parameters.items() if name != swept}
-    words = [model.name, *assignments(fixed), *(f"+{one}" for one in settings.flaws)]
-    rules = [one for one in rates.rates if one.entry.key != swept]
+    words = [model.name, *assignments(fixed), *(f"+{flaw}" for flaw in settings.flaws)]
+    rules = [rule for rule in rates.rates if rule.entry.key != swept]
     rules += [own.rates[-1] for _, _, own in cases if own is not rates]
-    shown = [RateReading(one.entry.key, str(one.entry.value), one.reading) for one in rules]
+    shown = [RateReading(rule.entry.key, str(rule.entry.value), rule.reading) for rule in rules]
     found = MarkovReport(entry.name, " ".join(words), tuple(points), swept, rates=tuple(shown))
     if needs is None:
         return found
-    is_measured = any(one.down is None for one in needs.parts.values())
+    is_measured = any(part.down is None for part in needs.parts.values())
     if is_measured and (swept or points[0].found.refusals):
         text = 'no [dependencies]: a "measured" part needs a single share'
         for point in points:
@@ -290,7 +323,9 @@ def of_dependencies(
 ) -> MarkovReport:
     """The answers about a graph of dependencies. Raises FileError."""
     order = tuple(map(tuple, needs.start_order()))
-    read = tuple(RateReading(*one) for part in needs.parts.values() for one in part.readings())
+    read = tuple(
+        RateReading(*reading) for part in needs.parts.values() for reading in part.readings()
+    )
     wholes = tuple(needs.wholes(measured))
     return MarkovReport("", file, wholes=wholes, start_order=order, rates=read)
 
@@ -307,40 +342,54 @@ def for_report(model: Model, entry: MeasureEntry) -> MarkovReport:
 
 
 def _values(figures: Mapping[str, MetricValue]) -> dict[str, Any]:
-    found: dict[str, Any] = {name: one.value for name, one in figures.items()}
+    found: dict[str, Any] = {name: figure.value for name, figure in figures.items()}
     if "unavailability" in found:
         down = found["unavailability"]
         found["nines"] = abs(math.log10(down)) if down else None
-    ends = {n: {"low": f.low, "high": f.high, "cause": f.cause.value} for n, f in figures.items()}
+    ends = {
+        name: {"low": figure.low, "high": figure.high, "cause": figure.cause.value}
+        for name, figure in figures.items()
+    }
     return found | {"intervals": ends}
 
 
 def _answers(found: MarkovResult) -> dict[str, Any]:
-    method = "simulated" if found.steps is not None else "computed"
-    about = {"method": method, "states": found.states, "transitions": found.transitions}
-    about |= {"steps": found.steps, "symmetry": found.symmetric, "share": None}
-    more = {"sensitivity": found.sensitivity, "refusals": found.refusals, "notes": found.notes}
-    return about | _values(found.figures) | more
+    return {
+        "method": "simulated" if found.steps is not None else "computed",
+        "states": found.states,
+        "transitions": found.transitions,
+        "steps": found.steps,
+        "symmetry": found.symmetric,
+        "share": None,
+        **_values(found.figures),
+        "sensitivity": found.sensitivity,
+        "refusals": found.refusals,
+        "notes": found.notes,
+    }
 
 
 def document(found: MarkovReport) -> dict[str, Any]:
     """The JSON object of a measurement. Times are in seconds."""
     about: dict[str, Any] = {"name": found.name, "setting": found.setting}
-    about["rates"] = [one._asdict() for one in found.rates]
+    about["rates"] = [reading._asdict() for reading in found.rates]
     if found.swept:
-        points = [{"value": one.value, **_answers(one.found)} for one in found.points]
+        points = [{"value": point.value, **_answers(point.found)} for point in found.points]
         about["sweep"] = {"name": found.swept, "points": points}
     elif found.points:
         about |= _answers(found.points[0].found)
     if found.wholes:
         wholes = {}
-        for one in found.wholes:
-            down = one.unavailability
-            figures = {"availability": down.scaled(-1, 1), "unavailability": down}
-            wholes[one.name] = _values(figures | {"downtime_per_year": down.scaled(units.YEAR)}) | {
-                "single_points_of_failure": one.single_points,
-                "minimal_cut_sets": one.cuts,
-                "more_cut_sets": one.more_cuts,
+        for whole in found.wholes:
+            down = whole.unavailability
+            figures = {
+                "availability": down.scaled(-1, 1),
+                "unavailability": down,
+                "downtime_per_year": down.scaled(units.YEAR),
+            }
+            wholes[whole.name] = _values(figures) | {
+                "single_points_of_failure": whole.single_points,
+                "minimal_cut_sets": whole.cuts,
+                "more_cut_sets": whole.more_cuts,
             }
         about["dependencies"] = {"wholes": wholes, "start_order": found.start_order}
     return about

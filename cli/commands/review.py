@@ -6,25 +6,18 @@ import dataclasses
 from collections.abc import Iterator
 from typing import Annotated, Any
 
-from ...api.catalog.locations import located
-from ...api.catalog.registry import find
-from ...api.judging.reviewing import subject_of
-from ...api.running.second_opinion import require_same
+from ... import api
+from ...api.functions.review import SECONDS
+from ...api.results import Result
 from ...checkers.specs.review.result import ClaimStrength, ReviewFinding, ReviewResult
-from ...checkers.specs.string_coverage import untried_in
 from ...support.omissions import INTERRUPTION
-from ...support.results import CommandResult
 from ...traces.display.fitting import Line
 from ..terminal import options
 from ..terminal.detail import is_verbose
 from ..terminal.observer import say
 from ..terminal.outputs import JsonOutput
-from ..terminal.progress import ProgressDisplay
-from ..terminal.screen import heading, publish
+from ..terminal.screen import heading, show
 from ..terminal.status import guarded
-
-SECONDS = 45.0
-"""The default time limit. With the start of the program, a review ends within a minute."""
 
 _SHOWN = 3
 """Lines of each list, without `--verbose`."""
@@ -50,21 +43,14 @@ def command(
     ] = None,
     workers: options.WorkersOption = 1,
     json: options.JsonOption = None,
-) -> CommandResult[ReviewResult]:
+) -> Result[ReviewResult]:
     """Find claims that cannot fail, or fail just beyond an instance, and unused parts of a spec."""
-    from ...checkers.specs.review.engine import review
-
-    output, found = JsonOutput(json), find(model)
-    subject = subject_of(found, instances=instance or (), set_=set_ or (), slow=bool(slow))
-    first = subject.build(subject.cases[0].parameters, subject.cases[0].flaws)
-    doubts = require_same(found, first) if first.compiled else ()
-    with ProgressDisplay(quiet=output.on_stdout) as progress:
-        seconds = time_limit or SECONDS
-        rated = review(subject, time_limit=seconds, workers=workers, progress=progress.say)
-    omissions = *located(found, (*rated.omissions, *untried_in(first))), *doubts
-    result = CommandResult(rated.status, rated.summary, "", rated, rated.tally, omissions)
-    publish(result, output, _details, dataclasses.asdict)
-    if rated.interrupted:
+    output = JsonOutput(json)
+    result = api.review(
+        model, set_, instances=instance, slow=bool(slow), time_limit=time_limit, workers=workers
+    )
+    show(result, output, _details)
+    if result.evidence.interrupted:
         say("interrupted: inconclusive")
     return result
 
@@ -75,12 +61,16 @@ def _details(result: ReviewResult) -> Iterator[Line]:
     for kind, findings in result.by_kind.items():
         yield heading(kind.heading)
         every = verbose or kind.is_empty or kind.is_violation
-        yield from _listed([_told(one) for one in findings], every=every)
+        yield from _listed([_told(finding) for finding in findings], every=every)
         yield f"  → {kind.advice}"
     if verbose and result.claims(ClaimStrength.TESTED):
         yield heading("Claims that can fail")
-        tested = (one for one in result.ratings if one.worth is ClaimStrength.TESTED)
-        yield from _listed([f"{r.claim} in {r.instance}: by {r.why}" for r in tested], every=True)
+        tested = [
+            f"{rating.claim} in {rating.instance}: by {rating.why}"
+            for rating in result.ratings
+            if rating.worth is ClaimStrength.TESTED
+        ]
+        yield from _listed(tested, every=True)
     if result.also_holding:
         yield heading("The claims also hold with")
         yield f"  {'; '.join(result.also_holding)}"

@@ -7,13 +7,12 @@ from __future__ import annotations
 
 import functools
 import json
-import os
 import sys
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ...api.folders import UnwritablePath, as_warnings, require_writable
+from ...api.folders import UnwritablePath, as_warnings, require_file
 from ...support.errors import UsageError
 from ...support.escaping import plain
 from ...support.files import write_whole
@@ -47,7 +46,7 @@ class OutputTarget:
         self._path = None if target is None or self.on_stdout else Path(target)
         if self._path is not None:
             with as_warnings(excused):
-                _require_file(self._path, f"{option} {target}")
+                require_file(self._path, f"{option} {target}")
 
     def write_text(self, text: str) -> bool:
         """Write the text. On failure, report the error and return False."""
@@ -101,12 +100,3 @@ def with_spec_errors(command: Callable[..., None]) -> Callable[..., None]:
                         sys.stdout.flush()
 
     return run
-
-
-def _require_file(path: Path, what: str) -> None:
-    if path.is_dir():
-        raise UsageError(f"{what}: is a folder")
-    if path.is_file() or not path.exists():  # else a device, or a pipe
-        require_writable(path.parent, what)
-    if path.exists() and not os.access(path, os.W_OK):
-        raise UnwritablePath(f"{what}: the file is not writable")

@@ -11,12 +11,12 @@ from xml.etree import ElementTree
 import pytest
 
 from quorate.api.catalog.registry import find
+from quorate.api.judging.bisection import BisectStepResult
 from quorate.api.running.instances import build
 from quorate.checkers.code.stress.run import StressRunResult
 from quorate.checkers.result import SecondOpinion
 from quorate.checkers.specs.review.result import ClaimStrength, ClaimStrengthRating, ReviewResult
 from quorate.checkers.specs.second_opinion.background import BackgroundCrossCheck
-from quorate.cli.commands.bisect import BisectStepResult
 from quorate.cli.commands.table import COMMANDS, load_command
 from quorate.cli.explore_server.questions import ExploreOptions, WebUiRequest
 from quorate.cli.explore_server.server import ExploreServer
@@ -148,8 +148,8 @@ def a_version_without_a_result():
         "code@2": BisectStepResult(True, Outcome.REPRODUCED, ""),
     }
     return {
-        "quorate.cli.commands.bisect.versions": lambda _: ("1", "2"),
-        "quorate.cli.commands.bisect._attempt": lambda _, against: tried[against],
+        "quorate.api.functions.bisect.versions": lambda _: ("1", "2"),
+        "quorate.api.functions.bisect._attempt": lambda _, against: tried[against],
     }
 
 

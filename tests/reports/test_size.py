@@ -7,8 +7,8 @@ from pathlib import Path
 
 from quorate.api.catalog.configuration import CiConfiguration
 from quorate.api.catalog.registry import manifests
+from quorate.api.judging.protocols import contents_of
 from quorate.api.judging.report_data import ReportLimits
-from quorate.cli.commands.report import contents_of
 from quorate.reports.html import render
 from quorate.tests.depth import by_depth
 from quorate.tests.reports.pages import contents

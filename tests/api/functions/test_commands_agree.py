@@ -43,6 +43,8 @@ class Mirror(Spec):
 KEEPS_HOLDERS = "server.py", "self.holders.discard(client)", "pass"
 OVERFLOWS = "lease.py", "between(0, 2)", "between(0, 1)"
 LENDS_TWICE = "server.py", "return False", "pass"
+STAYS_FREE = "turns.py", "self.free = False", "pass"
+LEASE_RATES = "rates.toml", 'enter = "1 / 2 h"\nleave', 'lend = "1 h"\ngive_up = "never"\ngive_back'
 SAVE_TRACE = "check lease --flaw impatient"
 
 
@@ -128,6 +130,33 @@ CASES = [
     Case("ci --no-cache", lambda: api.ci(cache=False), 0),
     Case("ci --no-cache", lambda: api.ci(".", cache=False), 1, edit=KEEPS_HOLDERS),
     Case("ci --part 3/2", lambda: api.ci(part="3/2"), 2),
+    Case("review turns.py", lambda: api.review("turns.py"), 0),
+    Case("review turns.py --set workers=1", lambda: api.review("turns.py", {"workers": 1}), 1),
+    Case(
+        "review lease --instance impatient", lambda: api.review("lease", instances="impatient"), 2
+    ),
+    Case("mutate lease", lambda: api.mutate("lease"), 1),
+    Case("mutate consensus", lambda: api.mutate("consensus"), 0),
+    Case("mutate lease --workers 1", lambda: api.mutate("lease", workers=1), 2),
+    Case("infer turns.py", lambda: api.infer("turns.py"), 0),
+    Case("infer turns.py", lambda: api.infer("turns.py"), 1, edit=STAYS_FREE),
+    Case("infer turns.py --out lease.py", lambda: api.infer("turns.py", out="lease.py"), 2),
+    Case(
+        "measure turns.py --rates rates.toml --share idle",
+        lambda: api.measure("turns.py", rates={"enter": "1 / 2 h", "leave": "1 min"}, share="idle"),
+        0,
+    ),
+    Case(
+        "measure lease --rates rates.toml --share lent",
+        lambda: api.measure("lease", rates="rates.toml", share="lent"),
+        3,
+        edit=LEASE_RATES,
+    ),
+    Case("measure", lambda: api.measure(), 2),
+    Case("bisect lease.py --package a", lambda: api.bisect("lease.py", package="a"), 2),
+    Case("report turns.py --trials 0", lambda: api.report("turns.py", trials=0), 0),
+    Case("report --trials 0", lambda: api.report(trials=0), 1, edit=KEEPS_HOLDERS),
+    Case("report lease --set clients=3", lambda: api.report("lease", {"clients": 3}), 2),
 ]
 
 
@@ -151,13 +180,15 @@ def test_a_function_gives_the_verdict_of_its_command(case, quorate, capfd):
     if case.before:
         quorate(*shlex.split(case.before))
     written = Path("result.json")
-    ran = quorate(*shlex.split(case.command), "--json", written)
+    has_json = not case.command.startswith("report")
+    ran = quorate(*shlex.split(case.command), "--json" if has_json else "--out", written)
     assert ran.status == case.status, ran.out + ran.err
     capfd.readouterr()
     if written.exists():
         result = case.call()
         assert (result.status, bool(result)) == (case.status, case.status == 0)
-        assert timeless(result.document()) == timeless(json.loads(written.read_text()))
+        if has_json:
+            assert timeless(result.document()) == timeless(json.loads(written.read_text()))
         assert timeless(str(result)).splitlines()[0] == timeless(ran.out).splitlines()[0]
     else:
         with pytest.raises(api.UsageError) as refused:

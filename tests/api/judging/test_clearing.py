@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from quorate.api.catalog.built_in import CORPUS
+from quorate.api.functions.bisect import _attempt
 from quorate.api.running.replay import load
-from quorate.cli.commands.bisect import _attempt
 from quorate.cli.testing import UnexpectedResult, replayed
 from quorate.tests.cli.specs import edited, write
 from quorate.tests.depth import when_deep

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from quorate.api.catalog import packages
-from quorate.cli.commands.bisect import BisectStepResult, VersionBisection
+from quorate.api.judging.bisection import BisectStepResult, VersionBisection
 from quorate.support.errors import UsageError
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.goldens import assert_golden
@@ -117,7 +117,7 @@ def trace(cache: Path, monkeypatch: pytest.MonkeyPatch, quorate: Quorate) -> Pat
     monkeypatch.setenv("PIP_CONFIG_FILE", "/dev/null")
     monkeypatch.setenv("PIP_NO_INDEX", "1")
     monkeypatch.setenv("PIP_FIND_LINKS", str(cache / "wheels"))
-    monkeypatch.setattr("quorate.cli.commands.bisect.versions", VERSIONS)
+    monkeypatch.setattr("quorate.api.functions.bisect.versions", VERSIONS)
     monkeypatch.setattr(packages, "_pip", pip)
     files = {"tally_spec.py": SPEC, "tally_adapter.py": ADAPTER, "manifest.toml": MANIFEST}
     for name, text in files.items():
@@ -252,7 +252,7 @@ def test_an_interrupt_is_answered_with_what_was_tried(
             return one
         raise KeyboardInterrupt
 
-    monkeypatch.setattr("quorate.cli.commands.bisect._attempt", attempt)
+    monkeypatch.setattr("quorate.api.functions.bisect._attempt", attempt)
     ran = quorate("bisect", trace, "--package", "tally", "--json", "-")
     assert (ran.status, ran.err) == (3, "interrupted: inconclusive\n")
     assert (ran.json["verdict"], ran.json["reason"]) == ("inconclusive", "interrupted")
@@ -265,7 +265,7 @@ def test_an_interrupt_is_answered_before_anything_was_tried(
     def listed(package: str) -> tuple[str, ...]:
         raise KeyboardInterrupt
 
-    monkeypatch.setattr("quorate.cli.commands.bisect.versions", listed)
+    monkeypatch.setattr("quorate.api.functions.bisect.versions", listed)
     ran = quorate("bisect", trace, "--package", "tally", "--json", "-")
     assert (ran.status, ran.err) == (3, "interrupted: inconclusive\n")
     assert (ran.json["verdict"], ran.json["reason"]) == ("inconclusive", "interrupted")

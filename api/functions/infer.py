@@ -1,0 +1,221 @@
+"""The function behind `quorate infer`."""
+
+from __future__ import annotations
+
+import dataclasses
+import shlex
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, cast
+
+from ...language.ir.nodes import PropertyKind
+from ...reports.json_objects import Json
+from ...support.errors import UsageError
+from ...support.files import read_text
+from ...traces.trace import Setting
+from .. import arguments
+from ..arguments import Parameters, PathLike, SpecLike
+from ..calls import api_function
+from ..catalog.layers import select_layer
+from ..catalog.registry import Model
+from ..catalog.settings import CheckSettings, instance_options
+from ..folders import as_warnings, require_trace_dir, require_writable, write_or_note
+from ..observer import progress_meter
+from ..progress import ProgressCallback
+from ..results import Result
+from ..running.check_verdict import check_result
+from ..running.engines import INFER, CheckLimits
+from ..running.instances import build
+from ..running.results import CheckReport, command_line, finished
+from ..running.saving import say_unsaved
+from ..running.second_opinion import require_same
+from .check import CheckedSpec
+
+if TYPE_CHECKING:
+    from ...checkers.specs.symbolic.infer.clauses import ClauseTemplate
+    from ...checkers.specs.symbolic.infer.engine import InferenceResult
+    from ...language.instance import Instance
+
+LARGEST_CLAUSE = 6
+FOUND_BY = "Found by: quorate infer "
+"""Marks a generated file, which may be overwritten."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class InferenceReport(CheckReport):
+    """A proof with inferred invariants. `lemmas` are their names, and `source` is their Python.
+
+    `learnt` says how many states and candidates it took. `out` is their file, if one was written.
+    """
+
+    lemmas: tuple[str, ...]
+    source: str
+    learnt: str
+    out: Path | None
+
+    @property
+    def proof_command(self) -> str:
+        """The command that repeats the proof, once the invariants are in the spec's class."""
+        given = dataclasses.replace(self.settings.given, properties=tuple(self.result.properties))
+        settings = dataclasses.replace(self.settings, given=given)
+        return command_line(
+            self.model, settings, self.parameters, CheckLimits(), self.result.engine
+        )
+
+    def document(self) -> Json:
+        """The JSON object of the check, with the invariants."""
+        invariants = {"learnt": self.learnt, "lemmas": list(self.lemmas), "source": self.source}
+        return super().document() | invariants
+
+
+@api_function
+def infer(
+    spec: SpecLike,
+    parameters: Parameters | None = None,
+    *,
+    instance: str | None = None,
+    properties: Iterable[str] | None = None,
+    variables: int | None = None,
+    literals: int | None = None,
+    time_limit: float | None = None,
+    out: PathLike | None = None,
+    trace_dir: PathLike | None = None,
+    progress: ProgressCallback | None = None,
+) -> Result[InferenceReport]:
+    """Find auxiliary invariants that make a property inductive, as `quorate infer` does."""
+    from ...checkers.specs.symbolic.infer.clauses import ClauseTemplate
+
+    arguments.require_whole(0, LARGEST_CLAUSE, variables=variables)
+    arguments.require_whole(1, LARGEST_CLAUSE, literals=literals)
+    arguments.require_seconds(time_limit=time_limit)
+    model, settings = select_layer(
+        arguments.model_of(spec),
+        instance,
+        arguments.assignments_of(parameters),
+        (),
+        arguments.names_of("properties", properties),
+    )
+    sizes = {"variables": variables, "literals": literals}
+    given = {name: size for name, size in sizes.items() if size is not None}
+    return infer_in(
+        model,
+        settings,
+        template=ClauseTemplate(**given) if given else None,
+        time_limit=time_limit,
+        out=arguments.optional_path("out", out),
+        trace_dir=arguments.optional_path("trace_dir", trace_dir),
+    )
+
+
+def infer_in(
+    model: Model,
+    settings: CheckSettings,
+    *,
+    template: ClauseTemplate | None,
+    time_limit: float | None,
+    out: Path | None,
+    trace_dir: Path | None,
+) -> Result[InferenceReport]:
+    """Infer invariants and save them. Raises UsageError, SpecErrors before anything is written."""
+    if out is not None:
+        _require_out(out)
+    require_trace_dir(trace_dir)
+    inference = _search(model, settings, template, time_limit)
+    proof = finished(
+        model,
+        settings,
+        CheckLimits(time_limit=time_limit),
+        inference.instance,
+        inference.result,
+        engine=INFER,
+        command=_command(model, settings, template),
+        trace_dir=trace_dir,
+    )
+    invariants = inference.found
+    is_written = False
+    if out is not None and invariants.names:
+        is_written = write_or_note(out, invariants.text, "--out")
+    say_unsaved(proof.unsaved, trace_dir)
+    fields = {field.name: getattr(proof, field.name) for field in dataclasses.fields(proof)}
+    report = InferenceReport(
+        **fields,
+        lemmas=tuple(invariants.names),
+        source=invariants.text,
+        learnt=inference.learnt,
+        out=out if is_written else None,
+    )
+    return cast("Result[InferenceReport]", CheckedSpec.of(check_result(report)))
+
+
+def _require_out(out: Path) -> None:
+    if out.is_dir() or out.suffix != ".py":
+        raise UsageError(f"--out {out}: is not the name of a Python file (*.py)")
+    with as_warnings():  # The result has the invariants in any case.
+        require_writable(out.parent, f"--out {out}")
+    if out.exists() and not _is_generated(out):
+        raise UsageError(f"--out {out}: exists and was not generated: name another file")
+
+
+def _is_generated(file: Path) -> bool:
+    try:
+        return FOUND_BY in read_text(file)
+    except UnicodeDecodeError:
+        return False
+
+
+def _search(
+    model: Model,
+    settings: CheckSettings,
+    template: ClauseTemplate | None,
+    time_limit: float | None,
+) -> InferenceResult:
+    from ...checkers.specs.symbolic.infer.engine import infer as inferred
+
+    def with_lemmas(
+        sizes: Mapping[str, Setting], lemmas: Mapping[str, Callable[..., Any]]
+    ) -> Instance:
+        more = dataclasses.replace(model, outside={**model.outside, **lemmas})
+        return build(more, {**settings.parameters, **sizes}, settings.flaws)
+
+    instance = with_lemmas({}, {})
+    doubts = require_same(model, instance)
+    with progress_meter() as meter:
+        found = inferred(
+            instance,
+            with_lemmas,
+            goals=settings.given.properties or _invariants(instance, settings),
+            template=template,
+            command=_command(model, settings, template),
+            time_limit=time_limit,
+            progress=meter.say,
+        )
+    result = dataclasses.replace(found.result, omissions=(*found.result.omissions, *doubts))
+    return dataclasses.replace(found, result=result)
+
+
+def _invariants(instance: Instance, settings: CheckSettings) -> Sequence[str]:
+    """The default goal: the only checked invariant. Raises UsageError for none or several."""
+    found = [
+        item.name
+        for item in instance.ir.properties
+        if item.kind is PropertyKind.ALWAYS
+        and (settings.properties is None or item.name in settings.properties)
+    ]
+    if not found:
+        raise UsageError(f"{instance.name} has no invariant to prove: name one with --property")
+    if len(found) > 1:
+        raise UsageError(
+            f"{instance.name} has several invariants: name those to prove with --property"
+            f" (invariants: {', '.join(found)})"
+        )
+    return found
+
+
+def _command(model: Model, settings: CheckSettings, template: ClauseTemplate | None) -> str:
+    """The command that repeats this run."""
+    words = ["quorate", "infer", model.name, *instance_options(settings, settings.parameters)]
+    for name in settings.given.properties:
+        words += ["--property", name]
+    command = shlex.join(words)
+    return command if template is None else f"{command} {template}"

@@ -1,0 +1,203 @@
+"""The function behind `quorate report`."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+
+from ...reports.changes import changes, facts_of
+from ...reports.contents import ReportContents
+from ...reports.problems import KNOWN, assurance, problems
+from ...support.errors import UsageError
+from ...support.results import CommandResult, Status, gravest
+from ...support.version import VERSION
+from ...traces.itf.document import read_document
+from .. import arguments
+from ..arguments import Parameters, PathLike, SpecLike
+from ..calls import api_function
+from ..catalog.built_in import is_built_in
+from ..catalog.configuration import CiConfiguration, manifests_of, overridden, read_configuration
+from ..catalog.locations import relative
+from ..catalog.manifest import MANIFEST, Manifest
+from ..catalog.objects import held, hold
+from ..catalog.registry import find
+from ..folders import require_file, write_or_note
+from ..judging.earlier_facts import facts_at
+from ..judging.implied import implied_manifest, is_implied
+from ..judging.protocols import contents_of
+from ..judging.report_data import ReportLimits
+from ..judging.revisions import GitRevision
+from ..observer import current_observer
+from ..progress import ProgressCallback
+from ..results import Counterexample, Result
+from ..running import replay
+
+DEFAULT_OUT = Path("quorate-report.html")
+
+
+@dataclass(frozen=True, repr=False, eq=False)
+class ReportResult(Result[ReportContents]):
+    """The result of `report`."""
+
+    _classes: Mapping[str, object] = field(default_factory=dict)
+    """The specs that were given as classes, by the names that their traces use."""
+
+    def page(self) -> str:
+        """The report as one HTML page."""
+        from ...reports.html import render
+
+        return render(self.evidence)
+
+    def _counterexamples(self) -> Iterator[Counterexample]:
+        jobs = (job for protocol in self.evidence.protocols for job in protocol.judged)
+        seen = []  # A replay on code has the trace of its instance.
+        for trace in (trace for job in jobs for trace in job.counterexamples.values()):
+            if trace in seen:
+                continue
+            seen.append(trace)
+            document = read_document(trace) if isinstance(trace, Path) else trace
+            spec = self._classes.get(document.required_header().model)
+            loaded = replay.load(document, None if spec is None else hold(spec), anywhere=True)
+            path = trace if isinstance(trace, Path) else None
+            yield Counterexample(loaded.trace, path, loaded.model, loaded.instance)
+
+
+@api_function
+def report(
+    specs: SpecLike | Iterable[SpecLike] | None = None,
+    parameters: Parameters | None = None,
+    *,
+    out: PathLike | None = DEFAULT_OUT,
+    config: PathLike | None = None,
+    slow: bool | None = None,
+    workers: int | None = None,
+    cache: bool = True,
+    since: str | None = None,
+    trials: int = int(ReportLimits.trials),
+    progress: ProgressCallback | None = None,
+) -> ReportResult:
+    """Judge specs, or else the configured project, and write a page, as `quorate report` does.
+
+    With `out=None` the page is not written, and the result's `page()` still gives it. A report on
+    a class of your own does not use the cache of verdicts.
+    """
+    arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
+    arguments.require_whole(0, trials=trials)
+    models = [arguments.model_name(spec) for spec in arguments.one_or_many(specs)]
+    if models and config is None:
+        configuration = CiConfiguration(())
+        folder = Path()
+    else:
+        configuration, folder = read_configuration(arguments.optional_path("config", config))
+    configuration = overridden(configuration, slow=slow, workers=workers)
+    file = arguments.optional_path("out", out)
+    if file is not None:
+        require_file(file, f"--out {file}")
+    result = report_on(
+        models,
+        configuration,
+        folder,
+        cache=cache,
+        since=since,
+        effort=ReportLimits(trials=trials, slow=configuration.slow),
+        set_=arguments.assignments_of(parameters),
+    )
+    if file is None or write_or_note(file, result.page(), "--out"):
+        return result
+    return without_page(result)
+
+
+def report_on(
+    models: Sequence[str],
+    configuration: CiConfiguration,
+    folder: Path,
+    *,
+    cache: bool,
+    since: str | None,
+    effort: ReportLimits | None,
+    set_: Sequence[str],
+) -> ReportResult:
+    """Judge `models`, or else the configured manifests, whose paths are relative to `folder`.
+
+    Raises UsageError, SpecErrors before anything is judged.
+    """
+    named = _named(models, set_)
+    manifests = named or _configured(configuration, folder)
+    unlisted = [manifest.name for manifest in manifests if is_implied(manifest)]
+    if set_ and not unlisted:
+        raise UsageError("--set is for a spec without a manifest; others have [[instances]]")
+    if since and unlisted:
+        raise UsageError(f"--since compares instances, but {unlisted[0]} has no {MANIFEST}")
+    revision = None if since is None else GitRevision.named(since)
+    classes = {manifest.spec: spec for manifest in named if (spec := held(manifest.spec))}
+    # The cache knows a spec by its files, and one file can make many classes of the same name.
+    protocols = contents_of(manifests, configuration, effort=effort, cache=cache and not classes)
+    made = time.strftime("%Y-%m-%d %H:%M")
+    contents = ReportContents(made, VERSION, "quorate.api.report", protocols)
+    if revision is not None:
+        before = facts_at(revision, named, configuration, folder, cache=cache)
+        contents = replace(
+            contents, since=revision.title, changes=changes(before, facts_of(protocols))
+        )
+    return replace(ReportResult.of(_verdict(contents)), _classes=classes)
+
+
+def problem_texts(contents: ReportContents) -> list[str]:
+    """A sentence for each problem that the manifests do not list as known."""
+    return [problem.text for problem in problems(contents.protocols) if problem.weight != KNOWN]
+
+
+def without_page(result: ReportResult) -> ReportResult:
+    """The result of a report whose page could not be written, which is never a success."""
+    status = Status.USAGE if result.status is Status.HOLDS else result.status
+    return replace(result, status=status, notes=tuple(current_observer().notes))
+
+
+def _verdict(contents: ReportContents) -> CommandResult[ReportContents]:
+    covered = assurance(contents.protocols)
+    told = problem_texts(contents)
+    return CommandResult(
+        status=gravest([protocol.ci_verdict.status for protocol in contents.protocols]),
+        outcome=told[0] if told else covered,
+        reason="",
+        evidence=contents,
+        covered=covered,
+        omissions=contents.omissions,
+    )
+
+
+def _named(models: Sequence[str], set_: Sequence[str]) -> list[Manifest]:
+    """The manifests of models, each once."""
+    found: dict[tuple[Path, str], Manifest] = {}
+    for name in models:
+        model = find(name)
+        manifest = model.manifest or implied_manifest(model, set_)
+        if held(name) and not is_built_in(manifest.path):
+            manifest = replace(manifest, spec=name)
+        place = Path(relative(str(manifest.path)))  # as commands are given from here
+        found[place, manifest.spec] = replace(manifest, path=place)
+    return list(_with_distinct_names(list(found.values())))
+
+
+def _with_distinct_names(manifests: Sequence[Manifest]) -> Iterator[Manifest]:
+    """Number the models that share a name, since verdicts are matched to models by it."""
+    taken = {manifest.name for manifest in manifests if is_built_in(manifest.path)}
+    for manifest in manifests:
+        name = manifest.name
+        number = 1
+        while name in taken and not is_built_in(manifest.path):
+            number += 1
+            name = f"{manifest.name}-{number}"
+        taken.add(name)
+        yield replace(manifest, name=name)
+
+
+def _configured(configuration: CiConfiguration, folder: Path) -> list[Manifest]:
+    found = []
+    for _, manifest in manifests_of(configuration, folder):
+        if not isinstance(manifest, Manifest):
+            raise manifest
+        found.append(manifest)
+    return found

@@ -1,0 +1,71 @@
+"""The function behind `quorate review`."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Iterable
+
+from ...checkers.specs.review.result import ReviewResult
+from ...checkers.specs.string_coverage import untried_in
+from ...reports.json_objects import Json
+from ...support.results import CommandResult
+from .. import arguments
+from ..arguments import Parameters, SpecLike
+from ..calls import api_function
+from ..catalog.locations import located
+from ..judging.reviewing import subject_of
+from ..observer import progress_meter
+from ..progress import ProgressCallback
+from ..results import Result
+from ..running.second_opinion import require_same
+
+SECONDS = 45.0
+"""The default time limit. With the start of the program, a review ends within a minute."""
+
+
+class ReviewedSpec(Result[ReviewResult]):
+    """The result of `review`."""
+
+    def _document(self) -> Json:
+        return dataclasses.asdict(self.evidence)
+
+
+@api_function
+def review(
+    spec: SpecLike,
+    parameters: Parameters | None = None,
+    *,
+    instances: Iterable[str] | None = None,
+    slow: bool = False,
+    time_limit: float | None = None,
+    workers: int = 1,
+    progress: ProgressCallback | None = None,
+) -> Result[ReviewResult]:
+    """Find claims that cannot fail and unused parts of a spec, as `quorate review` does."""
+    from ...checkers.specs.review import engine
+
+    arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
+    arguments.require_seconds(time_limit=time_limit)
+    model = arguments.model_of(spec)
+    subject = subject_of(
+        model,
+        instances=arguments.names_of("instances", instances),
+        set_=arguments.assignments_of(parameters),
+        slow=slow,
+    )
+    first = subject.build(subject.cases[0].parameters, subject.cases[0].flaws)
+    doubts = require_same(model, first) if first.compiled else ()
+    with progress_meter() as meter:
+        rated = engine.review(
+            subject, time_limit=time_limit or SECONDS, workers=workers or 1, progress=meter.say
+        )
+    omissions = located(model, (*rated.omissions, *untried_in(first)))
+    verdict = CommandResult(
+        status=rated.status,
+        outcome=rated.summary,
+        reason="",
+        evidence=rated,
+        covered=rated.tally,
+        omissions=(*omissions, *doubts),
+    )
+    return ReviewedSpec.of(verdict)

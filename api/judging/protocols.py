@@ -1,0 +1,64 @@
+"""Judges the models of a report, and gathers the data of each in a process of its own."""
+
+from __future__ import annotations
+
+import functools
+import os
+import time
+from collections.abc import Sequence
+
+from ...language.base.diagnostics import SpecErrors
+from ...reports.contents import ProtocolReport
+from ...reports.judged import JobResult
+from ...support.errors import UsageError
+from ...support.processes import ProcessDied, apart
+from ..catalog.configuration import CiConfiguration
+from ..catalog.manifest import Manifest
+from ..observer import progress_meter
+from ..running.engines import PROVE
+from .project import judge_cases, judge_implementations
+from .report_data import ReportLimits, protocol_of, without_more
+from .specs import SpecCheckJob, cases_of
+
+
+def contents_of(
+    manifests: Sequence[Manifest],
+    configuration: CiConfiguration,
+    *,
+    effort: ReportLimits | None = None,
+    cache: bool = True,
+) -> tuple[ProtocolReport, ...]:
+    """The protocols, with everything that a page shows of them. Raises UsageError."""
+    cases = cases_of(manifests, slow=configuration.slow)
+    if not cases:
+        raise UsageError("there is no instance to judge: add [[instances]] or use --slow")
+    cases += [
+        SpecCheckJob(manifest, manifest.instances[0], PROVE)
+        for manifest in manifests
+        if manifest.inductive
+    ]
+    began = time.perf_counter()
+    judged = judge_cases(cases, configuration, cache=cache)
+    code = judge_implementations(manifests, judged, configuration, cache=cache, began=began)
+    of_each: list[tuple[Manifest, list[JobResult]]] = [(manifest, []) for manifest in manifests]
+    for case, answer in zip(cases, judged, strict=True):
+        of_each[manifests.index(case.manifest)][1].append(answer)
+    for manifest, answers in of_each:
+        answers += [answer for answer in code if answer.model == manifest.name]
+    work = functools.partial(_protocol, effort=effort or ReportLimits())
+    protocols: dict[int, ProtocolReport] = {}
+    with progress_meter() as progress:
+        for number, made in apart(work, of_each, configuration.workers or os.cpu_count() or 1):
+            if isinstance(made, ProcessDied):
+                made = without_more(*of_each[number], str(made))
+            protocols[number] = made
+            progress.say(f"{len(protocols)} of {len(manifests)} replayed: {made.name}")
+    return tuple(protocols[number] for number in range(len(manifests)))
+
+
+def _protocol(given: tuple[Manifest, Sequence[JobResult]], effort: ReportLimits) -> ProtocolReport:
+    manifest, judged = given
+    try:
+        return protocol_of(manifest, judged, effort)
+    except (UsageError, SpecErrors) as error:
+        return without_more(manifest, judged, str(error))
