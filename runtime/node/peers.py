@@ -278,7 +278,11 @@ class PeerStreams:
         return True
 
     def _refused(self, link: _PeerLink, refusal: PeerObjection) -> None:
-        """Warn. Only a founder gives up that has never met a peer, and can get no majority."""
+        """Warn that a peer has refused this node.
+
+        The node stops only if it is a founder that has never met a peer, and so many founders
+        refuse it that it cannot get a majority.
+        """
         self._node.warn(f"cannot use {link.name} at {link.address}: {refusal.text}")
         me, links = self._me, filter(None, map(self._links.get, self._founders))
         against = sum(one.refusal is not None and one.refusal.replaced == me.node for one in links)

@@ -191,10 +191,12 @@ def _checked(results: list[PGresult]) -> list[PGresult]:
 def _declarations(
     text: bytes, parameters: Sequence[SqlParameter], errors: list[psycopg.Error]
 ) -> Iterator[Sequence[int]]:
-    """Types to declare, each given the `errors` of those before. A 0 leaves one to the server.
+    """Yield the parameter types for each attempt at a statement. A 0 lets the server infer one.
 
-    At first it types the ambiguous parameters; then only strings, then all lists too, then all.
-    At last the parameter nearest to each error loses its type, and regains it if it needs one.
+    The caller appends the error of each attempt to `errors`. In the first four attempts the server
+    infers the ambiguous parameters, then only strings, then strings and lists, and then all.
+    Each later attempt drops the type of the parameter nearest to the last error, and restores it
+    if the server turns out to need it.
     """
     own = tuple(one.type_as() for one in parameters)
     yield from dict.fromkeys((

@@ -40,11 +40,14 @@ class HistoryResult:
     right: int | None = None
     """The number of events in the longest prefix that is known to be linearizable."""
     wrong: int | None = None
-    """The position of an event with which it is not. That is `right`, unless a limit was hit."""
+    """The position of the last event of a prefix that is known not to be linearizable.
+
+    It equals `right`, unless a limit stopped the search for the shortest such prefix.
+    """
     conflict: Sequence[Operation] = field(default=(), repr=False)
     """Operations that have no order, with the writes whose values they saw."""
     minimal: bool = False
-    """True if none of them but those writes can be spared."""
+    """True if the conflict needs each of its operations, apart from those writes."""
     why: Sequence[str] = ()
     configurations: int = 0
     seconds: float = 0.0

@@ -392,7 +392,11 @@ class CrashInRestart(FaultTrial):
 
 
 class CrashInOverlap(FaultTrial):
-    """The first step waits while a second runs. Nothing may rest on the first if it is lost."""
+    """Pauses one step, runs a second, and then crashes the host.
+
+    If the crash loses the first step, nothing that the second has sent, written or answered may
+    depend on it.
+    """
 
     _second: int | None = None
 

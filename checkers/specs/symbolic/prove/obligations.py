@@ -38,8 +38,8 @@ class ProofGoal:
     ) -> tuple[z3.BoolRef, ...]:
         """The query for Z3, as clauses. See `RelationalEncoder` for `cut`.
 
-        With `few`, of the given only what is about nothing else than `bad` is: fewer premises, so
-        that what follows from them follows.
+        With `few`, a premise is kept only if all its symbols occur in `bad`. This is sound,
+        because a proof from fewer premises is also a proof from all of them.
         """
         assert self.bad is not None, "nothing is to be asked"
         known = symbols(self.bad) if few else frozenset()
