@@ -158,10 +158,9 @@ class Hosts:
         for thread in self._loop.threads.alive.values():
             if thread.group is not host or not thread.name or thread is threads.local.thread:
                 continue
-            is_job = thread.name != thread.actor
-            if not host.is_called and not is_job:
+            if not host.is_called and not thread.is_pooled:
                 thread.group = TaskGroup(host.name, held=True)
-            elif host.is_called and (service is not None or not is_job):
+            elif host.is_called and (service is not None or not thread.is_pooled):
                 thread.is_held = True
 
     def _free_thread_locks(self) -> None:

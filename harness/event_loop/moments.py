@@ -225,8 +225,7 @@ def _is_sleep(timer: Any) -> bool:
 
 def _is_hosts_own(thread: ScheduledThread) -> bool:
     """True for a thread of a declared host that runs no job of a pool."""
-    is_job = not thread.name or thread.name != thread.actor
-    return not is_job and thread.group is not None and thread.group.is_called
+    return not thread.is_pooled and thread.group is not None and thread.group.is_called
 
 
 def _stack(worker: Any) -> list[Line]:

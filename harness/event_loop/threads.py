@@ -243,6 +243,8 @@ class ScheduledThread(Contender):
         self.real = real
         self.name = name
         self.actor = name
+        self.is_pooled = not name
+        """True for a worker of a pool, which runs only the jobs that it is given."""
         self.label = name or threads.scheduler.numbered("pool thread#")
         self.group: TaskGroup | None = current_group() if name else None
         self._go = _thread.allocate_lock()
