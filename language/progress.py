@@ -93,6 +93,7 @@ class ProgressAssumption(NamedTuple):
     title: str
     detail: str = ""
     is_bound: bool = False
+    is_fairness: bool = False
 
     def __str__(self) -> str:
         return f"{self.title} ({self.detail})" if self.detail else self.title
@@ -122,7 +123,12 @@ def assumptions(spec: SpecIR, claim: Property) -> tuple[str, ...]:
 def progress_assumptions(spec: SpecIR, claim: Property) -> tuple[ProgressAssumption, ...]:
     """The conditions on the runs that a claim is about."""
     fair = assumed_fairness(spec, claim)
-    found = [ProgressAssumption(one.name, fairness_text(one)) for one in fair] or [NO_FAIRNESS]
+    found = [
+        ProgressAssumption(fairness.name, fairness_text(fairness), is_fairness=True)
+        for fairness in fair
+    ]
+    if not found:
+        found.append(NO_FAIRNESS)
     if claim.faults_stop:
         found.append(ProgressAssumption("faults stop"))
     if claim.once is not None:

@@ -117,6 +117,7 @@ class ModelAssumption:
     instance: str = ""
     shown: CounterexampleView | None = None
     is_spare: bool = False
+    is_fairness: bool = False
 
 
 @dataclass(frozen=True)

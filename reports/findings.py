@@ -11,7 +11,7 @@ from ..checkers.specs.growth import growth_note
 from ..support.omissions import SourceLine
 from ..support.plurals import counted
 from ..traces.itf.document import ItfDocument, read_document
-from ..traces.trace import Trace, TraceError
+from ..traces.trace import AT_THE_END, Trace, TraceError
 from .judged import CiVerdict, JobResult
 
 INSTANCE = "instance"
@@ -119,7 +119,7 @@ def _surprising(judged: JobResult) -> Iterator[ReportedFinding]:
         if violation.length:
             steps = counted(violation.length - 1, "step")
             when = f"after {steps}" if violation.length > 1 else "at the start"
-            claim, at_end, rest = text.partition("in the last state")
+            claim, at_end, rest = text.partition(AT_THE_END)
             text = f"{claim}{when}{rest}" if at_end else f"{text} ({steps})"
         text = "\n".join([text, *violation.why, *judged.premises.get(name, ())])
         finding = ReportedFinding(judged, name, f"{text}\n{details}", _place(judged, name))

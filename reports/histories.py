@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from ..checkers.code.histories import HistoryResult
-from ..checkers.code.histories.differences import OperationLabels, client
+from ..checkers.code.histories.differences import OperationLabels, client_name
 from ..checkers.code.histories.history import NEVER, Operation
 from ..checkers.code.histories.isolation.result import IsolationResult
 from ..support.escaping import plain
@@ -57,7 +57,7 @@ def drawing(found: HistoryResult) -> dict[str, Any]:
             [
                 *(one.call, -1 if one.end == NEVER else one.end, lanes[one.process]),
                 *(_OUTCOMES.index(one.outcome), int(one in conflict), lines[one.call]),
-                *(plain(client(one).removeprefix("process ")), plain(label(one))),
+                *(plain(client_name(one)), plain(label(one))),
                 -1 if one.end == NEVER else lines[one.end],
                 *file(one.call),
             ]

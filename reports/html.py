@@ -104,6 +104,7 @@ def _environment() -> Environment:
         properties=_properties,
         usual_properties=_usual_properties,
         where=_where,
+        event_data=_event_data,
         promise=promise,
         file=_file,
         between_tags=_between_tags,
@@ -213,8 +214,17 @@ def _truth(shown: CounterexampleView, number: int) -> Markup:
     return Markup(' data-truth="{}"').format(truth)
 
 
+def _event_data(step: TraceRow) -> str:
+    """The fields from which the stepper draws a step: kind, target, source and sending step."""
+    event = step.event
+    if event is None:
+        return ""
+    fields = [event.kind.value, event.target, event.source or "", str(step.sent or "")]
+    return "|".join(fields).rstrip("|")
+
+
 def _where(step: TraceRow) -> str:
-    """Describe a step's kind and processes. The stepper parses this to draw its diagram."""
+    """Describe a step's kind and processes."""
     event = step.event
     if event is None:
         return ""

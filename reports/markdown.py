@@ -24,15 +24,17 @@ def markdown(judged: Sequence[JobResult]) -> str:
     return plain("\n".join(lines) + "\n")
 
 
-def headline(judged: Sequence[JobResult]) -> str:
-    """Summarise all results in one line."""
-    told = tally(judged, with_cached=True)
+def headline(judged: Sequence[JobResult], *, says_passed: bool = True) -> str:
+    """Summarise all results in one line. Without `says_passed`, the caller says that word."""
+    told = tally(judged, with_cached=True, says_passed=says_passed)
     if silent := sum(one.claims_nothing for one in instances(judged)):
         told += f", {silent:,} without a property that was judged"
     return told
 
 
-def tally(judged: Sequence[JobResult], *, with_cached: bool = False) -> str:
+def tally(
+    judged: Sequence[JobResult], *, with_cached: bool = False, says_passed: bool = True
+) -> str:
     """Count instances and implementations by verdict: "2 instances passed, 1 instance failed"."""
     specs = [(one.ci_verdict, one.cached) for one in instances(judged)]
     code = [(x.ci_verdict, all(one.cached for one in x.judged)) for x in implementations(judged)]
@@ -43,7 +45,10 @@ def tally(judged: Sequence[JobResult], *, with_cached: bool = False) -> str:
             if own := [cached and with_cached for one, cached in results if one is verdict]:
                 note = " (cached)" if all(own) else f" ({sum(own):,} cached)" * any(own)
                 parts.append(counted(len(own), noun) + note)
-        told += [f"{' and '.join(parts)} {word}"] * bool(parts)
+        if parts:
+            counts = " and ".join(parts)
+            is_implied = verdict is CiVerdict.EXPECTED and not says_passed
+            told.append(counts if is_implied else f"{counts} {word}")
     return ", ".join(told) or "no instances"
 
 

@@ -73,8 +73,11 @@ def title_of(found: MarkovResult, name: str) -> tuple[str, _Format]:
     asked = found.question
     by = duration_text(asked.by or 0, 6)
     per = duration_text(asked.per, 6) if isinstance(asked.per, float) else asked.per
+    lacking = f"without {asked.share}"
+    if asked.share and asked.share.startswith("not "):
+        lacking = f"with {asked.share.removeprefix('not ')}"
     titles = {
-        "unavailability": f"share of time without {asked.share}".replace("without not", "with"),
+        "unavailability": f"share of time {lacking}",
         "recovery_mean": f"mean time until {asked.recovery} again",
         "failures_per_year": "  times a year",
         "reach_probability": f"probability of {asked.reach} within {by}",
@@ -233,8 +236,13 @@ class MarkovReport:
         ends = [(self.points[at].value, texts[at]) for at in sorted({0, len(texts) - 1})]
         return f"{title}: " + " to ".join(f"{text} at {self.swept} = {at}" for at, text in ends)
 
-    def _curve(self) -> tuple[str, list[tuple[str, str, float, float]], list[tuple[str, float]]]:
-        """The headline's title, each point's texts and two heights, and the ticks of the scale."""
+    def _curve(
+        self, link: str
+    ) -> tuple[str, list[tuple[str, str, float, float]], list[tuple[str, float]]]:
+        """The headline's title, each point's texts and two heights, and the ticks of the scale.
+
+        In the title, `link` stands between the figure and the parameter that is swept.
+        """
         first = next((one.found for one in self.points if one.found.headline), None)
         if not self.swept or first is None or (name := first.headline) is None:
             return "", [], []
@@ -249,15 +257,16 @@ class MarkovReport:
                 return math.log(value / ticks[0]) / math.log(ticks[-1] / ticks[0])
             return min(1.0, value / ticks[-1])
 
-        title += f" by {self.swept}" + ", on a logarithmic scale" * logarithmic
+        title += f"{link} {self.swept}"
+        if logarithmic:
+            title += ", on a logarithmic scale"
         points = [(at, text_of(f, shown), height(f.low), height(f.high)) for at, f in known]
         return title, points, [(shown(one, 2), height(one)) for one in ticks]
 
     def chart(self) -> SvgChart | None:
         """The curve of a sweep."""
-        title, points, ticks = self._curve()
-        text = f"The {title}.".replace(f" by {self.swept}", f", for each value of {self.swept}")
-        return curve(text, self.swept, points, ticks) if points else None
+        title, points, ticks = self._curve(", for each value of")
+        return curve(f"The {title}.", self.swept, points, ticks) if points else None
 
     def lines(self) -> Iterator[str]:
         """The text for a terminal."""
@@ -267,7 +276,7 @@ class MarkovReport:
             yield from [""] * bool(self.swept) + [heading + method_text(point.found)]
             yield from [""] * (not self.swept and bool(point.found.figures))
             yield from aligned(rows_of(point.found))
-        title, points, _ = self._curve()
+        title, points, _ = self._curve(" by")
         yield from ["", title] if points else ()
         drawn = []
         for at, text, low, high in points:

@@ -49,15 +49,18 @@ the first state need not be reachable.
 """
 
 
+AT_THE_END = "in the last state"
+"""The part of a claim that a report without the trace replaces by the number of steps."""
+
 _CLAIMS = {
-    "always": "{} is violated in the last state",
-    "sometimes": "{} holds in the last state",
+    "always": "{} is violated " + AT_THE_END,
+    "sometimes": "{} holds " + AT_THE_END,
     "step": "{} is violated by the last step",
     "sometimes_step": "{} holds on the last step",
     "always_possible": "{} is out of reach from the last state",
-    "deadlock": "no step is possible in the last state",
-    "assertion": "an assertion fails in the last state",
-    "bounds": "a property or the constraint cannot be evaluated in the last state",
+    "deadlock": "no step is possible " + AT_THE_END,
+    "assertion": "an assertion fails " + AT_THE_END,
+    "bounds": "a property or the constraint cannot be evaluated " + AT_THE_END,
     "refinement": "the last step is not a step of {}",
     "inductive": "{} is broken by the last step, out of a state that need not be reachable",
 }

@@ -140,7 +140,7 @@ def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Seque
             reason += f"; and {counted(len(found) - 1, 'more finding')}"
     else:
         outcome = "passed"
-        reason = covered.replace(" passed", "", 1)
+        reason = f"{headline(judged, says_passed=False)}, {seconds:.1f} s"
     return CommandResult(
         status=gravest([job.ci_verdict.status for job in judged]),
         outcome=outcome,

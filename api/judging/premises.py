@@ -158,7 +158,7 @@ def _of_progress(
         claims = list(dict.fromkeys(name for *_, names in used for name in names))
         meaning = meanings.get(title, "").removesuffix(".")
         about = "; ".join(filter(None, [meaning, fullest.detail]))
-        found = ModelAssumption(title, about, tuple(claims))
+        found = ModelAssumption(title, about, tuple(claims), is_fairness=fullest.is_fairness)
         if fullest.is_bound:
             yield replace(found, claims=(), told="Nothing is known beyond this bound.")
             continue

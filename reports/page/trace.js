@@ -58,9 +58,7 @@ function withTruth(steps) {
 }
 
 function readStep(row, number) {
-  // As in "deliver server1 → server2, sent in step 3", or "crash at server1".
-  const told = row.cells[1].querySelector("small:not(.bad)")?.textContent ?? "";
-  const [, kind, source, target, sent] = told.match(/^(\S+) (?:(.*) → |at )(.*?)(?:, sent in step (\d+))?$/) ?? [];
+  const [kind, target, source, sent] = (row.dataset.e ?? "").split("|");
   const text = row.cells[1].querySelector("code")?.textContent ?? "initial state";
   return {
     number,

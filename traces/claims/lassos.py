@@ -18,7 +18,7 @@ from ...language.values.labels import Label, Transition, Trapped
 from ...language.values.universe import Universe
 from ...support.omissions import Omission, OmissionKind
 from ..formatting import show, step_text
-from ..trace import Trace
+from ..trace import AT_THE_END, Trace
 
 Obligations = dict[FairnessObligation, Label]
 """Conditions that one declaration of fairness stands for, each with a step that would meet it."""
@@ -202,7 +202,7 @@ class LassoCycle:
 
     def excuses(self) -> Iterator[str]:
         """Explain for each assumption how a run without an objection meets it."""
-        where = "in the last state" if self.trace.stops else "in the loop"
+        where = AT_THE_END if self.trace.stops else "in the loop"
         for fairness in self.fairness:
             shown = obligations_of(fairness, (self.trace.labels[at] for at in self._moves))
             taken = dict.fromkeys(one.action for one in shown.values())

@@ -102,8 +102,14 @@ def _common(one: Sequence[Any], other: Sequence[Any]) -> int:
 
 
 def client(one: Operation) -> str:
+    """The `client_name` of an operation, as a sentence has it."""
+    return f"process {client_name(one)}"
+
+
+def client_name(operation: Operation) -> str:
     """The process of an operation, and the node that answered if the history knows it."""
-    return f"process {named(one.process)}" + ("" if one.node is None else f" via {named(one.node)}")
+    process = named(operation.process)
+    return process if operation.node is None else f"{process} via {named(operation.node)}"
 
 
 class OperationLabels:
