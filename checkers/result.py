@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from enum import StrEnum
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
 from ..language.declare.processes import ALL_ENDED
@@ -16,6 +17,7 @@ from ..traces.trace import Trace
 if TYPE_CHECKING:
     from ..language.progress import ProgressAssumption
     from ..language.values.core import State
+    from ..language.values.labels import Trap
 
 
 class Verdict(VerdictEnum):
@@ -51,7 +53,7 @@ class Violation:
     has the kind `assertion`, and the name of its invariant or else `assertions`. Only `sometimes`
     and a failing initial state have no trace. A failed proof has the kind `inductive`: see
     `CheckResult.unproved`. A claim of progress has its own kind, and a lasso as its trace.
-    `place` is the line of a trap.
+    `place` is the line of a trap. `cause` is a trap that is in no step of the trace, as in `start`.
     """
 
     property: str
@@ -59,6 +61,13 @@ class Violation:
     trace: Trace | None
     message: str
     place: SourceLine | None = field(default=None, compare=False)
+    cause: Trap | None = field(default=None, compare=False, repr=False)
+
+    def trap(self) -> Trap | None:
+        """The trap that the spec has run into, if that is the failure and it is known."""
+        if self.trace is not None and self.trace.meta.trap is not None:
+            return self.trace.meta.trap.trap
+        return self.cause
 
 
 @dataclass(frozen=True)
@@ -202,8 +211,20 @@ NEVER_TRUE = "`when` is never true"
 NEVER_ASKED = f"{NEVER_TRUE} on a run that satisfies the assumptions"
 """The remark on a claim of progress that holds because it never applies."""
 
-INTERRUPTED = "interrupted"
+
+class StopCause(StrEnum):
+    """The values of `CheckResult.stopped_by` that a caller may act on. Others are only shown."""
+
+    INTERRUPTED = "interrupted"
+    NO_START = "there is no initial state"
+
+
+INTERRUPTED: str = StopCause.INTERRUPTED
 """The reason given when the user stops a run."""
+
+
+class SuggestedCommand(str):
+    """An entry of `CheckResult.would_help` that is a command to run."""
 
 
 @dataclass(frozen=True)
@@ -255,7 +276,7 @@ EVERY_STATE = f"{REACHABLE[0]} checked"
 NOTHING_CLAIMED = "nothing was claimed"
 """Prefix of `covered` when no property was checked."""
 
-NO_START = "there is no initial state"
+NO_START: str = StopCause.NO_START
 """The reason given when every property would hold vacuously."""
 
 
@@ -376,7 +397,7 @@ class CheckResult:
     @property
     def interrupted(self) -> bool:
         """True if the user has stopped the search."""
-        return self.stopped_by == INTERRUPTED
+        return self.stopped_by == StopCause.INTERRUPTED
 
     @property
     def unreduced(self) -> tuple[str, ...]:
@@ -408,7 +429,7 @@ class CheckResult:
 
     def has_no_start(self) -> bool:
         """True if the spec has no initial state, so that every property holds vacuously."""
-        if self.stopped_by == NO_START:
+        if self.stopped_by == StopCause.NO_START:
             return True
         if any(violation.kind == "assertion" for violation in self.violations):
             return False

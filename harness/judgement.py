@@ -6,7 +6,7 @@ a flaw enabled should follow the flawed design, and other code should not.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 
 from ..support.omissions import OmissionKind
@@ -32,6 +32,8 @@ class ReplayVerdict:
     mark: CodeGrade
     headline: str
     detail: str = ""
+    escapes: bool = field(default=False, compare=False)
+    """True if the code rightly does not follow the counterexample."""
 
     @property
     def text(self) -> str:
@@ -40,6 +42,7 @@ class ReplayVerdict:
 
 
 _good = partial(ReplayVerdict, CodeGrade.GOOD)
+_escapes = partial(ReplayVerdict, CodeGrade.GOOD, escapes=True)
 _bad = partial(ReplayVerdict, CodeGrade.BAD)
 _open = partial(ReplayVerdict, CodeGrade.OPEN)
 _MISTAKE = "the code has this mistake"
@@ -106,7 +109,7 @@ def of_correct(about: TraceMeta, result: ReplayResult, *, accepted: bool = False
     told = f"it diverges from the flawed design {_place(result)}"
     if result.outcome is Outcome.NOT_REPRODUCED:
         told = result.reason
-    return _good(NO_MISTAKE, told)
+    return _escapes(NO_MISTAKE, told)
 
 
 def has_mistake(result: ReplayResult) -> bool:
@@ -136,8 +139,8 @@ def _cleared(result: ReplayResult, finding: FlawFinding) -> ReplayVerdict:
     doubts = (doubt for doubt in result.omissions if doubt.kind is OmissionKind.UNREACHED_FLAW)
     untested = ", ".join(doubt.subject for doubt in doubts)
     if untested:
-        return _good(PARTLY_CLEARED, f"{finding.detail}, but it may still have {untested}")
-    return _good(NO_MISTAKE, finding.detail)
+        return _escapes(PARTLY_CLEARED, f"{finding.detail}, but it may still have {untested}")
+    return _escapes(NO_MISTAKE, finding.detail)
 
 
 _UNTOLD = (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR, Outcome.DIVERGED_ON_SPEC, Outcome.RAISED)

@@ -16,7 +16,7 @@ from ..support.errors import UsageError
 from .base.kinds import Kind, TrapKind
 from .declare.members import DeclarationError, DeclarationErrors
 from .evaluation.evaluator import IREvaluator
-from .evaluation.traps import is_about_order, is_limit, nothing_to_pop
+from .evaluation.traps import is_about_order, is_limit, no_such_key, nothing_to_pop
 from .ir.capacity import OutOfCapacity, StringFact, parts
 from .ir.types import BoolType, DictType, IntType, OptionType, SeqType, SetType, is_mutable
 from .schema.checking import StoreTarget, check
@@ -201,10 +201,10 @@ class ReferenceSemantics:
         if own.kind is not theirs.kind:
             return theirs
         if own.subject == KeyError.__name__:
-            key = own.message.partition(": ")[2]
-            what = f"key {key} (KeyError)" if theirs.message.endswith("key") else f"{key} to remove"
+            is_look_up = theirs == no_such_key(theirs.subject, theirs.line)
+            what = f"key {own.detail} (KeyError)" if is_look_up else f"{own.detail} to remove"
             return replace(theirs, message=f"{theirs.subject} has no {what}{self._advice(theirs)}")
-        said = own.kind is TrapKind.ASSERT and not own.message.endswith(f"line {own.line}")
+        said = own.kind is TrapKind.ASSERT and own.detail
         return replace(theirs, message=own.message) if said or own.line is None else theirs
 
     def _advice(self, trap: Trap) -> str:

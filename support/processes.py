@@ -40,6 +40,8 @@ class ProcessDied(Exception):
 
     last_line = ""
     """The end of its output, if that was captured."""
+    exit_code: int | None = None
+    """Its exit status, or the negated number of its signal, if that is known."""
 
 
 @dataclass(frozen=True)
@@ -251,6 +253,7 @@ class _WorkerProcess:
         code = self._process.exitcode or 0
         signals = {-known: f"signal {known.name}" for known in signal.Signals}
         died = ProcessDied(signals.get(code, f"exit status {code}"))
+        died.exit_code = code
         if self._output is not None:
             self._output.seek(0)
             text = self._output.read().decode(errors="replace")

@@ -24,8 +24,13 @@ def suggestion(given: str, allowed: Iterable[str], most: int = 1, cutoff: float 
     return f"did you mean {' or '.join(map(repr, close))}?" if close else ""
 
 
-def unknown(what: str, given: str, allowed: Iterable[str], hint: str = "") -> UsageError:
-    """An error that names what was given and what is allowed, close matches first."""
+def unknown(
+    what: str, given: str, allowed: Iterable[str], hint: str = "", *, only_close: bool = False
+) -> UsageError:
+    """An error that names what was given and what is allowed, close matches first.
+
+    With `only_close`, it ends after the close matches.
+    """
     names, given, what = list(allowed), brief(given), what.rstrip(":")
     close = difflib.get_close_matches(given, names, n=3)
     ordered = close + [name for name in names if name not in close]
@@ -33,6 +38,8 @@ def unknown(what: str, given: str, allowed: Iterable[str], hint: str = "") -> Us
     lines = [f"unknown {kind} {given!r}{''.join(owner)}"]
     if close:
         lines.append(f"  {suggestion(given, close, 3)}")
+    if only_close:
+        return UsageError("\n".join(lines))
     listed = f"  allowed: {', '.join(ordered)}" if ordered else f"  there is no {what}"
     lines += textwrap.wrap(
         listed, _WIDTH, subsequent_indent="    ", break_long_words=False, break_on_hyphens=False

@@ -392,8 +392,8 @@ def _from_name(text: str, folder: Path) -> Model:
     if own is not None:
         return dataclasses.replace(from_manifest(own), name=text)
     hint = "a spec of your own: `path/to/file.py` or `package.module:Class`"
-    error = unknown("model", text, [*project.manifests, *manifests()], hint)
-    told = str(error).partition("\n  allowed")[0] if project.problems else str(error)
+    names = [*project.manifests, *manifests()]
+    told = str(unknown("model", text, names, hint, only_close=bool(project.problems)))
     raise UsageError("\n".join([*project.problems, told]))  # one of them may be its manifest
 
 

@@ -11,7 +11,14 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from ...checkers.result import PYTHON, CheckResult, SecondOpinion, Verdict, Violation
+from ...checkers.result import (
+    PYTHON,
+    CheckResult,
+    SecondOpinion,
+    SuggestedCommand,
+    Verdict,
+    Violation,
+)
 from ...language.declare.temporal import left_out_of
 from ...language.instance import Instance
 from ...language.ir.nodes import PropertyKind
@@ -158,7 +165,7 @@ def _inference(
     words = ["quorate", INFER, model.name, *instance_options(settings, settings.parameters)]
     for name in goals:
         words += ["--property", name]
-    return [shlex.join(words)]
+    return [SuggestedCommand(shlex.join(words))]
 
 
 def _lassos(result: CheckResult) -> list[Violation]:

@@ -11,7 +11,6 @@ from functools import partial
 
 from ...checkers.result import (
     INTERRUPTED,
-    NO_START,
     WITNESSES_REACHED,
     CheckResult,
     PropertyVerdict,
@@ -50,7 +49,7 @@ class MultiSeedSearch:
                 for finished in run:
                     last = finished.result()
                     results[finished.task] = last
-                    if last.verdict is not Verdict.INCONCLUSIVE or last.stopped_by == NO_START:
+                    if last.verdict is not Verdict.INCONCLUSIVE or last.has_no_start():
                         break
                     progress(f"{len(results)} of {counted(len(self.seeds), 'seed')}")
                 else:

@@ -62,8 +62,9 @@ def start_failure(instance: Instance, trap: Trap) -> Violation:
     """The violation for a trap in `start`. There is no state yet, and so no trace."""
     if trap.kind is not TrapKind.ASSERT:
         message = f"an initial state has no value: {trap.message}"
-        return Violation("bounds", "bounds", None, message, trap.place or _place_in(instance, trap))
+        place = trap.place or _place_in(instance, trap)
+        return Violation("bounds", "bounds", None, message, place, cause=trap)
     # Only CPython computes the author's message.
     traps = (one for one in instance.reference().initial_states() if isinstance(one, Trap))
     told = next((one for one in traps if one.subject == trap.subject), trap)
-    return Violation(ASSERTIONS, "assertion", None, f"the start fails: {told.message}")
+    return Violation(ASSERTIONS, "assertion", None, f"the start fails: {told.message}", cause=told)

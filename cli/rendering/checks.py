@@ -17,6 +17,7 @@ from ...checkers.result import (
     CheckResult,
     PropertyVerdict,
     RandomSearchCoverage,
+    SuggestedCommand,
     Violation,
     premises,
 )
@@ -93,7 +94,7 @@ def _warnings(report: CheckReport) -> Iterator[Line]:
     for warning in warnings:
         yield Text(warning, style="yellow")
     for advice in result.would_help:
-        if advice.startswith("quorate "):
+        if isinstance(advice, SuggestedCommand):
             yield to_copy("would help:", advice)
         else:
             yield f"would help: {advice}"

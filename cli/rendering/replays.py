@@ -13,7 +13,7 @@ from ...api.running.campaign_verdict import difference_lines
 from ...api.running.causes import cause_of
 from ...api.running.replay_verdict import FinishedReplay, ReplayedFile
 from ...harness.flaw_findings import FlawEvidence
-from ...harness.judgement import NO_MISTAKE, PARTLY_CLEARED, has_mistake
+from ...harness.judgement import has_mistake
 from ...harness.replay import ALL_AGREE, IMPLEMENTATION
 from ...support.omissions import limits_among, sentences
 from ...support.plurals import counted
@@ -88,7 +88,7 @@ def _account(replayed: FinishedReplay) -> Iterator[Line]:
 
 def _lacks_mistake(replayed: FinishedReplay) -> bool:
     reading = replayed.reading
-    return reading is not None and reading.headline in (NO_MISTAKE, PARTLY_CLEARED)
+    return reading is not None and reading.escapes
 
 
 def _differences(replayed: FinishedReplay) -> Iterator[str]:

@@ -218,7 +218,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             fires = timer is not None and timer.when() <= scheduler.now
             if fires:
                 self.timers += not scheduler.fault_free
-                scheduler.happened(self._timer_keys[id(timer)])
+                scheduler.happened(self._timer_keys[id(timer)], is_timer=True)
                 self._decide(scheduler.last, timer=True)
             if self.parks:
                 self._park()
@@ -564,7 +564,8 @@ def _described(who: str, error: BaseException, *, handled: bool) -> AbortReason:
         signature=signature,
         details=details,
         timed_out=timed_out,
-        data=None,
         exception=kind,
         message=first,
+        raised_by=who,
+        has_program_line=innermost_line(lines) != IN_PYTHON,
     )

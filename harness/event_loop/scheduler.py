@@ -24,6 +24,8 @@ SLACK = 100.5 * TICK
 """The time that the loop takes to wake. What completes meanwhile falls into the same turn."""
 NEVER = 1e9
 """A timer that is this many seconds away does not fire."""
+UNNAMED = "it"
+"""The name of a program that runs in no task."""
 _DUE = attrgetter("due")
 
 
@@ -52,6 +54,10 @@ class AbortReason:
     exception: str = ""
     """The class of the exception, if one was raised; `message` is its first line."""
     message: str = ""
+    raised_by: str = ""
+    """The name of the task or thread that raised the exception."""
+    has_program_line: bool = True
+    """False if the traceback has only lines of Quorate and of Python's own library."""
 
 
 class RunAborted(BaseException):
@@ -200,6 +206,7 @@ class Scheduler:
         self.last = "start"
         self.since = 0
         """The key of the last event or timer, and the turns since."""
+        self.last_was_timer = False
         self.cuts: dict[str, float] = {}
         """The hosts that are cut off, and until when."""
         self.watches: dict[Callable[[], float], None] = {}
@@ -245,10 +252,11 @@ class Scheduler:
         self.taken.append((decision, text))
         self.note(decision, text)
 
-    def happened(self, key: str) -> None:
+    def happened(self, key: str, *, is_timer: bool = False) -> None:
         """Record that an event has completed, or a timer fires."""
         self.digest = hash((self.digest, key, self.since))
         self.last = key
+        self.last_was_timer = is_timer
         self.since = 0
 
     def complete(self) -> None:

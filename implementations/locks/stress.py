@@ -43,7 +43,7 @@ class LockStressClient(JsonClient):
         try:
             return self.ask(method, path, **body)
         except Refused as refusal:
-            if str(refusal).startswith(("410", "503")):
+            if refusal.status in (410, 503):
                 self._memory.pop("session", None)
             raise
 

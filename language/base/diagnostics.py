@@ -14,7 +14,11 @@ from ...support.files import lines_of, read_python
 from .kinds import SourceSpan
 
 REDEFINE = "change the definition of "
-"""Starts the advice for a mistake in a class, which is reported for only one of its uses."""
+"""The usual beginning of a `DefinitionAdvice`."""
+
+
+class DefinitionAdvice(str):
+    """The advice for a mistake in a definition, which is reported for only one of its uses."""
 
 
 class Code(Enum):
@@ -85,7 +89,8 @@ class DiagnosticSink:
 
     def error(self, code: Code, message: str, span: SourceSpan | None, advice: str = "") -> None:
         """Note an error."""
-        key = (code, None, advice) if advice.startswith(REDEFINE) else (code, span, message)
+        is_of_definition = isinstance(advice, DefinitionAdvice)
+        key = (code, None, advice) if is_of_definition else (code, span, message)
         self._found.setdefault(key, Diagnostic(code, message, span, advice))
 
     def extend(self, other: DiagnosticSink) -> None:

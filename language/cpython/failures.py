@@ -69,16 +69,17 @@ def _described(error: BaseException, at: TracebackType | None, line: int | None)
         subject, why = UNFOLLOWED_TRAPS[type(error)]
         return Trap(TrapKind.LIMIT, subject, f"in line {line}, {why}", line)
     try:
-        said = plain(abridged(str(error), 1000))
+        detail = plain(abridged(str(error), 1000))
     except Exception as second:  # noqa: BLE001 - the author's `__str__`
-        said = f"its message raises {second!r}"
-    said = f": {said}" if said else ""
+        detail = f"its message raises {second!r}"
+    said = f": {detail}" if detail else ""
     raised = at and at.tb_next is None and _is_raise(at)
     if raised or isinstance(error, AssertionError):
         claim = _claim(at, error) if at else "assert"
-        return Trap(TrapKind.ASSERT, claim, f"`{claim}`{where}{said}", line)
+        return Trap(TrapKind.ASSERT, claim, f"`{claim}`{where}{said}", line, detail=detail)
     kind = next((kind for cls, kind in _KINDS.items() if isinstance(error, cls)), TrapKind.NARROW)
-    return Trap(kind, type(error).__name__, f"{type(error).__name__}{where}{said}", line)
+    name = type(error).__name__
+    return Trap(kind, name, f"{name}{where}{said}", line, detail=detail)
 
 
 def _frames(traceback: TracebackType | None) -> Iterator[TracebackType]:

@@ -8,7 +8,7 @@ import sys
 from types import FunctionType
 from typing import Any, is_typeddict
 
-from ..base.diagnostics import REDEFINE
+from ..base.diagnostics import REDEFINE, DefinitionAdvice
 from ..ir import unions
 from ..ir.types import BoolType, EnumType, IntType, NodeType, RecordType, class_name
 from ..values import mutable_records
@@ -90,7 +90,7 @@ def why_not_record(cls: Any) -> tuple[str, str] | None:
         options, fields = options_of(cls), dataclasses.fields(as_dataclass(cls))
         plain = options.eq and all(one.init and one.compare for one in fields)
         if not options.init or (frozen and not plain):
-            advice = (
+            advice = DefinitionAdvice(
                 f"{REDEFINE}{name}: leave out `eq=`, `init=` and `compare=`; "
                 "to order by some fields, write `__lt__` or a `key=`"
             )

@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ...support.omissions import SourceLine
-from ..base.failures import UNFOLLOWED_TRAPS
+from ..base.failures import UNDECLARED, UNFOLLOWED, UNFOLLOWED_TRAPS
 from ..base.kinds import ASSERTIONS as ASSERTIONS
 from ..ir.nodes import (
     UNTESTED,
@@ -113,6 +113,16 @@ def is_limit(trap: Trap) -> bool:
     return trap.kind is TrapKind.LIMIT or trap.subject in LIMITS
 
 
+def is_unfollowed(trap: Trap) -> bool:
+    """True if the translation of a process cannot follow what its coroutine does."""
+    return trap.subject in (UNFOLLOWED, UNDECLARED)
+
+
+def unsafe_store(trap: Trap) -> str:
+    """The unsafe store for which a watched instance has trapped; empty for any other trap."""
+    return trap.subject.removeprefix(UNSAFE) if trap.subject.startswith(UNSAFE) else ""
+
+
 def is_about_order(subject: str) -> bool:
     """True for the subject of a trap that CPython may avoid by its one order of a set."""
     return subject in (HIDDEN, ORDER_MATTERS, TOO_MANY_ORDERS) or subject.startswith(TIE)
@@ -126,6 +136,11 @@ def may_overflow(expr: Expr) -> bool:
 def nothing_to_pop(kind: TrapKind, subject: str, line: int | None) -> Trap:
     """The trap of a `pop` from an empty list, deque or heap."""
     return Trap(kind, subject, f"{subject} is empty: there is nothing to pop", line)
+
+
+def no_such_key(subject: str, line: int | None) -> Trap:
+    """The trap of a look-up in a dict that lacks the key."""
+    return Trap(TrapKind.MISSING, subject, f"{subject} has no such key", line)
 
 
 def trap_at(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Trap:
@@ -168,8 +183,7 @@ def _described(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) ->
         where = "" if line is None else f" in line {line}"
         return Trap(kind, "None", subject.removeprefix(UNTESTED) + where, line)
     if kind is TrapKind.NARROW and subject.startswith(NO_KEY):
-        subject = subject.removeprefix(NO_KEY)
-        return Trap(TrapKind.MISSING, subject, f"{subject} has no such key", line)
+        return no_such_key(subject.removeprefix(NO_KEY), line)
     if kind is TrapKind.INDEX and subject.startswith(EMPTY_HEAP):
         return nothing_to_pop(kind, subject.removeprefix(EMPTY_HEAP), line)
     if kind is TrapKind.NARROW and subject.startswith(NO_ELEMENT):

@@ -15,7 +15,7 @@ from itertools import combinations
 from typing import Annotated, Any
 
 from ...support.annotations import without_aliases
-from ..base.diagnostics import REDEFINE
+from ..base.diagnostics import REDEFINE, DefinitionAdvice
 from ..declare import records
 from ..declare.declarations import IntBounds, SizeBound
 from ..declare.members import AnnotationError, member_class
@@ -364,7 +364,9 @@ class TypeResolver(TypeTables):
             message = f"record {record.__name__}, field {field}: {error.message}"
             advice = error.advice
             if advice == _INSTEAD["Callable"]:
-                advice = f"{REDEFINE}{record.__name__}: in place of the field {field}, {advice}"
+                advice = DefinitionAdvice(
+                    f"{REDEFINE}{record.__name__}: in place of the field {field}, {advice}"
+                )
             raise AnnotationError(message, advice) from None
         return kind
 

@@ -15,7 +15,7 @@ from types import FunctionType
 from typing import Any
 
 from ...support.annotations import signature_of
-from ..base.diagnostics import REDEFINE
+from ..base.diagnostics import REDEFINE, DefinitionAdvice
 from ..base.origin import LANGUAGE_FOLDER
 from .facts import SyntaxFact
 
@@ -42,13 +42,17 @@ def objection(function: Any) -> tuple[str, str] | None:
         stores = (one.argval for one in dis.get_instructions(code) if one.opname == "STORE_DEREF")
         if kept := [name for name in stores if name in code.co_freevars]:
             message = f"{code.co_name} keeps {kept[0]} between calls, outside the state"
-            return message, f"{REDEFINE}{code.co_name} to use a variable, `self.{kept[0]}`"
+            return message, DefinitionAdvice(
+                f"{REDEFINE}{code.co_name} to use a variable, `self.{kept[0]}`"
+            )
         if not inspect.isfunction(inner) or _parameters(function) != _parameters(inner):
             own, wanted = code.co_name, signature_of(inner)
             bare = (one.replace(annotation=one.empty) for one in wanted.parameters.values())
             head = wanted.replace(parameters=list(bare), return_annotation=wanted.empty)
             message = f"{own} does not have the parameters of {function.__name__}, which it wraps"
-            return message, f"{REDEFINE}{own} to `def {own}{head}:`, or call a helper instead"
+            return message, DefinitionAdvice(
+                f"{REDEFINE}{own} to `def {own}{head}:`, or call a helper instead"
+            )
         function = inner
     return None
 

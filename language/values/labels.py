@@ -40,7 +40,8 @@ class Trap:
     """A step that has no next state, because an expression has no value or leaves its bound.
 
     `subject` is the variable, field or expression concerned; `message` a sentence for the user.
-    `place` is known only where Python has run into the trap: files do not store it.
+    `place` is known only where Python has run into the trap: files do not store it. The same
+    goes for `detail`, the text of Python's exception.
     """
 
     kind: TrapKind
@@ -48,6 +49,7 @@ class Trap:
     message: str
     line: int | None = None
     place: SourceLine | None = field(default=None, compare=False, repr=False)
+    detail: str = field(default="", compare=False, repr=False)
 
 
 @dataclass(frozen=True)

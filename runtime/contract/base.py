@@ -9,7 +9,7 @@ from functools import cached_property
 from typing import Any, ClassVar, Generic, Self, TypeVar
 
 from .calls import Call, Cancel, Inspect, Refusal, Reply
-from .errors import LocalError, ProtocolError, RemoteError
+from .errors import LocalError, ProtocolError, RemoteError, UnknownOptionError
 from .interface import Clock, Received, SetTimer, Start, TimedOut
 from .json_codec import JsonCodec
 from .message_codec import MessageCodec
@@ -120,7 +120,7 @@ class BaseCore(Generic[E_co]):
             close = get_close_matches(unknown[0], known, 1)
             hint = f" (did you mean {close[0]!r}?)" if close else ""
             listed = ", ".join(known) or "none"
-            raise LocalError(f"no option {unknown[0]!r}{hint}: there are {listed}")
+            raise UnknownOptionError(f"no option {unknown[0]!r}{hint}: there are {listed}")
         core.__first, core.__running, core.__time = first, False, setup.now
         return core
 

@@ -9,6 +9,10 @@ class LocalError(ProtocolError):
     """The local driver or application broke a rule."""
 
 
+class UnknownOptionError(LocalError):
+    """A core was set up with an option that it does not have."""
+
+
 class RemoteError(ProtocolError):
     """No correct peer sends this message: the sender or the network is at fault."""
 

@@ -18,6 +18,7 @@ from urllib.parse import parse_qsl, unquote
 import msgspec
 
 from ..contract import LocalError, ProtocolError
+from ..contract.errors import UnknownOptionError
 from ..contract.identity import NO_IDENTITY
 from .config import ConfigError, HostPort, NodeConfig, NodeSettings
 from .disk import DataFolder
@@ -103,9 +104,11 @@ class NodeRuntime:
                 self.options if options is None else options,
                 self.config.flaws if flaws is None else flaws,
             )
+        except UnknownOptionError as error:
+            settings = ", ".join(vars(self.settings))
+            raise ConfigError(f"{error}, and the settings {settings}") from None
         except LocalError as error:
-            others = f", and the settings {', '.join(vars(self.settings))}"
-            raise ConfigError(f"{error}{others * str(error).startswith('no option')}") from None
+            raise ConfigError(str(error)) from None
         except ProtocolError as error:
             raise ConfigError(f"{self.config.data / 'log'}: damaged: {error}") from None
         return hosted

@@ -13,6 +13,7 @@ import contextlib
 import functools
 import os
 import shutil
+import signal
 import sys
 import uuid
 from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
@@ -35,7 +36,7 @@ _QUEUED = 8  # tasks submitted for each core, so that none waits for the driver
 _POLL = 0.1  # seconds
 _ASKING = 0.5  # between a task's questions whether it is still wanted
 _TIDYING = 5.0
-_KILLED = ("signal SIGKILL", "signal SIGTERM")
+_KILLED = (-signal.SIGKILL, -signal.SIGTERM)
 _OWN_SETTINGS = ("QUORATE_CACHE", local.HOME)
 
 
@@ -232,7 +233,7 @@ def _attempt(
         ended = _assistant[job.name].do(task, seconds)
     except LimitReached as unwanted:  # Ray would print an error that nobody fetches
         return sent((None, unwanted)), mirror
-    if isinstance(ended.error, ProcessDied) and str(ended.error) in _KILLED:
+    if isinstance(ended.error, ProcessDied) and ended.error.exit_code in _KILLED:
         raise _WorkerKilled(str(ended.error))
     answer = ended.value or sent((None, ended.error))
     return answer, mirror

@@ -167,6 +167,7 @@ class _Campaign:
     cancellations: int = 0
     overlaps: list[OverlapCoverage] = field(default_factory=list)
     are_overlaps_late: bool = False
+    was_interrupted: bool = False
     reasons: list[str] = field(default_factory=list)
     omissions: list[Omission] = field(default_factory=list)
 
@@ -183,7 +184,7 @@ class _Campaign:
                 with strict_awaiting(self.adapter) if is_scheduled else nullcontext():
                     self._run()
             except KeyboardInterrupt:
-                self.reasons.append(str(INTERRUPTION))
+                self._note_interrupt()
             except WorkerStalled as stall:
                 self.reasons.append(str(stall))
         with strict_awaiting(self.adapter):
@@ -196,7 +197,9 @@ class _Campaign:
         options = self.options
         if options.workers == 1 or self.adapter.control is not Control.SCHEDULED:
             return False
-        if self.deadline.is_over or str(INTERRUPTION) in result.reasons:
+        if self.deadline.is_over or self.was_interrupted:
+            return False
+        if any(tester.ended is StopReason.INTERRUPTED for tester in self.testers):
             return False
         if not result.groups or result.groups[0].race is not None:
             return bool(self.reasons) and not result.groups  # A search repeats its own failures.
@@ -303,7 +306,7 @@ class _Campaign:
 
     def _can_go_on(self, stage: CampaignStage) -> bool:
         """False after a divergence. Processes that steering left undecided still run freely."""
-        if self.finding or str(INTERRUPTION) in self.reasons:
+        if self.finding or self.was_interrupted:
             return False
         outcomes = {failure.outcome for tester in self.testers for failure in tester.done.failures}
         if stage is CampaignStage.OVERLAPS and self.testers[0].instance.processes:
@@ -368,7 +371,7 @@ class _Campaign:
             omission for omission in found.omissions if omission.kind is not OmissionKind.STOPPED
         ]
         if INTERRUPTION in found.omissions:
-            self.reasons.append(str(INTERRUPTION))
+            self._note_interrupt()
         elif not (found.is_complete or found.finding):
             self._note_late("runs in larger instances", found.steps)
         self.agreed = found.agreed
@@ -441,7 +444,7 @@ class _Campaign:
     def _divided(self, starts: Sequence[_StartStates]) -> Iterator[tuple[_StartStates, int]]:
         """Yield each instance with the number of those that are left, until the campaign ends."""
         for at, start in enumerate(starts):
-            if not (self.finding or str(INTERRUPTION) in self.reasons):
+            if not (self.finding or self.was_interrupted):
                 yield start, len(starts) - at
 
     def _allowance(
@@ -460,11 +463,15 @@ class _Campaign:
         kind = OmissionKind.CUT_SHORT if done else OmissionKind.UNTESTED_WORK
         self.omissions.append(kind.of(what))
 
+    def _note_interrupt(self) -> None:
+        self.was_interrupted = True
+        self.reasons.append(str(INTERRUPTION))
+
     def _note_hindrances(self, found: OverlapCoverage) -> None:
         """A search that was hindered makes the result inconclusive, unless only time was short."""
         search = found.search
         if INTERRUPTION in search.omissions:
-            self.reasons.append(str(INTERRUPTION))
+            self._note_interrupt()
             return
         if any(omission.kind is OmissionKind.STOPPED for omission in search.omissions):
             self.are_overlaps_late = True

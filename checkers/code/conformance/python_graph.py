@@ -12,7 +12,7 @@ from ....language.outline import SpecOutline
 from ....language.values.core import State
 from ....language.values.labels import Label
 from ...result import INTERRUPTED
-from ...specs.cpython.search import NO_MEMORY, OUTSIDE, CPythonStateSearch, PythonSearchLimits
+from ...specs.cpython.search import OUTSIDE, CPythonStateSearch, PythonSearchLimits
 from ...specs.explorer.bfs.search import SearchEnd
 from ...specs.explorer.queries.graph import StateGraph, no_next_state
 
@@ -58,7 +58,7 @@ def python_graph(
         steps += [one for one in edges.steps if one[0] != OUTSIDE]
         steps += [(numbers.setdefault(to, len(numbers)), label) for label, to in edges.leaving]  # type: ignore[arg-type]
         first.append(len(steps))
-    limit = SearchEnd.MEMORY if NO_MEMORY in stop else SearchEnd.TIME_LIMIT
+    limit = SearchEnd.MEMORY if search.is_out_of_memory else SearchEnd.TIME_LIMIT
     if max_states is not None and len(search.states) > max_states:
         limit = SearchEnd.MAX_STATES
     actions = list(machine.rules.actions)

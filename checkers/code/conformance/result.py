@@ -26,7 +26,6 @@ from ..stages import CampaignStage
 if TYPE_CHECKING:
     from ..interleaving import Interleaving
 
-_NOTHING = "nothing was tried"
 _NAMED = 12  # functions in a remark
 _EXPLAINING = OmissionKind.BLOCKED_CALL, OmissionKind.UNREACHED_SERVER
 """The doubts that tell more exactly why a step has no verdict."""
@@ -288,12 +287,14 @@ class Conformance:
             (self.cancellations, counted(self.cancellations, "cancellation")),
             (schedules, counted(schedules, "schedule")),
         ]
-        return ", ".join(text for number, text in parts if number) or _NOTHING
+        return ", ".join(text for number, text in parts if number) or "nothing was tried"
 
     @property
     def is_untried(self) -> bool:
         """True if no stage has done any work."""
-        return self.tried == _NOTHING
+        runs = self.larger.runs if self.larger else 0
+        schedules = self.overlaps.search.schedules if self.overlaps else 0
+        return not (self.driven or runs or self.tears or self.cancellations or schedules)
 
     @property
     def remarks(self) -> tuple[str, ...]:

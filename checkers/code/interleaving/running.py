@@ -17,6 +17,7 @@ from ....harness.event_loop import switching
 from ....harness.event_loop.loop import SimulatedLoop
 from ....harness.event_loop.schedule import CANCEL, Schedule, duration
 from ....harness.event_loop.scheduler import (
+    UNNAMED,
     AbortKind,
     AbortReason,
     Deadlocked,
@@ -264,7 +265,7 @@ def _to_the_end(loop: SimulatedLoop, program: Program) -> bool:
         if cancels and isinstance(error, asyncio.CancelledError):
             return True
         if not (isinstance(error, SystemExit) and not error.code):
-            loop.raised(getattr(main, "label", "it").removesuffix("#1"), error, handled=True)
+            loop.raised(getattr(main, "label", UNNAMED).removesuffix("#1"), error, handled=True)
     if loop.scheduler.ending is None:
         loop.run_until_complete(loop.cancel_all())
         loop.find_unretrieved()

@@ -18,6 +18,9 @@ class Refused(Exception):
     After any other exception its outcome is unknown.
     """
 
+    status: int | None = None
+    """The HTTP status of the answer, if a `JsonClient` has raised it."""
+
 
 class Aborted(Refused):
     """Raised by a client: a transaction has lost a conflict, and the connection is still good."""

@@ -165,7 +165,11 @@ class JsonClient:
         if answer.status == 404 and missing is not None:
             return missing
         problem = f"{answer.status} {data[:80].decode(errors='replace').strip()}"
-        raise HTTPException(problem) if answer.status in (500, 504) else Refused(problem)
+        if answer.status in (500, 504):
+            raise HTTPException(problem)
+        refusal = Refused(problem)
+        refusal.status = answer.status
+        raise refusal
 
     def close(self) -> None:
         """Close the connection."""

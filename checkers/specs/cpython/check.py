@@ -117,7 +117,9 @@ class _CPythonModelCheck:
         if complete and search.generated:
             self._decide()
             self._require_no_identities()
-        stop = "" if self._violations else reason or NO_START * (not search.generated)
+        stop = "" if self._violations else reason
+        if not (stop or self._violations or search.generated):
+            stop = NO_START
         verdict, why = conclusion(self._violations, stop, *remark_lines(self._open.items()))
         growing = self._growing() if reason and verdict is Verdict.INCONCLUSIVE else {}
         paths = {name: one.path for name, one in search.witnesses.items()}
@@ -208,7 +210,7 @@ class _CPythonModelCheck:
         if all(one.property != name for one in self._violations):
             message = trace.claim if trace and not trap else note
             place = trap.place if trap else None
-            self._violations.append(Violation(name, kind, trace, message, place))
+            self._violations.append(Violation(name, kind, trace, message, place, cause=trap))
         if kind != "bounds":
             self._verdicts[name] = PropertyVerdict.VIOLATED
 

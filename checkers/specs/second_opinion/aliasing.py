@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 from ....language.base.diagnostics import SpecErrors
 from ....language.base.kinds import TrapKind
-from ....language.evaluation.traps import UNSAFE
+from ....language.evaluation.traps import unsafe_store
 from ....language.instance import Instance
 from ....language.values.labels import Label
 from ....support.errors import UsageError
@@ -40,8 +40,9 @@ def store_that_ran(instance: Instance, result: CheckResult) -> str:
     The stores of an abstract spec are not watched: they count if its refinement was checked.
     """
     for violation in result.violations:
-        if UNSAFE in violation.message:
-            return violation.message.partition(UNSAFE)[2]
+        trap = violation.trap()
+        if trap is not None and (store := unsafe_store(trap)):
+            return store
     unsafe = instance.shape.unsafe if instance.shape else ()
     return next((str(one) for one in unsafe if one.refinement in result.properties), "")
 

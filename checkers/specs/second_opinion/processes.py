@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Self
 
-from ....language.base.failures import UNFOLLOWED_WORDS
 from ....language.cpython_fallback import uncompiled
 from ....language.declare.flaws import with_flaws
 from ....language.declare.processes import CURSOR, UNWINDING, expansion_of
+from ....language.evaluation.traps import is_unfollowed
 from ....language.instance import Instance
 from ....language.outline import SpecOutline
 from ....support.omissions import OmissionKind
@@ -94,7 +94,8 @@ def variant_after(instance: Instance, result: CheckResult, seconds: float) -> In
 
 
 def _is_unfollowed(violation: Violation) -> bool:
-    return UNFOLLOWED_WORDS in violation.message
+    trap = violation.trap()
+    return trap is not None and is_unfollowed(trap)
 
 
 def _open_if_unfollowed(result: CheckResult) -> CheckResult:

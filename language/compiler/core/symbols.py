@@ -10,7 +10,7 @@ from enum import Flag
 from typing import Any, NoReturn
 
 from ....support.annotations import annotations_of
-from ...base.diagnostics import REDEFINE, Code
+from ...base.diagnostics import REDEFINE, Code, DefinitionAdvice
 from ...base.origin import LANGUAGE_PACKAGE
 from ...declare.records import own_method
 from ...ir.nodes import Apply, Const, Expr, Local, Op, Var
@@ -87,7 +87,9 @@ def untyped_field(body: Builder, *values: Expr) -> str:
         cls = body.shape.resolver.records.get(kind.name)
         if cls and not any(map(annotations_of, cls.__mro__)):
             fields = "; ".join(f"{name}: ..." for name, _ in kind.fields)
-            return f"{REDEFINE}{kind.name} to `class {kind.name}(NamedTuple): {fields}`, with types"
+            return DefinitionAdvice(
+                f"{REDEFINE}{kind.name} to `class {kind.name}(NamedTuple): {fields}`, with types"
+            )
     return ""
 
 

@@ -11,7 +11,7 @@ import sys
 import typing
 from typing import Any
 
-from ...base.diagnostics import REDEFINE, Code, DiagnosticSink
+from ...base.diagnostics import REDEFINE, Code, DefinitionAdvice, DiagnosticSink
 from ...declare import declarations, temporal
 from ...syntax.source import SourceCache, SourceFile
 from ...syntax.wrappers import is_helper, is_wrapper
@@ -79,7 +79,9 @@ def _check_decorators(
             elif value in _FAIRNESS:
                 advice = _NAMED
             elif is_helper(value):
-                advice = f"{REDEFINE}{value.__name__}: its wrapper needs `@functools.wraps`"
+                advice = DefinitionAdvice(
+                    f"{REDEFINE}{value.__name__}: its wrapper needs `@functools.wraps`"
+                )
             sink.error(Code.SUBSET, message, file.span(decorator), advice)
 
 

@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from quorate.cli.explore_server.session import ExploreOptions, ExploreSession
+from quorate.language.base.failures import WHY_UNFOLLOWED
 from quorate.language.declare.processes import variables_of
 from quorate.language.process.places import Places
 from quorate.tests.cli.specs import write
@@ -172,6 +173,12 @@ def test_a_run_with_a_change_under_a_chain_is_replayed(quorate):
     ran = checked(quorate, CHAIN.replace("not self.failed", "self.seen != [1, 3, 4]"))
     assert (ran.status, "is_calm after 5 steps" in ran.out) == (1, True), ran
     assert "reproduced on spec" in quorate("replay", "quorate-traces").out
+
+
+def test_an_assertion_with_the_words_of_a_limit_is_a_violation(quorate):
+    body = FAILING.replace("self.table[0] += 1", f"assert self.table, {WHY_UNFOLLOWED!r}")
+    ran = checked(quorate, body.replace('await point("close")', "pass"))
+    assert ran.status == 1, ran
 
 
 def test_a_change_under_a_generator_is_no_violation(quorate):

@@ -13,7 +13,7 @@ from .....harness.adapter import Adapter, Control, KeyedAdapter
 from .....harness.coroutines import strict_awaiting
 from .....harness.lockstep.coverage import ComparedVariableCounts
 from .....language.base.diagnostics import SpecErrors
-from .....language.evaluation.traps import UNSAFE, is_limit
+from .....language.evaluation.traps import is_limit, unsafe_store
 from .....language.instance import Instance
 from .....language.ir.capacity import CapacityLimitReached, Key
 from .....language.ir.nodes import Kind
@@ -406,7 +406,7 @@ class _Search:
         is_other = size.raised.keys() & self.sizes.numbers or self.sizes.has_losses(size.parameters)
         if failed is None or instance is None or is_other:
             return  # The spec need not hold with another quorum, or with losses.
-        if store := str(failed).partition(UNSAFE)[2]:
+        if isinstance(failed.cause, Trap) and (store := unsafe_store(failed.cause)):
             yield OmissionKind.SHARED_IN_OTHER_SIZES.of(f"{store}, with {_options(size)}")
             return
         if isinstance(failed.cause, Trap) and is_limit(failed.cause):

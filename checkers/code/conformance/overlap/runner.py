@@ -20,12 +20,17 @@ from .....harness.adapter import (
     is_threaded,
     loses_power,
 )
-from .....harness.event_loop.frames import IN_PYTHON
 from .....harness.event_loop.intercepting import intercepting, number_newer_classes, wrap_all_locks
 from .....harness.event_loop.loop import SimulatedLoop
 from .....harness.event_loop.moments import StepMoments
 from .....harness.event_loop.schedule import CRASH, Schedule
-from .....harness.event_loop.scheduler import AbortKind, AbortReason, DelayChooser, PendingEvent
+from .....harness.event_loop.scheduler import (
+    UNNAMED,
+    AbortKind,
+    AbortReason,
+    DelayChooser,
+    PendingEvent,
+)
 from .....harness.event_loop.sessions import LATE, SessionDriver, StepBlocked
 from .....harness.history import History, Observation
 from .....language.instance import Instance
@@ -298,7 +303,7 @@ class LoneStep:
     @property
     def has_timer_fired(self) -> bool:
         """True if the last thing to happen was a timer, and no event."""
-        return " timer " in self._driver.loop.scheduler.last
+        return self._driver.loop.scheduler.last_was_timer
 
     async def _apply(self) -> None:
         label, before, after = self._step
@@ -406,8 +411,8 @@ def _raise_if_ours(ending: AbortReason | None) -> None:
     """Raise RuntimeError for an exception in the test itself: the code is not to blame."""
     if ending is None or ending.exception in (StepRefused.__name__, StepBlocked.__name__):
         return
-    is_driver = ending.text.startswith((CaseRunner.__name__, "it raised"))
-    if is_driver and ending.signature.endswith(IN_PYTHON):
+    is_driver = ending.raised_by == UNNAMED or ending.raised_by.startswith(CaseRunner.__name__)
+    if is_driver and not ending.has_program_line:
         raise RuntimeError(ending.text)
 
 
