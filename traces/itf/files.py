@@ -87,6 +87,7 @@ def _encode_meta(meta: TraceMeta, ir: SpecIR, codec: ValueCodec) -> dict[str, Js
         lanes = [[_encode_label(label, ir, codec) for label in lane] for lane in overlap.lanes]
         then = [_encode_label(label, ir, codec) for label in overlap.then]
         item["overlap"] = {**vars(overlap), "lanes": lanes, "then": then}
+        item["overlap"]["messages"] = list(overlap.messages)
     if (keys := meta.keys) is not None:
         steps = [{"key": key, "step": _encode_label(label, ir, codec)} for key, label in keys.steps]
         item["keys"] = {"count": keys.count, "failing": keys.failing, "steps": steps}
