@@ -10,12 +10,12 @@ from pathlib import Path
 from typing import Any
 
 from ..checkers.code.stages import CampaignStage, stages_named
-from ..harness.adapter import Adapter
-from ..language.base.caches import forget_globals
+from ..harness.adapter import Adapter, Control
 from ..language.spec import Spec
 from ..support.errors import UsageError
 from ..support.suggestions import brief
 from .catalog.imports import require_unedited
+from .catalog.notebooks import require_source
 from .catalog.objects import hold
 from .catalog.registry import Model, find
 
@@ -40,7 +40,6 @@ def model_name(spec: SpecLike) -> str:
         raise UsageError(f"give the class {name} and its parameters, not an instance of it")
     if not (isinstance(spec, type) and issubclass(spec, Spec)) or spec is Spec:
         raise refusal("spec", spec, "a class that extends Spec, its file, or a model's name")
-    forget_globals()
     require_unedited(spec)
     return hold(spec)
 
@@ -52,6 +51,8 @@ def model_of(spec: SpecLike) -> Model:
 
 def code_name(code: object) -> str:
     """The name of an adapter, a log map or a function during this call."""
+    if getattr(code, "control", None) is Control.SCHEDULED:
+        require_source(getattr(code, "start", None))
     return os.fspath(code) if isinstance(code, str | os.PathLike) else hold(code)
 
 

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import ParamSpec, TypeVar
 
+from ..language.base.caches import forget_globals
 from ..language.base.stack import on_large_stack
 from ..language.cpython.failures import watched_without_signals
 from ..language.ir.capacity import OutOfCapacity
@@ -36,6 +37,7 @@ def api_function(function: Callable[P, R]) -> Callable[P, R]:
     @functools.wraps(function)
     def call(*args: P.args, **kwargs: P.kwargs) -> R:
         with library_call(kwargs.get("progress")):
+            forget_globals()
             return on_large_stack(function, *args, **kwargs)
 
     return call

@@ -6,7 +6,7 @@ import inspect
 import typing
 from collections.abc import Iterator
 
-from ...language.base.sources import in_notebook
+from ...language.base.sources import in_notebook, is_generated
 from ...language.cpython.reachable_code import ReachableCode
 from ...language.declare.parts import NamedMixin
 from ...language.spec import Spec
@@ -46,6 +46,16 @@ def require_present_classes(spec: type) -> None:
                 f"{spec.__name__} still uses an earlier definition of {name}\n"
                 f"  help: run the cells that use {name} again, down to that of {spec.__name__}"
             )
+
+
+def require_source(function: object) -> None:
+    """Raise UsageError for code that the scheduler could not tell from Python's generated code."""
+    code = getattr(function, "__code__", None)
+    if code is not None and is_generated(code.co_filename):
+        raise UsageError(
+            f"{code.co_qualname} has no source, so the scheduler cannot follow its lines\n"
+            "  help: define it in a file or a notebook, not with `python -c` or `exec`"
+        )
 
 
 def _mixins_of(cls: type) -> Iterator[type]:

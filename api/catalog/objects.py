@@ -13,6 +13,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from types import ModuleType
 
+from ...language.base.sources import file_of_globals
+
 IN_MEMORY = "<memory>"
 """The place of an object that no other process can import."""
 
@@ -53,8 +55,8 @@ def name_of(value: object) -> str:
     module = module_of(value)
     own = getattr(value, "__name__", type(value).__name__)
     keys = [key for key, member in vars(module).items() if member is value]
-    file = getattr(module, "__file__", None)
-    if keys and file and os.path.isfile(file):
+    file = file_of_globals(vars(module))
+    if keys and os.path.isfile(file):
         return f"{os.path.relpath(file)}:{own if own in keys else keys[0]}"
     identifier = re.sub(r"\W", "", str(own))
     return f"{IN_MEMORY}:{identifier}"

@@ -93,7 +93,7 @@ def file_name(
     appear only if they are not the default.
     """
     file, _, name = model.name.rpartition(":")
-    parts = [Path(file).stem, name] if file else [model.name]
+    parts = [Path(file).stem.strip("<>"), name] if file else [model.name]
     same = _same(model, settings, parameters)
     entry = same or settings.entry
     if entry is None and model.instances:

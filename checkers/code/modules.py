@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from types import MethodType, ModuleType
 
-from ...language.base.sources import NOTEBOOK, module_file, module_syntax
+from ...language.base.sources import NOTEBOOK, module_file, module_syntax, own_names
 
 OURS = "quorate."
 
@@ -47,7 +47,7 @@ def imported_by(name: str) -> Iterator[str]:
     """Yield the modules that a loaded module imports from."""
     if not name.startswith(OURS):
         yield from _named_in(sys.modules[name])
-    for value in vars(sys.modules[name]).values():
+    for value in own_names(sys.modules[name]).values():
         if isinstance(value, MethodType):  # such as the `persist` of a codec
             yield value.__module__
             yield type(value.__self__).__module__
@@ -68,7 +68,7 @@ def _named_in(module: ModuleType) -> Iterator[str]:
         elif isinstance(node, ast.ImportFrom):
             with suppress(ImportError):  # a relative import outside a package
                 written = "." * node.level + (node.module or "")
-                base = importlib.util.resolve_name(written, module.__package__)
+                base = importlib.util.resolve_name(written, vars(module).get("__package__"))
                 yield from (base, *(f"{base}.{alias.name}" for alias in node.names))
 
 

@@ -10,6 +10,7 @@ import _thread
 import asyncio
 import ctypes
 import gc
+import inspect
 import os
 import queue
 import random
@@ -37,7 +38,7 @@ from . import hosts, switching, threads
 from .databases import sqlite_functions
 from .files import file_functions
 from .program_loops import make_loop, run_loop
-from .scheduler import Scheduler, here
+from .scheduler import Scheduler, here, unscheduled
 from .set_order import hash_by_number
 from .sockets import FIRST_FD, SimulatedSocket, SocketEndpoint, is_local
 from .sqlite_commits import sqlite_methods
@@ -169,6 +170,7 @@ def _install() -> None:
     new[id(queue.SimpleQueue)] = vars(queue)["_PySimpleQueue"]  # it blocks on our locks
     _replace(new, [*functions, queue.SimpleQueue])
     _replace_locks()
+    _keep_printing_real()
     _replace_now()
     for owner, name, method in sqlite_methods():
         _put(_dictionary(owner), name, method)
@@ -177,6 +179,15 @@ def _install() -> None:
     hash_by_number(_set)
     _undo.callback(_forget_methods)
     _forget_methods()
+
+
+def _keep_printing_real() -> None:
+    """Take a library's output streams out of the runs: a notebook's wait for a real thread."""
+    for kind in {type(sys.stdout), type(sys.stderr)}:
+        for name in ("write", "flush"):
+            method = inspect.getattr_static(kind, name, None)
+            if isinstance(method, FunctionType) and not is_own(method.__code__.co_filename):
+                _set(kind, name, unscheduled()(method))
 
 
 def _stand_in(real: Any, virtual: Callable[..., Any]) -> Any:

@@ -25,7 +25,7 @@ NOTEBOOK = "<notebook>"
 """The file of the module of a notebook or a prompt."""
 
 _TYPED = (NOTEBOOK, "<ipython-input-", "<python-input-", "<stdin", "<console>", "<timed exec>")
-_OUTPUT = re.compile(r"_+|_\d+")  # IPython keeps what cells have shown under these names.
+_OF_SHELL = re.compile(r"_+|_\d+|get_ipython")  # With underscores, IPython names earlier outputs.
 _UNREADABLE = (OSError, SyntaxError, ValueError)
 
 _class_files: WeakKeyDictionary[type, str] = WeakKeyDictionary()
@@ -123,11 +123,15 @@ def source_in_context(path: str) -> str:
 
 
 def own_names(module: ModuleType) -> dict[str, Any]:
-    """The globals of a module, without the outputs that a notebook keeps."""
+    """The globals of a module, without those that a notebook's shell has put there."""
     scope = dict(vars(module))
     if file_of_globals(scope) != NOTEBOOK:
         return scope
-    return {name: value for name, value in scope.items() if not _OUTPUT.fullmatch(name)}
+    return {name: value for name, value in scope.items() if not _is_shells(name, value)}
+
+
+def _is_shells(name: str, value: object) -> bool:
+    return bool(_OF_SHELL.fullmatch(name)) or str(type(value).__module__).startswith("IPython.")
 
 
 def _binding(name: str, value: Any) -> str:
