@@ -15,6 +15,7 @@ from ..support.results import CommandResult, Evidence, Status
 from ..traces.trace import Trace
 from .calls import library_call
 from .catalog.registry import Model
+from .figures import Figure, result_html, trace_figure
 from .observer import current_observer
 from .spec_errors import SpecErrorEntry, distinct_errors
 
@@ -77,6 +78,11 @@ class Result(CommandResult[Evidence]):
     def __repr__(self) -> str:
         return f"<Result {self}>"
 
+    def _repr_html_(self) -> str:
+        """The result as a notebook shows it."""
+        with library_call():
+            return result_html(self, self.notes, self._figures())
+
     # Each function has a subclass, which reads these from its evidence.
 
     def _document(self) -> dict[str, Any]:
@@ -87,3 +93,7 @@ class Result(CommandResult[Evidence]):
 
     def _counterexamples(self) -> Iterable[Counterexample]:
         return ()
+
+    def _figures(self) -> Iterable[Figure]:
+        for found in self.counterexamples:
+            yield trace_figure(found.trace, found.model, found.instance)

@@ -142,7 +142,8 @@ def counterexample(
         properties=properties,
         steps=tuple(_explained(rows, trace, properties, instance) if instance else rows),
         lanes=tuple(
-            _lane(name, replay, (readings or {}).get(name)) for name, replay in replays.items()
+            replay_lane(name, replay, (readings or {}).get(name))
+            for name, replay in replays.items()
         ),
         trapped="" if trace.meta.trap is None else trace.meta.trap.trap.message,
         loop=trace.loop,
@@ -280,7 +281,8 @@ def _nodes(state: Named) -> Iterator[str]:
             yield from (show(key) for key in sorted_values(value) if isinstance(key, Node))
 
 
-def _lane(title: str, result: ReplayResult, told: ReplayVerdict | None) -> ReplayLane:
+def replay_lane(title: str, result: ReplayResult, told: ReplayVerdict | None) -> ReplayLane:
+    """The lane of a replay, which `told` interprets."""
     parted = result.on == IMPLEMENTATION and result.outcome in PARTED
     why = result.reason_parts
     return ReplayLane(

@@ -22,7 +22,7 @@ from .contents import ProtocolReport, ReportContents, ReportedInstance, states
 from .counterexample import FALSE, CounterexampleView, TraceRow
 from .judged import CiVerdict
 from .measures import dependency_rows, method_text
-from .problems import assurance, broken_by_code, problems, promise
+from .problems import assurance, broken_by_code, problems, promise, quoted_claim
 
 PAGE = Path(__file__).parent / "page"
 PACKAGE = Path(__file__).parents[1]
@@ -106,6 +106,7 @@ def _environment() -> Environment:
         where=_where,
         event_data=_event_data,
         promise=promise,
+        quoted_claim=quoted_claim,
         file=_file,
         between_tags=_between_tags,
         prose=_prose,

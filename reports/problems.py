@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from ..checkers.specs.review.result import FindingKind
@@ -85,7 +85,12 @@ def assurance(protocols: Sequence[ProtocolReport]) -> str:
 
 def promise(protocol: ProtocolReport, name: str) -> str:
     """A property in its author's words, and by name."""
-    text = protocol.sentences.get(name, "").removesuffix(".")
+    return quoted_claim(protocol.sentences, name)
+
+
+def quoted_claim(sentences: Mapping[str, str], name: str) -> str:
+    """A property by its sentence, if it has one, and by name."""
+    text = sentences.get(name, "").removesuffix(".")
     return f"“{text}” ({name})" if text else name
 
 

@@ -5,10 +5,13 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator
 
+from ...harness.replay import PARTED
 from ...reports.json_objects import Json
+from ...traces.formatting import step_text
 from .. import arguments
 from ..arguments import AdapterLike, Parameters, PathLike, SpecLike
 from ..calls import api_function
+from ..figures import Figure, trace_figure
 from ..folders import require_trace_dir
 from ..progress import ProgressCallback
 from ..results import Counterexample, Result
@@ -27,6 +30,29 @@ class ConformedCode(Result[ConformanceReport]):
         report = self.evidence
         for group, path in zip(report.result.groups, report.saved, strict=True):
             yield Counterexample(group.trace, path, report.model, report.instance)
+
+    def _figures(self) -> Iterator[Figure]:
+        from ...reports.counterexample import ReplayLane
+
+        report = self.evidence
+        for group in report.result.groups:
+            first = group.first
+            last = len(group.trace.labels)
+            has_parted = first.outcome in PARTED and not first.beyond
+            reason = first.reason
+            if first.beyond and first.label:
+                reason = f"{step_text(first.label)} after the last step: {reason}"
+            lane = ReplayLane(
+                title="code",
+                outcome=first.outcome,
+                agreed=last if first.beyond else last - 1,
+                parts=last if has_parted else None,
+                reason=reason,
+                differences=first.differences,
+                notes=() if group.race is None else tuple(group.race.timeline(said=reason)),
+            )
+            cause = report.cause(group)
+            yield trace_figure(group.trace, report.model, report.instance, lane, cause)
 
 
 @api_function

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import chain, islice
 from typing import Any
@@ -23,6 +23,7 @@ from ...support.suggestions import unknown
 from .. import arguments
 from ..arguments import Parameters, SpecLike
 from ..calls import api_function
+from ..figures import Figure
 from ..observer import doing, notify, running_user_code
 from ..progress import ProgressCallback
 from ..results import Result
@@ -55,6 +56,20 @@ class JudgedHistories(Result[Sequence[JudgedHistory]]):
     def _document(self) -> dict[str, Any]:
         word = next(history.word for history in self.evidence if history.status is self.status)
         return {"verdict": word, "histories": [history.document for history in self.evidence]}
+
+    def _figures(self) -> Iterator[Figure]:
+        from ...reports.histories import drawing, render
+
+        first = self.evidence[0]
+        if first.found is not None:
+            page = render([drawing(first.found)], omissions=self.omissions)
+            yield Figure(first.name, list(first.found.lines()), page)
+            return
+        lines = [
+            f"{judged.name}: {judged.word}: {judged.error or judged.about}"
+            for judged in self.evidence
+        ]
+        yield Figure("Histories", lines)
 
 
 @api_function

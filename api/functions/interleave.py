@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable, Iterable
+import sys
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -19,8 +20,10 @@ from .. import arguments
 from ..arguments import PathLike
 from ..calls import api_function
 from ..catalog.loading import load_module, member, split
+from ..catalog.notebooks import require_source
 from ..catalog.objects import held
 from ..catalog.packages import importing_releases
+from ..figures import Figure
 from ..folders import DEFAULT_TRACE_DIR, require_trace_dir
 from ..judging.schedules import judge_schedules
 from ..observer import notify
@@ -49,6 +52,10 @@ class InterleavedProgram(Result[InterleavingReport]):
 
     def _document(self) -> dict[str, Any]:
         return self.evidence.document()
+
+    def _figures(self) -> Iterator[Figure]:
+        if lines := list(self.evidence.found.lines(sys.maxsize)):
+            yield Figure(split(self.evidence.program)[1], lines)
 
 
 @api_function
@@ -88,6 +95,7 @@ def interleave(
         raise UsageError("--schedule repeats a run: it takes no option of the search")
     if not (isinstance(program, str) or callable(program)):
         raise arguments.refusal("program", program, "a function, or its FILE.py:FUNCTION")
+    require_source(program)
     name = arguments.code_name(program)
     with importing_releases(arguments.names_of("releases", releases)):
         judged = judge_schedules(

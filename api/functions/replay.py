@@ -17,6 +17,7 @@ from .. import arguments
 from ..arguments import AdapterLike, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.registry import Model, find
+from ..figures import Figure, trace_figure
 from ..observer import doing, notify
 from ..progress import ProgressCallback
 from ..results import Counterexample, Result
@@ -60,6 +61,16 @@ class ReplayedTraces(Result[list[ReplayedFile]]):
             loaded = finished.loaded
             path = None if loaded.path == _UNSAVED else loaded.path
             yield Counterexample(loaded.trace, path, loaded.model, loaded.instance)
+
+    def _figures(self) -> Iterator[Figure]:
+        from ...reports.counterexample import replay_lane
+
+        for finished in self.replays:
+            loaded = finished.loaded
+            lane = None
+            if finished.against is not None:
+                lane = replay_lane("code", finished.result.along(loaded.trace), finished.reading)
+            yield trace_figure(loaded.trace, loaded.model, loaded.instance, lane)
 
 
 @api_function

@@ -115,10 +115,18 @@ class Stepper {
     const around = this.circles && number === this.last + 1;
     const wanted = around ? firstRepeated(this.trace) : Math.min(Math.max(number, 0), this.last);
     if (wanted === this.number) return;
-    history.replaceState(null, "", this.link(wanted));
+    this.remember(wanted);
     this.show(wanted);
     this.onStep();
-    this.list.children[wanted].scrollIntoView({ block: NARROW.matches ? "start" : "nearest" });
+    this.reveal(this.list.children[wanted]);
+  }
+
+  remember(number) {
+    history.replaceState(null, "", this.link(number));
+  }
+
+  reveal(row) {
+    row.scrollIntoView({ block: NARROW.matches ? "start" : "nearest" });
   }
 
   show(number) {

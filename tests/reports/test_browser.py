@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import expect
 
+from quorate import api
 from quorate.api.catalog.targets import find_target, with_settings
 from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.stress.nemesis import InjectedFault
@@ -20,6 +21,7 @@ from quorate.checkers.code.stress.run import StressRunResult
 from quorate.checkers.code.stress.schedule import ScheduledFault
 from quorate.reports import histories, timeline
 from quorate.reports.html import render
+from quorate.tests.api.test_figures import STALE_READ, climbed
 from quorate.tests.checkers.code.histories.generated import history
 from quorate.tests.cli.explore_server.serving import served
 from quorate.tests.cli.specs import LOCK, edited, write
@@ -352,3 +354,21 @@ def test_a_fault_run_is_drawn_by_time(page: Any, tmp_path: Any) -> None:
     picture = page.evaluate("chart.toDataURL()")
     page.locator("#closer").click()
     assert page.evaluate("chart.toDataURL()") != picture
+
+
+def test_results_in_a_notebook_step_apart_and_leave_it_alone(page: Any, tmp_path: Any) -> None:
+    results = [climbed(tmp_path, 20), climbed(tmp_path), api.histories(STALE_READ, "register")]
+    notebook = tmp_path / "notebook.html"
+    outputs = "".join(result._repr_html_() for result in results)
+    notebook.write_text(f'<!doctype html><meta charset="utf-8">{outputs}', encoding="utf-8")
+    page.set_viewport_size({"width": 900, "height": 720})
+    page.goto(notebook.as_uri())
+    first, second, third = (frame.content_frame for frame in page.locator("iframe").all())
+    first.locator(".rows > li > a").nth(1).click()
+    expect(first.locator("output")).to_have_text("step 1 of 20")
+    page.keyboard.press("End")
+    expect(first.locator("output")).to_have_text("step 20 of 20")
+    expect(first.locator(".rows > .here")).to_be_in_viewport()
+    expect(second.locator("output")).to_have_text("step 2 of 2")
+    expect(third.locator("#conflict")).to_contain_text("read")
+    assert (page.url, page.evaluate("scrollY")) == (notebook.as_uri(), 0)

@@ -1,6 +1,7 @@
 """Specs and code in the cells of a real kernel get the verdicts that they get in a file."""
 
 import itertools
+from pathlib import Path
 
 import pytest
 
@@ -87,6 +88,29 @@ class Office(Spec):
     def rising(self) -> Rising:
         return Rising(level=self.done)
 """
+THREADS = """
+import threading
+
+LOCK = threading.Lock()
+
+class Tally:
+    count = 0
+
+    def add(self):
+        with LOCK:
+            seen = self.count
+        self.count = seen + 1
+
+def main():
+    tally = Tally()
+    threads = [threading.Thread(target=tally.add) for _ in range(2)]
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join()
+    assert tally.count == 2
+"""
+SERVICES = Path(__file__).parents[1] / "running" / "services"
 _modules = (f"module{number}" for number in itertools.count())
 
 
@@ -201,3 +225,40 @@ def test_an_error_has_its_line_and_caret(counter):
     counter.run("class Wrong(Counter):\n    fair = weak_fairness('stop')")
     with pytest.raises(CellError, match=r"2 \|     fair = weak_fairness\('stop'\)\n +\| +\^"):
         counter.run("api.check(Wrong)")
+
+
+def test_a_result_shows_its_trace_with_the_comments_of_the_cell(counter):
+    shown = counter.run("api.check(Counter, flaws=['greedy'])")["text/html"]
+    assert "4. step()" in shown
+    assert "the steps so far" in shown
+    assert not counter.value("'rich' in __import__('sys').modules")
+
+
+def test_a_crash_in_scheduled_code_is_blamed_on_the_same_lines(notebook):
+    report = "(r := api.conform(Move, against=Adapter, workers=2)).evidence"
+    lines = f"list(map(lambda line: line.text, {report}.cause(r.evidence.result.groups[0]).lines))"
+    blamed = as_in_a_file(notebook, (SERVICES / "two_writes.py").read_text(), lines)
+    assert blamed[0] == 'await self.add("left", -1)'
+    for result in ("r", "api.replay(r.counterexamples, against=Adapter)"):
+        assert "the code diverges at step 2" in notebook.run(result)["text/html"]
+
+
+def test_threads_race_between_the_lines_of_a_cell(notebook):
+    outcome = "(r := api.interleave(main, lines=True, schedules=200, workers=1)).outcome"
+    assert as_in_a_file(notebook, THREADS, outcome) == "failed"
+    assert "self.count = seen + 1" in notebook.run("r")["text/html"]
+
+
+def test_printing_takes_no_time_in_a_scheduled_run(notebook):
+    notebook.run("""
+        import asyncio, logging, time
+        handler = logging.StreamHandler()
+
+        async def main():
+            began = time.monotonic()
+            handler.flush()
+            assert time.monotonic() - began < 1
+    """)
+    assert notebook.value(
+        "api.interleave(main, schedules=2, workers=1).evidence.found.failure is None"
+    )

@@ -1,0 +1,125 @@
+"""Draws a result for a notebook, with the templates and the stepper of the report."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from itertools import islice
+from typing import TYPE_CHECKING, Any
+
+from ..support.escaping import plain
+from ..support.omissions import doubt_lines
+from ..traces.formatting import step_text
+
+if TYPE_CHECKING:
+    from ..language.instance import Instance
+    from ..reports.counterexample import CounterexampleView, ReplayLane
+    from ..support.results import CommandResult
+    from ..traces.trace import Trace
+    from .catalog.registry import Model
+    from .running.causes import DivergenceCause
+
+# A notebook keeps its outputs in its file, so their size is bounded.
+MOST_FIGURES = 3
+MOST_STEPS = 300
+MOST_LINES = 200
+LONGEST_LINE = 1000
+LARGEST_PAGE = 500_000
+
+
+@dataclass(frozen=True)
+class Figure:
+    """A piece of evidence as `lines` of text, and as a whole HTML `page` if it has one."""
+
+    title: str
+    lines: Sequence[str]
+    page: str = ""
+
+
+def result_html(result: CommandResult[Any], notes: Iterable[str], figures: Iterable[Figure]) -> str:
+    """A fragment of HTML with a verdict, its doubts and notes, and its first figures."""
+    from ..reports.html import template
+
+    first = list(islice(figures, MOST_FIGURES + 1))
+    remarks = [*doubt_lines(result.omissions), *notes]
+    if len(first) > MOST_FIGURES:
+        remarks.append(f"Only the first {MOST_FIGURES} findings are shown; `evidence` has all.")
+    return template("result.html").render(
+        outcome=plain(result.outcome),
+        reason="\n".join(_shortened(result.reason.splitlines())),
+        remarks=_shortened(remarks),
+        figures=[_bounded(figure) for figure in first[:MOST_FIGURES]],
+    )
+
+
+def trace_figure(
+    trace: Trace,
+    model: Model,
+    instance: Instance,
+    lane: ReplayLane | None = None,
+    cause: DivergenceCause | None = None,
+) -> Figure:
+    """A trace to step through. `lane` is the code's run along it, and `cause` has its lines."""
+    from ..reports.counterexample import counterexample
+    from ..reports.html import STEPPER, STYLES, inlined, template
+    from .judging.report_data import glossary_of
+
+    title = ": ".join(filter(None, (model.spec.__name__, trace.meta.property)))
+    if len(trace) > MOST_STEPS:
+        steps = enumerate(trace.labels, start=1)
+        return Figure(title, [f"{number}. {step_text(label)}" for number, label in steps])
+    shown = counterexample(
+        trace, instance.evaluator(), instance.ir, instance.universe, {}, instance=instance
+    )
+    shown = replace(shown, lanes=(lane,) if lane else (), command="")
+    blamed = None
+    if cause and cause.lines:
+        breaks = {claim.name: claim.assumed for claim in cause.broken}
+        blamed = {"lines": cause.lines, "breaks": breaks}
+    page = template("embedded.html").render(
+        title=title,
+        shown=shown,
+        blamed=blamed,
+        says={name: claim.text for name, claim in model.properties.items()},
+        glossary=glossary_of(model, instance),
+        style=inlined(STYLES),
+        script=inlined((*STEPPER, "embedded.js")),
+    )
+    return Figure(title, list(_trace_lines(shown)), page)
+
+
+def _trace_lines(shown: CounterexampleView) -> Iterator[str]:
+    for row in shown.steps:
+        yield f"{row.number}. {row.text or 'initial state'}"
+        for change in row.changes:
+            if change.elements:
+                values = [f"-{old}" for old in change.left] + [f"+{new}" for new in change.right]
+                yield f"     {change.field}: {', '.join(values) or 'empty'}"
+            else:
+                yield f"     {change.field}: {', '.join(change.right) or 'removed'}"
+    if shown.trapped:
+        yield shown.trapped
+    if shown.loop is not None:
+        yield f"back to state {shown.loop}, for ever"
+    for lane in shown.lanes:
+        if lane.parts is not None:
+            yield f"the code diverges at step {lane.parts}: {lane.reason}"
+        for difference in lane.differences:
+            yield f"     {difference.field} in the design: {', '.join(difference.left)}"
+            yield f"     {difference.field} in the code: {', '.join(difference.right)}"
+        yield from lane.notes
+
+
+def _bounded(figure: Figure) -> Figure:
+    page = figure.page if len(figure.page) <= LARGEST_PAGE else ""
+    return Figure(plain(figure.title), _shortened(figure.lines), page)
+
+
+def _shortened(lines: Sequence[str]) -> list[str]:
+    """The lines, without the middle of a long list and the end of a long line."""
+    if len(lines) > MOST_LINES:
+        half = MOST_LINES // 2
+        lines = [*lines[:half], f"... {len(lines) - MOST_LINES:,} more lines", *lines[-half:]]
+    return [
+        plain(line if len(line) <= LONGEST_LINE else f"{line[:LONGEST_LINE]}…") for line in lines
+    ]
