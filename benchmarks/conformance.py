@@ -41,7 +41,13 @@ def measured(model_name: str, entry: str, against: str, seconds: float, workers:
     every = moves.edge >= 0
     runs = plan_walks(ShortestPathTree.of(moves, every, moves.initial), every)
     longer = sum(map(len, runs)) / least_steps(moves)
-    found = conform(instance, model.adapter(against), time_limit=seconds, workers=workers)
+    found = conform(
+        instance,
+        model.adapter(against),
+        time_limit=seconds,
+        workers=workers,
+        stages=["transitions"],
+    )
     print(
         f"{model_name:<24} {graph.edges:>9,} edges {rate:>9,.0f}/s  "
         f"plan {longer:.2f}  {found.steps / found.seconds:>7,.0f} steps/s",

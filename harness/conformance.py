@@ -13,7 +13,7 @@ from ..language.values.labels import Label, Trap
 from ..traces.trace import Outcome, Setting, Trace, TraceMeta
 from .adapter import AnyAdapter
 from .lockstep.torn_steps import steps_from
-from .replay import NOTHING_SHOWN, ReplayResult, follow
+from .replay import NOTHING_SHOWN, ReplayResult, follow, omitting, reference_doubts
 
 
 def walk(semantics: Semantics, ir: SpecIR, meta: TraceMeta, *, steps: int, seed: int) -> Trace:
@@ -55,11 +55,12 @@ def check_adapter(
 ) -> tuple[Trace, ReplayResult] | None:
     """Take the code through random runs of the spec, one after the other.
 
-    Return the first run that the code does not follow, or None if it follows all of them.
+    Return the first run that the code does not follow or that leaves a doubt, or else None.
     """
     meta = TraceMeta(model=ir.name, parameters=dict(parameters or {}), flaws=flaws)
     for trace in _walks(semantics, ir, meta, steps, range(seed, seed + walks)):
         result = follow(trace, adapter, ir=ir, step_limit=step_limit)
+        result = omitting(result, reference_doubts(semantics))
         if result.outcome is not Outcome.REPRODUCED or result.notes:
             return trace, result
         if trace.labels and not result.compared.times:

@@ -25,14 +25,16 @@ class DirectAdapter:
     def __init__(
         self, implementation: Callable[..., Any], refusal: type[Exception] = ValueError
     ) -> None:
-        self._make = implementation
+        self.implementation = implementation
         self._refusal = refusal
 
     def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> _DirectSession:
         """An object of the class."""
-        taken = signature_of(self._make).parameters
+        taken = signature_of(self.implementation).parameters
         given = {**parameters, **dict.fromkeys(flaws, True)}
-        made = self._make(**{name: value for name, value in given.items() if name in taken})
+        made = self.implementation(
+            **{name: value for name, value in given.items() if name in taken}
+        )
         return _DirectSession(made, self._refusal)
 
 

@@ -15,6 +15,7 @@ from functools import partial
 
 from ..language.ir.nodes import SpecIR
 from ..language.outline import semantics_of
+from ..language.reference import ReferenceSemantics
 from ..language.semantics import Semantics
 from ..language.values.core import State
 from ..language.values.labels import Label, Transition, Trap
@@ -157,6 +158,39 @@ def replay(
     replaces the spec's judgement of the implementation's last state. Raises TraceError where the
     trace does not belong to the spec.
     """
+    result = replay_alone(
+        trace,
+        semantics,
+        adapter,
+        ir=ir,
+        universe=universe,
+        flaws=flaws,
+        step_limit=step_limit,
+        judge=judge,
+    )
+    return omitting(result, reference_doubts(semantics))
+
+
+def reference_doubts(semantics: Semantics) -> list[Omission]:
+    """A doubt if the reference of a compiled spec has seen CPython differ from it."""
+    if not (isinstance(semantics, ReferenceSemantics) and semantics.difference):
+        return []
+    subject = f"not confirmed by CPython, where {semantics.difference} differs"
+    return [OmissionKind.UNCONFIRMED.of(subject, "`quorate.api` lets CPython decide")]
+
+
+def replay_alone(
+    trace: Trace,
+    semantics: Semantics,
+    adapter: AnyAdapter | None = None,
+    *,
+    ir: SpecIR,
+    universe: Universe,
+    flaws: tuple[str, ...] | None = None,
+    step_limit: float = 10.0,
+    judge: Judge | None = None,
+) -> ReplayResult:
+    """Replay as `replay` does, for a caller that asks CPython itself."""
     trace.validate()
     if trace.variables != tuple(variable.name for variable in ir.variables):
         raise TraceError(f"the trace's variables are not those of {ir.name}")

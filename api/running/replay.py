@@ -11,7 +11,7 @@ from ...checkers.code.lifting.engine import TraceLifter
 from ...harness.adapter import Adapter, Control
 from ...harness.flaws import STUCK, FlawTester
 from ...harness.judgement import ReplayVerdict, judge_replay, of_correct
-from ...harness.replay import IMPLEMENTATION, ReplayResult, replay
+from ...harness.replay import IMPLEMENTATION, ReplayResult, replay_alone
 from ...language.instance import Instance
 from ...language.retries import with_capacity
 from ...reports.summaries import ReplaySummary
@@ -149,7 +149,7 @@ def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) ->
         if adapter is not None and loaded.trace.meta.keys is not None:
             return _with_keys(loaded, adapter, flaws)
         instance = loaded.instance
-        result = replay(
+        result = replay_alone(
             loaded.trace,
             instance.reference(),
             adapter,

@@ -12,8 +12,8 @@ from ....harness.adapter import Adapter
 from ....language.instance import Instance
 from ....support.errors import UsageError
 from ..stages import CampaignStage, stages_named
-from .campaign import run
 from .engine import ConformanceOptions
+from .one_instance import run_from
 from .result import Conformance, ConformanceVerdict, CoverageGoal, Divergence, DivergenceGroup
 
 __all__ = [
@@ -48,7 +48,8 @@ def conform(
     States are compared after each step. Each run is one session. If a step fails, the rest of its
     run is covered by other routes where possible. If all agree and the adapter is `SCHEDULED`,
     nodes then crash inside steps, and steps overlap in that many `schedules`; `seed` decides where.
-    `stages` selects among `transitions`, `crashes` and `overlaps`.
+    Last come random runs in larger instances of the spec. The trace of a divergence has the sizes
+    in `meta.parameters`. `stages` selects among `transitions`, `larger`, `crashes` and `overlaps`.
 
     `flaws` are enabled in the implementation (None: those of the instance). With `beyond`, each
     step that the spec forbids in a state, except the environment's, is tried on a copy of the
@@ -66,9 +67,11 @@ def conform(
     for name, limit in (("max_states", max_states), ("time_limit", time_limit)):
         if limit is not None and limit <= 0:
             raise UsageError(f"{name} is {limit}; it has to be above 0")
+    if flaws is None:
+        flaws = instance.flaws
     options = ConformanceOptions(
         cover=cover,
-        flaws=instance.flaws if flaws is None else flaws,
+        flaws=flaws,
         beyond=beyond,
         larger=roomy,
         workers=workers,
@@ -81,4 +84,4 @@ def conform(
         stages=tuple(CampaignStage) if stages is None else stages_named(stages),
         are_stages_named=stages is not None,
     )
-    return run(instance, adapter, options)
+    return run_from(instance, adapter, options)

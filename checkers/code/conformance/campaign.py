@@ -75,11 +75,16 @@ class CampaignResult:
     instance: Instance
 
 
-def run(instance: Instance, adapter: Adapter, options: ConformanceOptions) -> Conformance:
-    """Run the campaign in one instance. See `conform`."""
+def run(
+    instance: Instance,
+    adapter: Adapter,
+    options: ConformanceOptions,
+    family: InstanceFamily | None = None,
+) -> Conformance:
+    """Run the campaign in one instance, and in the larger ones of a `family`. See `conform`."""
     options.progress("exploring")
     explored = explore(instance, options.max_states, options.time_limit)
-    return run_campaign([explored], adapter, options).conformance
+    return run_campaign([explored], adapter, options, family).conformance
 
 
 def run_campaign(

@@ -79,6 +79,10 @@ def explore(
     on which it finds something, and reports all that is violated there, each with a shortest
     counterexample that the reference semantics has confirmed.
 
+    If an unsafe store runs, or the coroutines of a process go on where its actions fail, CPython
+    gets a short search. Where it contradicts compiled code, the result is CPython's, and its
+    `engine` is `python`. If that search does not end, the result has a doubt.
+
     Raises UsageError for names and numbers that are not allowed, AsymmetricSpec for a spec that
     always depends on the order of such nodes, InternalDisagreement where the engine contradicts
     the reference.

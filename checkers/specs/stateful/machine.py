@@ -40,6 +40,7 @@ from ....language.values.core import Value, order_key
 from ....language.values.labels import Trap
 from ....support.errors import UsageError
 from .findings import ImplementationUnderTest
+from .opinion import translation_doubts
 from .target import HypothesisTarget, UnshrunkFailure
 from .target import PoorCoverageWarning as PoorCoverageWarning
 from .walk import RandomWalk
@@ -153,6 +154,9 @@ def state_machine(
     for `quorate replay`. `properties` adds properties defined outside the class, by name. A passing
     test warns of poor coverage (`PoorCoverageWarning`).
 
+    The runs come from the compiled spec. If CPython may run the class differently, the test warns
+    of that too, and fails if a short search under CPython finds a violation.
+
     Raises UsageError, SpecErrors.
     """
     adapter = DirectAdapter(against) if isinstance(against, type) else against
@@ -161,6 +165,9 @@ def state_machine(
     made: list[tuple[SpecIR, HypothesisTarget]] = []
 
     def subject() -> HypothesisTarget:
+        if not made:
+            for doubt in translation_doubts(instance):
+                warnings.warn(f"{instance.name}: {doubt}", PoorCoverageWarning, stacklevel=2)
         if not made or made[0][0] is not instance.ir:  # it may have grown
             code = None if adapter is None else ImplementationUnderTest(adapter, flaws)
             made[:] = [(instance.ir, HypothesisTarget(instance, code, folder))]
@@ -173,6 +180,8 @@ def state_machine(
     for start in starts:
         if isinstance(start, Trap):
             raise UsageError(f"an initial state of {instance.name} has no value: {start.message}")
+    if not starts:
+        raise UsageError(f"{instance.name} has no initial state")
     if len(starts) > 1:
         members["begin"] = initialize(number=st.integers(0, len(starts) - 1))(_begin)
     return type(f"{spec.__name__}Machine", (SpecMachine,), members)

@@ -16,6 +16,7 @@ from ....traces.claims.lassos import finite_runs_note
 from ....traces.display.code import as_code
 from ....traces.trace import Outcome, Trace
 from ...result import RandomSearchCoverage, Violation
+from ..string_coverage import untried_in
 from .coverage import AbstractStateCoverage, never_taken, poor_sample
 from .findings import CONFORMANCE, FailureShrinker, ImplementationUnderTest
 from .search import LENGTH, judged
@@ -94,6 +95,8 @@ class HypothesisTarget:
         idle = [name for number, name in enumerate(names) if not self.coverage.taken[number]]
         told = [*poor_sample(reach, more_runs=False), *never_taken(reach.missed, reach.branches)]
         told += [f"not checked: {note}" for note in finite_runs_note(self.instance.ir)]
+        told += sentences(untried_in(self.instance))
+        told += sentences(self._findings.pending())
         if idle:
             told.insert(0, f"never taken: {', '.join(idle)}")
         if self._undecided:
