@@ -329,7 +329,7 @@ class CheckResult:
         there are any, `coverage` and `left_out` are about the visited states only, and `coverage`
         includes the skipped steps. `unskipped` explains why it was requested but not applied.
     14. `not_compiled` says why the compiler left a spec to CPython. `second_opinion` is that of
-        CPython on a compiled spec; commands add it. `at_capacity`: a limit of compiled code, such
+        CPython on a compiled spec, if it gave one. `at_capacity`: a limit of compiled code, such
         as the length of a list, has ended the search.
     15. `cut_short`: a limit or an interrupt has ended a search of all states before its end.
         `resumable` is the folder of a checkpoint from which it can go on.

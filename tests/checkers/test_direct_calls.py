@@ -78,6 +78,17 @@ class InStep(Mirror):
         return self.snapshot == self.log
 
 
+class Late(Mirror):
+    waited: int = 0
+
+    @action
+    def write(self):
+        require(self.is_taken and self.waited < 9)
+        self.waited += 1
+        if self.waited == 9:
+            self.log.add(True)
+
+
 class Idle(Copy):
     @action
     def never(self):
@@ -183,6 +194,7 @@ def test_an_ordinary_spec_needs_no_cpython_and_leaves_no_doubt(engine, monkeypat
     assert set(doubts(result.omissions)) <= {OmissionKind.POOR_SAMPLE}
 
 
+@pytest.mark.usefixtures("cpython_may_differ")
 def test_a_violation_that_only_compiled_code_has_is_not_reported():
     assert explore_compiled(instantiate(InStep)).verdict is Verdict.VIOLATED
     assert explore(instantiate(InStep)).verdict is Verdict.HOLDS
@@ -201,7 +213,7 @@ def test_a_search_with_a_checkpoint_is_confirmed_too(tmp_path):
 
 
 def test_a_store_is_a_doubt_if_cpython_reaches_a_limit():
-    result = explore(instantiate(Mirror), max_depth=2)
+    result = explore(instantiate(Late), max_depth=4)
     assert doubts(result.omissions) == [OmissionKind.UNSAFE_STORE]
     assert "quorate.api.check" in " ".join(result.not_checked)
 
@@ -285,6 +297,7 @@ def test_a_state_machine_needs_an_initial_state():
 
 
 @pytest.mark.parametrize(("spec", "expected"), [(Copy, []), (Mirror, [OmissionKind.UNCONFIRMED])])
+@pytest.mark.usefixtures("cpython_may_differ")
 def test_a_run_that_cpython_does_not_have_is_doubted(spec, expected):
     instance = instantiate(spec)
     trace = conformance.walk(instance.evaluator(), instance.ir, TraceMeta("m"), steps=2, seed=0)

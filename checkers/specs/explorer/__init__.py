@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from ...result import CheckResult
     from .bfs.search import SearchProgress
 
-__all__ = ["SearchProgress", "explore", "explore_compiled"]
+__all__ = ["SearchProgress", "explore"]
 
 
 def __getattr__(name: str) -> object:
