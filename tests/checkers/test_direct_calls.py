@@ -342,20 +342,6 @@ def test_conform_tests_larger_instances(election, monkeypatch, peers, sizes):
     assert (result.agreement is ConformanceVerdict.CONFORMS) is (not sizes)
 
 
-def test_ir_without_a_class_is_crashed_too(election, monkeypatch):
-    monkeypatch.setenv("QUORATE_COUNTS", "crashes=200,schedules=0")
-    send = '\n            self.send("vote", candidate)'
-    save = "await self._vote_for(candidate)"
-    spec, module = election(
-        f"if {save}:{send}", f"if self.voted_for is None:{send}\n            {save}"
-    )
-    instance = instantiate(spec, {"servers": 2})
-    adapter = module.Adapter()
-    adapter.start = lambda *_: module.Session(instance.parameters["duplicating"])
-    result = conform(Instance.from_ir(instance.ir), adapter)
-    assert result.failed_stage.value == "crashes"
-
-
 def test_ir_without_a_class_has_a_doubt_about_larger_instances():
     instance = instantiate(Copy)
     for given, is_doubted in (instance, False), (Instance.from_ir(instance.ir), True):

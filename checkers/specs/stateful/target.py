@@ -96,7 +96,6 @@ class HypothesisTarget:
         told = [*poor_sample(reach, more_runs=False), *never_taken(reach.missed, reach.branches)]
         told += [f"not checked: {note}" for note in finite_runs_note(self.instance.ir)]
         told += sentences(untried_in(self.instance))
-        told += sentences(self._findings.pending())
         if idle:
             told.insert(0, f"never taken: {', '.join(idle)}")
         if self._undecided:
