@@ -18,8 +18,10 @@ from ..histories.limits import USUAL_MEMORY
 from .cluster import ProcessCluster
 from .target import EventLogSettings
 
-# The cost of validation: bytes at its start, and bytes and seconds for each byte of the logs.
-_BASE, _BYTES, _SECONDS = 64 << 20, 25, 1.2e-6
+# The cost of validation
+_BASE = 64 << 20  # bytes at its start
+_BYTES = 25  # for each byte of the logs
+_SECONDS = 1.2e-6  # for each byte of the logs
 
 
 class EventLogOutcome(StrVerdictEnum):
@@ -65,9 +67,11 @@ class RunEventLogs:
     """The event logs of a run, and as much of them as can be validated within a limit of memory."""
 
     def __init__(self, cluster: ProcessCluster, folder: Path, memory: int | None) -> None:
-        self._cluster, self._settings = cluster, cluster.target.events
+        self._cluster = cluster
+        self._settings = cluster.target.events
         self._memory = memory or min(free_memory() // 2, USUAL_MEMORY)
-        self._whole, self._beginning = folder / "events.ndjson", folder / "first-events.ndjson"
+        self._whole = folder / "events.ndjson"
+        self._beginning = folder / "first-events.ndjson"
         self._fitting: dict[int, int] = {}
         self._is_too_long = False
         self._growth: list[tuple[float, dict[int, int]]] = []
@@ -117,18 +121,21 @@ class RunEventLogs:
     def _logged_by(self, path: Path, line: int) -> float:
         with path.open("rb") as lines:
             end = sum(map(len, islice(lines, line)))
-        inode, start = next(one for one in reversed(self._parts) if one[1] < end)
+        inode, start = next(part for part in reversed(self._parts) if part[1] < end)
         times = (now for now, sizes in self._growth if sizes.get(inode, 0) >= end - start)
         return next(times, math.inf)
 
 
 def _files(cluster: ProcessCluster, events: EventLogSettings) -> list[Path]:
-    found = (node.place.data.glob(events.files) for node in (*cluster.served, *cluster.added))
-    return [x for files in found for x in sorted(files, key=lambda one: (len(str(one)), one))]
+    files = []
+    for node in (*cluster.served, *cluster.added):
+        found = node.place.data.glob(events.files)
+        files += sorted(found, key=lambda file: (len(str(file)), file))
+    return files
 
 
 def _sizes(cluster: ProcessCluster, events: EventLogSettings) -> dict[int, int]:
-    return {one.st_ino: one.st_size for one in map(Path.stat, _files(cluster, events))}
+    return {stat.st_ino: stat.st_size for stat in map(Path.stat, _files(cluster, events))}
 
 
 def collect(
