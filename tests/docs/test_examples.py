@@ -13,6 +13,14 @@ from quorate.tests.depth import by_depth, sample
 __all__ = ["own_imports", "quorate"]
 
 NAMES = sorted(file.parent.name for file in EXAMPLES.glob("*/pyproject.toml"))
+ONLY_SAMPLED_STAGES = """
+from functools import partial
+import pytest
+
+@pytest.fixture
+def check_code(check_code):
+    return partial(check_code, stages=["crashes", "overlaps"])
+"""
 
 
 @pytest.fixture(autouse=True)
@@ -24,6 +32,7 @@ def size_of_campaigns(monkeypatch):
 def test_the_tests_of_an_example_pass(name, tmp_path, monkeypatch):
     copy = planted(EXAMPLES / name, None, tmp_path)
     lift_time_limit(copy)
+    (copy / "conftest.py").write_text(by_depth(ONLY_SAMPLED_STAGES, ""), encoding="utf-8")
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
     command = [sys.executable, "-m", "pytest", "-v", "-p", "quorate.cli.plugin"]
     command += by_depth(["-k", "not kip-279"], [])  # That instance has three brokers.
