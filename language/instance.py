@@ -9,7 +9,9 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from ..support.errors import UsageError
+from .base.caches import forget_globals
 from .base.diagnostics import Code, DiagnosticSink, SpecErrors
+from .base.sources import in_notebook
 from .base.stack import on_large_stack
 from .compiler.translation import build_ir
 from .declare.assumptions import Assumption
@@ -284,6 +286,8 @@ def instantiate(
     for parameters or flaws that are not allowed, SpecErrors for a spec that is wrong.
     """
     given = dict(parameters or {}), flaws, dict(properties or {})
+    if in_notebook(spec):
+        forget_globals()
     require_no_mistakes(spec)
     try:
         return _InstantiateArgs(spec, *given, followed, SourceCache()).translated(CapacityTable())

@@ -99,6 +99,12 @@ class OmissionKind(Enum):
     """A parameter, such as a string, has more values than were tried."""
     UNTRIED_ORDER = _DOUBT, "{}", "sort the set before the loop"
     """A loop runs over a set that is too large for every order to be tried."""
+    NO_SOURCE = (
+        _DOUBT,
+        "functions without source, which may depend on the order of a set or on `is`: {}",
+        "define the spec in a file or a notebook",
+    )
+    """Python keeps no source for `python -c` or `exec`, so only one order of a set was tried."""
     VALUE_IDENTITY = (
         _DOUBT,
         "{}: `is` compares equal immutable values, which have no identity from step to step",

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from ...checkers.specs.string_coverage import untried_in
+from ...language.base.sources import in_notebook
 from ...reports.json_objects import Json
 from ...support.errors import UsageError
 from ...support.files import from_here
@@ -23,6 +24,7 @@ from ..catalog.manifest import InstanceEntry
 from ..catalog.registry import Model, inherited_files
 from ..catalog.settings import resolve_settings
 from ..catalog.survivors import MutationScore, score, survivor_reasons
+from ..judging.implied import implied_manifest
 from ..observer import ProgressMeter, progress_meter
 from ..progress import ProgressCallback
 from ..results import Result
@@ -98,6 +100,8 @@ def mutate(
     names = arguments.names_of("instances", instances)
     paths = tuple(str(arguments.path_of("tests", path)) for path in arguments.one_or_many(tests))
     model = arguments.model_of(spec)
+    if in_notebook(model.spec) and model.manifest is None:  # None can stand beside a cell.
+        model = dataclasses.replace(model, manifest=implied_manifest(model, ()))
     if against is None and not (most or paths or workers):
         return mutate_model(model, names, None)
     if against is None:

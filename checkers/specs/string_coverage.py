@@ -43,6 +43,8 @@ def untried_by(machine: SpecMachine) -> Iterator[Omission]:
     if machine.objects.trials.sampled:
         sets = f"every order of a set with more than {PERMUTED} elements"
         yield OmissionKind.UNTRIED_ORDER.of(sets, "some were tried")
+    for function in machine.objects.trials.untried_functions():
+        yield OmissionKind.NO_SOURCE.of(function.__name__)
     for file, line in sorted(machine.objects.trials.identity_tests):
         yield OmissionKind.VALUE_IDENTITY.of(f"{Path(file).name}:{line}")
 

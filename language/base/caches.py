@@ -5,20 +5,16 @@ A caller of the library can change these between two calls, as by running a cell
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Callable
-from typing import Protocol, TypeVar
+from typing import TypeVar
 
-
-class _Cached(Protocol):
-    def cache_clear(self) -> None: ...
-
-
-C = TypeVar("C", bound=_Cached)
+R = TypeVar("R")
 
 _clearers: list[Callable[[], None]] = []
 
 
-def depends_on_globals(cached: C) -> C:
+def depends_on_globals(cached: functools._lru_cache_wrapper[R]) -> Callable[..., R]:
     """Decorate a cached function, so that `forget_globals` clears it."""
     _clearers.append(cached.cache_clear)
     return cached

@@ -24,6 +24,7 @@ from typing import Any
 
 from ..base.diagnostics import read_source
 from ..base.source_maps import original_line
+from ..declare.members import own_code
 from .object_structure import are_equal_values
 from .probes import caught, contains, getter, is_same, probing, seen
 from .reachable_code import ReachableCode, nested
@@ -133,6 +134,15 @@ class SetIterationOrderRunner:
         """True if the source of a function is known."""
         _ = self._copies
         return function.__code__ in self._copied
+
+    def untried_functions(self) -> Iterator[FunctionType]:
+        """The functions without source whose own sets or uses of `is` no trial can vary."""
+        for function in self._reach.functions:
+            code = function.__code__
+            if code.co_filename.startswith("<") and own_code(code) and not self.has_copy(function):
+                has_sets = _set_names(function) or any(map(_builds_set, nested(code)))
+                if has_sets or _tests_identity(function):
+                    yield function
 
     def ordered(self, value: Any) -> Any:
         """A new set as one with the order of the trial. Anything else stays as it is."""

@@ -295,7 +295,7 @@ def own_code(code: CodeType) -> bool:
     if code.co_name == "__annotate__":  # Python 3.14 makes it of the annotations.
         return False
     if path == "<string>":  # of `python -c` and `exec`, but also of dataclasses and named tuples
-        return "." in code.co_qualname and not code.co_qualname.startswith("__create_fn__")
+        return not code.co_qualname.startswith(("__create_fn__", "<lambda>"))
     if is_generated(path):
         return False
     return not path.startswith(LANGUAGE_FOLDER) and os.path.dirname(path) not in _LIBRARIES

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import dataclasses
 import inspect
+import linecache
 import logging
 import sys
 from collections import deque
@@ -12,7 +13,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from enum import Enum
 from functools import lru_cache
 from pathlib import Path
-from types import FunctionType, ModuleType
+from types import CodeType, FunctionType, ModuleType
 from typing import Any, Literal, get_args, get_origin
 
 from ..base.caches import depends_on_globals
@@ -22,6 +23,7 @@ from ..base.sources import NOTEBOOK, file_of_globals, module_syntax, own_names
 from ..runtime.frozen import UniformMap
 from ..values.tuples import field_names, has_fields
 from .declarations import InitialValue
+from .members import own_code
 from .records import field_default
 
 _PROSE = frozenset({
@@ -46,7 +48,23 @@ def named_strings(spec: type) -> frozenset[str]:
         tree = _without_logging(module_syntax(module), module)
         names = any(isinstance(n, ast.Attribute) and n.attr == "name" for n in ast.walk(tree))
         found.update(_written(tree), _held(_globals(module), module.__name__, names))
+    for owner in spec.__mro__:
+        for method in filter(inspect.isfunction, vars(owner).values()):
+            path = method.__code__.co_filename
+            if path.startswith("<") and own_code(method.__code__) and not linecache.getlines(path):
+                found.update(set(_constants(method.__code__)) - {method.__doc__})
     return frozenset(found)
+
+
+def _constants(value: object) -> Iterator[str]:
+    """The strings in compiled code, which stand in for the literals of code without source."""
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, CodeType):
+        yield from _constants(value.co_consts)
+    elif isinstance(value, tuple | frozenset):
+        for item in value:
+            yield from _constants(item)
 
 
 def _without_logging(tree: ast.AST, module: ModuleType) -> ast.AST:

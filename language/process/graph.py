@@ -14,6 +14,7 @@ from typing import Any
 from ...support.annotations import signature_of
 from ..base.kinds import SourceSpan
 from ..base.origin import ENVIRONMENT
+from ..base.sources import in_notebook
 from ..declare.class_tests import has_other_method
 from ..declare.members import MISSING
 from ..declare.parts import members_of
@@ -485,7 +486,10 @@ class ControlFlowGraph:
     def _note_inlined(self, home: Mapping[str, Any], name: str, found: Any, at: ast.Call) -> None:
         if home.get(name) is found:
             message = f"{name} is replaced after the class whose process awaits it"
-            error = Untranslatable(at, message, "define it once, or override it in a subclass")
+            advice = "define it once, or override it in a subclass"
+            if in_notebook(found):
+                advice = "run the cell of the class again"
+            error = Untranslatable(at, message, advice)
             self.inlined.append(InlinedHelper(home, name, found, error.diagnostic))
 
     def _dispatched(

@@ -161,6 +161,8 @@ def _parsed(path: str) -> SourceFile:
             text = source_in_context(path)
             _known[key] = _index(SourceFile(path, lines_of(text)), desugared(path, text))
     except (OSError, UnicodeDecodeError, SyntaxError, RecursionError) as error:
+        if path.startswith("<"):
+            raise SourceError(f"Python has kept no source for {path}") from None
         raise SourceError(f"the source file {path} cannot be read: {error}") from None
     return _known[key]
 

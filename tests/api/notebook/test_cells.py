@@ -262,3 +262,11 @@ def test_printing_takes_no_time_in_a_scheduled_run(notebook):
     assert notebook.value(
         "api.interleave(main, schedules=2, workers=1).evidence.found.failure is None"
     )
+
+
+def test_a_spec_needs_no_manifest_to_be_mutated_or_reported(counter):
+    assert counter.value("len(api.mutate(Counter).evidence.score.noticed)") > 0
+    passes = "bool(api.report(Counter, out=None, trials=0, workers=1))"
+    assert counter.value(passes)
+    counter.run("LIMIT = 4")
+    assert not counter.value(passes)

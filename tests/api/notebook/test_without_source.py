@@ -56,3 +56,29 @@ def test_the_scheduler_refuses_executed_code():
         api.interleave(scope["main"])
     with pytest.raises(api.UsageError, match="start has no source"):
         api.conform("two-phase-commit", against=scope["Adapter"])
+
+
+def executed(action):
+    scope = {"__name__": "typed"}
+    lines = [
+        "from quorate.language import *",
+        "class Word(Spec):",
+        "    word: str = 'a'",
+        "    @invariant",
+        "    def fine(self): return self.word != 'z'",
+        "    @action",
+        f"    {action}",
+    ]
+    exec("\n".join(lines), scope)
+    return scope["Word"]
+
+
+def test_the_strings_of_its_methods_are_tried(tmp_path):
+    spec = executed("def say(self, word: str): self.word = word")
+    assert api.check(spec, trace_dir=tmp_path).outcome == "violated"
+
+
+def test_a_set_whose_order_cannot_be_varied_is_a_doubt():
+    result = api.check(executed("def say(self): self.word = next(iter({'b', 'c'}))"))
+    assert [doubt.kind.name for doubt in result.doubts] == ["NO_SOURCE"]
+    assert "functions without source" in result._repr_html_()
