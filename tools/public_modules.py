@@ -59,7 +59,7 @@ PUBLIC = {
             "random runs with Hypothesis",
             "PoorCoverageWarning state_machine",
         ),
-        PublicModule("checkers.code.conformance", "the test of code in one instance"),
+        PublicModule("checkers.code.conformance", "the test of code from an instance"),
         PublicModule("checkers.code.simulation", "the monitors of a simulation"),
         PublicModule("harness.replay", "the replay of one trace", "ReplayResult replay"),
         PublicModule("harness.simulation", "one simulated run"),
