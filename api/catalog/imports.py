@@ -82,7 +82,7 @@ class _CallImports:
             if sys.modules.get(name) is record.module and record.module not in given
         }
         hiding = {name for name, record in present.items() if self._hides_another(name, record)}
-        nearby = tuple(os.path.join(place, "") for place in (folder, *project_folders))
+        nearby = tuple(os.path.join(place, "") for place in (str(folder), *project_folders))
         related = {
             name
             for name, record in present.items()

@@ -185,6 +185,7 @@ def _with_keys(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) ->
 def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
     """Run steps that overlapped under their saved schedule, if the spec still has the trace."""
     from ...checkers.code.conformance.overlap import tester_of
+    from ...checkers.code.interleaving.result import SavedSchedule
 
     ended = _run(loaded, None)
     if ended.outcome is not Outcome.REPRODUCED:
@@ -201,8 +202,13 @@ def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -
     if found.obstacle is not None:
         return replace(ended, outcome=Outcome.INCONCLUSIVE, reason=found.obstacle.text)
     if group is None:
-        fault = loaded.trace.meta.overlap and loaded.trace.meta.overlap.fault
-        what = "the interrupted step now gives" if fault else "the overlapping steps now give"
+        overlap = loaded.trace.meta.overlap
+        assert overlap is not None
+        if not SavedSchedule.of(overlap.schedule).has_our_hashes:  # so it may have been another run
+            ended = replace(ended, omissions=(*ended.omissions, *found.omissions))
+        what = (
+            "the interrupted step now gives" if overlap.fault else "the overlapping steps now give"
+        )
         return replace(ended, reason=f"{what} a result that the spec allows")
     first = group.first
     notes = tuple(filter(None, found.timeline(said=first.reason)))

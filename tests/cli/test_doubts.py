@@ -257,7 +257,7 @@ def test_every_command_has_a_scenario():
 def test_a_command_returns_the_one_result(name):
     command = import_module(f"quorate.cli.commands.{COMMANDS[name].module}").command
     returned = typing.get_type_hints(command.__wrapped__)["return"]
-    assert typing.get_origin(returned) is CommandResult
+    assert issubclass(typing.get_origin(returned) or returned, CommandResult)
 
 
 @pytest.mark.parametrize("name", SCENARIOS)

@@ -271,3 +271,24 @@ def test_code_that_exits_does_not_end_the_caller():
 def test_a_wrong_call_is_refused(call, message):
     with pytest.raises(api.UsageError, match=message):
         call()
+
+
+def test_a_saved_race_that_passes_under_another_hash_seed_carries_a_doubt(monkeypatch):
+    racy = (
+        "        self.owner = client\n",
+        "        await asyncio.sleep(0)\n        self.owner = client\n",
+    )
+    write(Path(), "server.py", edited(FILES["server.py"], racy))
+    write(Path(), "adapter.py", edited(FILES["adapter.py"], ("IN_PROCESS", "SCHEDULED")))
+    race = api.conform("lease", stages=["overlaps"], workers=1)
+    assert api.replay(race, against="server").status is api.Status.VIOLATED
+    write(Path(), "server.py", FILES["server.py"])
+
+    def doubts():
+        replayed = api.replay(race, against="server")
+        assert replayed
+        return {doubt.kind.name for doubt in replayed.doubts}
+
+    assert "STALE_SCHEDULE" not in doubts()
+    monkeypatch.setenv("PYTHONHASHSEED", "77")
+    assert "STALE_SCHEDULE" in doubts()
