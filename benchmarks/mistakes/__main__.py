@@ -61,9 +61,9 @@ def _scored(project: Path, patch: Path, setup: Setup) -> Score:
     text = patch.read_text(encoding="utf-8")
     kind = _kind(patch)
     status, results, seconds = _ci(project, patch.stem, setup=setup)
-    first: Any = next((one for one in results if one["standing"] == "surprising"), {})
-    named = [(one["file"], one["line"]) for one in first.get("places", ())]
-    rank = next((at for at, one in enumerate(named, 1) if one in changed_lines(text)), 0)
+    first: Any = next((result for result in results if result["standing"] == "surprising"), {})
+    named = [(place["file"], place["line"]) for place in first.get("places", ())]
+    rank = next((at for at, place in enumerate(named, 1) if place in changed_lines(text)), 0)
     stage = (first.get("result") or {}).get("stage") or "-"
     word = "red" if status == 1 else f"status {status}"
     print(
@@ -75,17 +75,20 @@ def _scored(project: Path, patch: Path, setup: Setup) -> Score:
 
 
 def _mistakes(projects: Sequence[Path], only: str, wanted: str, setup: Setup) -> bool:
-    patches = [(one, x) for one in projects for x in sorted(one.glob(f"mistakes/{only}.patch"))]
+    patches = [
+        (project, x) for project in projects for x in sorted(project.glob(f"mistakes/{only}.patch"))
+    ]
     chosen = [(project, patch) for project, patch in patches if wanted in ("", _kind(patch))]
     scores = [_scored(project, patch, setup) for project, patch in chosen]
     kinds = {kind: [x for x in scores if x.kind == kind] for kind, *_ in sorted(scores)}
     for kind, some in (*kinds.items(), ("all", scores)):
-        ranks = [one.rank for one in some if one.rank]
+        ranks = [score.rank for score in some if score.rank]
+        red = sum(score.is_red for score in some)
         print(
-            f"{kind:<11} {sum(one.is_red for one in some)} of {len(some)} red, the changed line "
+            f"{kind:<11} {red} of {len(some)} red, the changed line "
             f"named for {len(ranks)}, and first for {ranks.count(1)}"
         )
-    return all(one.is_red for one in scores)
+    return all(score.is_red for score in scores)
 
 
 def _right_code(project: Path, seeds: int, setup: Setup) -> bool:
@@ -110,13 +113,13 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--kind", default="", help="only the mistakes of this kind")
     given = parser.parse_args(arguments)
     setup = Setup(is_patient=given.patient, has_keys=given.keys)
-    folders = [one.resolve() for one in given.folders or [EXAMPLES, PROJECTS]]
-    found = (x for one in folders for x in (one, *sorted(one.iterdir())))
-    projects = [one for one in found if (one / "mistakes").is_dir()]
+    folders = [folder.resolve() for folder in given.folders or [EXAMPLES, PROJECTS]]
+    found = (x for folder in folders for x in (folder, *sorted(folder.iterdir())))
+    projects = [folder for folder in found if (folder / "mistakes").is_dir()]
     if not projects:
         parser.error("no project has a folder `mistakes`")
     if given.seeds:
-        passed = [_right_code(one, given.seeds, setup) for one in projects]
+        passed = [_right_code(project, given.seeds, setup) for project in projects]
         return int(not all(passed))
     return int(not _mistakes(projects, given.only, given.kind, setup))
 
