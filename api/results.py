@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -66,7 +67,8 @@ class Result(CommandResult[Evidence]):
             document = dict(self._document())
         if errors := distinct_errors(self._spec_errors()):
             document["spec_errors"] = errors
-        return document | omission_keys(self.omissions)
+        document |= omission_keys(self.omissions)
+        return dict(json.loads(json.dumps(document)))  # with lists for tuples, as a reader gets it
 
     def __bool__(self) -> bool:
         return self.status is Status.HOLDS

@@ -165,7 +165,7 @@ def timeless(value):
     if isinstance(value, dict):
         keys = [key for key in value if not re.search("second(s|$)|memory", key)]
         return {key: timeless(value[key]) for key in keys}
-    if isinstance(value, list | tuple):
+    if isinstance(value, list):
         return [timeless(item) for item in value]
     return re.sub(r"[\d.]+ s\b", "some time", value) if isinstance(value, str) else value
 
