@@ -132,7 +132,7 @@ def report_on(
         raise UsageError(f"--since compares instances, but {unlisted[0]} has no {MANIFEST}")
     revision = None if since is None else GitRevision.named(since)
     classes = {manifest.spec: spec for manifest in named if (spec := held(manifest.spec))}
-    # The cache knows a spec by its files, and one file can make many classes of the same name.
+    # Verdicts are recalled file by file, but one file can make different classes of one name.
     protocols = contents_of(manifests, configuration, effort=effort, cache=cache and not classes)
     made = time.strftime("%Y-%m-%d %H:%M")
     contents = ReportContents(made, VERSION, "quorate.api.report", protocols)

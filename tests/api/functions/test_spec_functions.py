@@ -2,6 +2,7 @@
 
 import asyncio
 import importlib
+import inspect
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -159,9 +160,12 @@ def test_a_report_tells_classes_of_one_name_apart(quorate):
     assert Path("quorate-report.html").read_text(encoding="utf-8") == result.page()
 
 
-def test_a_report_does_not_recall_the_verdict_of_another_class(quorate):
-    assert api.report(door(), out=None, trials=0)
-    assert api.report(door(most=0), out=None, trials=0).status is api.Status.VIOLATED
+def test_a_report_does_not_recall_the_verdict_of_another_class(member):
+    imports = "from quorate.language import Spec, action, invariant, require\n"
+    write(Path(), "doors.py", imports + inspect.getsource(door))
+    make = member("doors", "door")
+    assert api.report([make(), make()], out=None, trials=0)
+    assert api.report([make(), make(most=0)], out=None, trials=0).status is api.Status.VIOLATED
     assert not list(Path().glob("*.html"))
 
 
