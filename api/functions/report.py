@@ -80,8 +80,7 @@ def report(
 ) -> ReportResult:
     """Judge specs, or else the configured project, and write a page, as `quorate report` does.
 
-    With `out=None` the page is not written, and the result's `page()` still gives it. A report on
-    a class of your own does not use the cache of verdicts.
+    With `out=None` the page is not written, and the result's `page()` still gives it.
     """
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     arguments.require_whole(0, trials=trials)
@@ -132,8 +131,7 @@ def report_on(
         raise UsageError(f"--since compares instances, but {unlisted[0]} has no {MANIFEST}")
     revision = None if since is None else GitRevision.named(since)
     classes = {manifest.spec: spec for manifest in named if (spec := held(manifest.spec))}
-    # Verdicts are recalled file by file, but one file can make different classes of one name.
-    protocols = contents_of(manifests, configuration, effort=effort, cache=cache and not classes)
+    protocols = contents_of(manifests, configuration, effort=effort, cache=cache)
     made = time.strftime("%Y-%m-%d %H:%M")
     contents = ReportContents(made, VERSION, "quorate.api.report", protocols)
     if revision is not None:

@@ -130,9 +130,10 @@ def _prepare(*, code: bool) -> None:
 
 def _by_manifest(cases: Iterable[AnyCase]) -> list[tuple[AnyCase, ...]]:
     """Group cases by manifest: loading a model costs more than the cache lookups."""
-    found: dict[Path, list[AnyCase]] = {}
+    found: dict[tuple[Path, str], list[AnyCase]] = {}
     for case in cases:
-        found.setdefault(case.manifest.path, []).append(case)
+        # Specs without a manifest have the path of their file, which they may share.
+        found.setdefault((case.manifest.path, case.manifest.spec), []).append(case)
     return [tuple(group) for group in found.values()]
 
 

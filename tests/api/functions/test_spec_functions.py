@@ -5,6 +5,7 @@ import importlib
 import inspect
 import subprocess
 import sys
+import textwrap
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from pathlib import Path
@@ -160,12 +161,14 @@ def test_a_report_tells_classes_of_one_name_apart(quorate):
     assert Path("quorate-report.html").read_text(encoding="utf-8") == result.page()
 
 
-def test_a_report_does_not_recall_the_verdict_of_another_class(member):
+def test_a_report_does_not_recall_the_verdict_of_another_class(quorate):
     imports = "from quorate.language import Spec, action, invariant, require\n"
-    write(Path(), "doors.py", imports + inspect.getsource(door))
-    make = member("doors", "door")
-    assert api.report([make(), make()], out=None, trials=0)
-    assert api.report([make(), make(most=0)], out=None, trials=0).status is api.Status.VIOLATED
+    source = textwrap.dedent(inspect.getsource(door()))
+    closed = source.replace("Door", "Closed").replace("most", "0")
+    write(Path(), "doors.py", imports + source.replace("most", "1") + closed)
+    assert api.report("doors.py:Door", out=None, trials=0)
+    result = api.report(["doors.py:Door", "doors.py:Closed"], out=None, trials=0)
+    assert result.status is api.Status.VIOLATED
     assert not list(Path().glob("*.html"))
 
 
