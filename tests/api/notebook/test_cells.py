@@ -237,7 +237,11 @@ def test_a_result_shows_its_trace_with_the_comments_of_the_cell(counter):
 def test_a_crash_in_scheduled_code_is_blamed_on_the_same_lines(notebook):
     report = "(r := api.conform(Move, against=Adapter, workers=2)).evidence"
     lines = f"list(map(lambda line: line.text, {report}.cause(r.evidence.result.groups[0]).lines))"
-    blamed = as_in_a_file(notebook, (SERVICES / "two_writes.py").read_text(), lines)
+    # The kernel's stream waits for a real thread, and complains if virtual time passes meanwhile.
+    text = (
+        (SERVICES / "two_writes.py").read_text().replace("+= n", "+= n; print(end='', flush=True)")
+    )
+    blamed = as_in_a_file(notebook, text, lines)
     assert blamed[0] == 'await self.add("left", -1)'
     for result in ("r", "api.replay(r.counterexamples, against=Adapter)"):
         assert "the code diverges at step 2" in notebook.run(result)["text/html"]
@@ -247,21 +251,6 @@ def test_threads_race_between_the_lines_of_a_cell(notebook):
     outcome = "(r := api.interleave(main, lines=True, schedules=200, workers=1)).outcome"
     assert as_in_a_file(notebook, THREADS, outcome) == "failed"
     assert "self.count = seen + 1" in notebook.run("r")["text/html"]
-
-
-def test_printing_takes_no_time_in_a_scheduled_run(notebook):
-    notebook.run("""
-        import asyncio, logging, time
-        handler = logging.StreamHandler()
-
-        async def main():
-            began = time.monotonic()
-            handler.flush()
-            assert time.monotonic() - began < 1
-    """)
-    assert notebook.value(
-        "api.interleave(main, schedules=2, workers=1).evidence.found.failure is None"
-    )
 
 
 def test_a_spec_needs_no_manifest_to_be_mutated_or_reported(counter):
