@@ -543,7 +543,9 @@ def _gives(write: Operation, read: Operation) -> bool:
         return False
     if write.f == "append" and isinstance(seen, str):
         return isinstance(value, str) and bool(value) and seen.endswith(value)
-    return bool(value == (seen[-1] if write.f == "append" and type(seen) is tuple else seen))
+    if write.f == "append" and type(seen) is tuple:
+        return seen[-1:] == (value,)
+    return bool(value == seen)
 
 
 def _misses(read: Operation, write: Operation) -> bool:

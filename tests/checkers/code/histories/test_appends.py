@@ -91,3 +91,23 @@ def test_forty_appends_at_once(end, texts, in_transactions):
         found = check_history(every, "key-value")
         assert found.word == ("linearizable" if right else "not linearizable")
         assert not right or found.configurations < 1000
+
+
+def test_a_swap_from_the_empty_list_is_explained():
+    rows = [
+        (0, "invoke", "append", 0),
+        (1, "invoke", "append", 0),
+        (2, "invoke", "read", None),
+        (0, "ok", "append", 0),
+        (3, "invoke", "cas", [[], [2]]),
+        (2, "ok", "read", [0, 0]),
+        (1, "ok", "append", 0),
+        (3, "ok", "cas", True),
+    ]
+    events = [
+        {"process": process, "type": kind, "f": name, "key": "a", "value": value}
+        for process, kind, name, value in rows
+    ]
+    found = check_history(events, "key-value")
+    assert not found
+    assert any("of process 3 is impossible" in sentence for sentence in found.why)

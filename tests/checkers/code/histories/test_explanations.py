@@ -31,6 +31,15 @@ def states_along(model, calls):
     return states
 
 
+def sentences(found):
+    """The explanation, in which T1, T2 and so on of an anomaly are named by their processes."""
+
+    def name(match):
+        return f"txn of process {found.conflict[int(match[1]) - 1].process}"
+
+    return [re.sub(r"\bT(\d+)", name, sentence) for sentence in found.why]
+
+
 def kind_if_true(sentence, every, size, model, first):
     """The kind of a sentence, after it has been compared with the first events."""
     events = every[:size]
@@ -70,9 +79,11 @@ def kind_if_true(sentence, every, size, model, first):
         return "alternative"
     if ", and so comes " in sentence:
         # In the opposite order the read is impossible, whichever others come before it.
-        reader, writer = calls[who[0]], calls[who[1]]
+        # The reader's answer may have come after the first events.
+        reader = next(call for call in calls_of(every) if call[0] == who[0])
+        writer = calls[who[1]]
         is_after = sentence.endswith("after it")
-        others = [x for x in calls.values() if x[0] < reader[1] and x not in (reader, writer)]
+        others = [x for x in calls.values() if x[0] < reader[1] and x[0] not in who[:2]]
         for some in permutations(others, min(len(others), 2)):
             for size in range(len(some) + 1):
                 order = [*[writer] * (not is_after), *some[:size]]
@@ -102,7 +113,9 @@ def test_the_conflict_has_no_order_and_each_sentence_is_true(model, with_past, m
         assert has_order(prefix, name, required=(), first=first), events
         if first or model != "set":
             assert not has_order(prefix, name, required=calls, first=first), events
-        kinds.update(kind_if_true(one, events, len(prefix), name, first) for one in found.why)
+        kinds.update(
+            kind_if_true(one, events, len(prefix), name, first) for one in sentences(found)
+        )
         kinds["past"] += bool(first)
     assert kinds["before"]
     assert kinds["past"] or not with_past

@@ -93,7 +93,7 @@ def compare(instance: Instance, found: Found, result: CheckResult) -> None:
     assert dict(result.witnesses) == found.reached
     for item in ir.properties:
         verdict = result.properties[item.name]
-        if not found.distinct:  # no initial state: nothing is claimed
+        if not found.generated:  # no initial state, not even one outside the constraint
             assert verdict is PropertyVerdict.INCONCLUSIVE
         elif ir.constraint is None and item.kind is PropertyKind.ALWAYS_POSSIBLE:
             semantics = instance.evaluator()
