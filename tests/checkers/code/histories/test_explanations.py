@@ -31,13 +31,11 @@ def states_along(model, calls):
     return states
 
 
-def sentences(found):
-    """The explanation, in which T1, T2 and so on of an anomaly are named by their processes."""
-
-    def name(match):
-        return f"txn of process {found.conflict[int(match[1]) - 1].process}"
-
-    return [re.sub(r"\bT(\d+)", name, sentence) for sentence in found.why]
+def about_element(events, element):
+    """The events of a set, in which the calls about other elements have failed."""
+    for event in events:
+        is_other = events[event["process"]]["value"] != element
+        yield event | {"type": "fail"} if is_other and event["type"] == "ok" else event
 
 
 def kind_if_true(sentence, every, size, model, first):
@@ -110,12 +108,18 @@ def test_the_conflict_has_no_order_and_each_sentence_is_true(model, with_past, m
             continue
         prefix, first = events[: found.wrong + 1], [one.call for one in found.earlier]
         calls = {one.call for one in found.conflict}
+        if getattr(found, "anomalies", ()):
+            # They may lie beyond the first wrong event, and have tests in `isolation/`.
+            assert not has_order(prefix, name), events
+            assert not has_order(events, name, required=calls), events
+            continue
+        if model == "set" and first and all(event["f"] != "read" for event in events):
+            # Each element is then checked by itself, and has a past of its own.
+            prefix = [*about_element(prefix, found.earlier[0].value)]
         assert has_order(prefix, name, required=(), first=first), events
         if first or model != "set":
             assert not has_order(prefix, name, required=calls, first=first), events
-        kinds.update(
-            kind_if_true(one, events, len(prefix), name, first) for one in sentences(found)
-        )
+        kinds.update(kind_if_true(one, events, len(prefix), name, first) for one in found.why)
         kinds["past"] += bool(first)
     assert kinds["before"]
     assert kinds["past"] or not with_past
