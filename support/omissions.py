@@ -518,6 +518,12 @@ class OmissionKind(Enum):
     """A test changed a fixture in a forked process, so the teardown does not see the change."""
     STALE_SCHEDULE = _DOUBT, "{}", "search again, without the saved schedule"
     """A saved schedule passes, but no longer fits the program or had another hash seed."""
+    UNUSED_RELEASE = (
+        _DOUBT,
+        "{} was not used, since this process had imported that library",
+        "install that release beside Quorate, and leave out --with",
+    )
+    """The program ran on the library that was imported already, and not on the named release."""
     UNSHRUNK_FAILURE = _LIMIT, "there was no time to shrink the failure fully", "raise --time-limit"
 
     # Of runs under faults

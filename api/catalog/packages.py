@@ -13,6 +13,7 @@ from pathlib import Path
 
 from ...support import programs
 from ...support.errors import UsageError
+from ...support.omissions import Omission, OmissionKind
 
 _PIP = ("pip", "--disable-pip-version-check", "--no-input")
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._+!-]*")
@@ -57,16 +58,23 @@ def installed(package: str, version: str) -> Path:
 
 
 @contextmanager
-def importing_releases(releases: Sequence[str]) -> Iterator[None]:
+def importing_releases(releases: Sequence[str]) -> Iterator[list[Omission]]:
     """Let the block import these `NAME==VERSION` in place of the usual ones. Raises UsageError.
 
+    The block gets a doubt for each release that a module which is imported already hides.
     Afterwards the modules that may hold a release are forgotten, so that no later call gets it.
     """
-    folders = [str(_release(wanted)) for wanted in releases]
+    folders = []
+    doubts = []
+    for wanted in releases:
+        package, folder = _release(wanted)
+        folders.append(str(folder))
+        if _is_hidden(package, folder):
+            doubts.append(OmissionKind.UNUSED_RELEASE.of(wanted))
     before = set(sys.modules)
     sys.path[:0] = folders
     try:
-        yield
+        yield doubts
     finally:
         if folders:
             sys.path[:] = [entry for entry in sys.path if entry not in folders]
@@ -76,22 +84,26 @@ def importing_releases(releases: Sequence[str]) -> Iterator[None]:
                     del sys.modules[name]
 
 
-def _release(wanted: str) -> Path:
-    """The folder of a release. Raises UsageError if an import would not reach it."""
-    from importlib.metadata import distributions
-
+def _release(wanted: str) -> tuple[str, Path]:
+    """The package of a release, and its folder. Raises UsageError."""
     found = re.fullmatch(r"(([A-Za-z0-9][\w.-]*)(?:\[[\w,-]+\])?)==(.+)", wanted)
     if found is None:
         raise UsageError(f"--with takes NAME==VERSION, not {wanted!r}")
     with_extras, package, version = found.groups()
-    folder = installed(with_extras, version)
+    return package, installed(with_extras, version)
+
+
+def _is_hidden(package: str, folder: Path) -> bool:
+    """Return True if this process has imported a module that the release in a folder has too."""
+    from importlib.metadata import distributions
+
     for distribution in distributions(name=package, path=[str(folder)]):
         for file in distribution.files or ():
             module = ".".join([*file.parts[:-1], file.name.partition(".")[0]])
             module = module.removesuffix(".__init__")
             if file.suffix in (".py", ".so") and module in sys.modules:
-                raise UsageError(f"{wanted} cannot be used: this process has imported {module}")
-    return folder
+                return True
+    return False
 
 
 def versions(package: str) -> tuple[str, ...]:

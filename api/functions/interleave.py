@@ -77,7 +77,8 @@ def interleave(
 ) -> Result[InterleavingReport]:
     """Run a function without arguments under many schedules, as `quorate interleave` does.
 
-    `releases` are the `NAME==VERSION` of `--with`, for libraries that are not imported yet.
+    `releases` are the `NAME==VERSION` of `--with`. A library that is imported already stays as it
+    is, and the result has a doubt.
     A sample never shows that a program is right, so the status is at best `Status.INCONCLUSIVE`.
     A saved `schedule` that passes has a doubt if it was found under another PYTHONHASHSEED.
     """
@@ -97,7 +98,7 @@ def interleave(
         raise arguments.refusal("program", program, "a function, or its FILE.py:FUNCTION")
     require_source(program)
     name = arguments.code_name(program)
-    with importing_releases(arguments.names_of("releases", releases)):
+    with importing_releases(arguments.names_of("releases", releases)) as unused:
         judged = judge_schedules(
             _function_named(name),
             schedule=schedule,
@@ -121,7 +122,7 @@ def interleave(
         reason=found.reason,
         evidence=InterleavingReport(name, found, saved),
         covered=covered,
-        omissions=(*judged.omissions, OmissionKind.SAMPLE.of(f"all but {covered}")),
+        omissions=(*unused, *judged.omissions, OmissionKind.SAMPLE.of(f"all but {covered}")),
     )
     return InterleavedProgram.of(verdict)
 

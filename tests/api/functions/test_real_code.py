@@ -247,13 +247,13 @@ def test_each_call_gets_the_release_that_it_names(tmp_path, monkeypatch):
         return metadata.parent
 
     def outcome(release):
-        return api.interleave("program.py:run", releases=[release], schedules=1).outcome
+        result = api.interleave("program.py:run", releases=[release], schedules=1)
+        return result.outcome, [doubt.kind for doubt in result.doubts]
 
     monkeypatch.setattr("quorate.api.catalog.packages.installed", installed)
     Path("program.py").write_text("from shop import VERSION\ndef run(): assert VERSION == 2\n")
-    assert outcome("shop==2") == "nothing found"
-    assert outcome("shop==1") == "failed"
+    assert outcome("shop==2") == ("nothing found", [])
+    assert outcome("shop==1") == ("failed", [])
     monkeypatch.syspath_prepend(tmp_path / "2")
     import_module("shop")
-    with pytest.raises(api.UsageError, match="this process has imported shop"):
-        outcome("shop==1")
+    assert outcome("shop==1") == ("nothing found", [OmissionKind.UNUSED_RELEASE])
