@@ -52,6 +52,11 @@ def _evidence(result: api.Result[E], doubted: Doubted) -> E:
     return result.evidence
 
 
+def _finite(limit: float | None) -> float | None:
+    """A fixture takes `math.inf` for no limit, where a function takes None."""
+    return None if limit == math.inf else limit
+
+
 def checked(
     spec: type[Spec] | str,
     *,
@@ -68,18 +73,18 @@ def checked(
 
     The other arguments are the options of `quorate check`. Raises UsageError, SpecErrors.
     """
-    checked = api.check(
+    answer = api.check(
         spec,
         parameters,
         instance=instance,
         flaws=flaws,
         properties=properties,
         workers=1,
-        time_limit=time_limit,
+        time_limit=_finite(time_limit),
         trace_dir=trace_dir,
         flaw_bounds=False,
     )
-    report = _evidence(checked, doubted)
+    report = _evidence(answer, doubted)
     result = report.result
     found = [violation.property for violation in result.violations]
     wanted = Verdict.HOLDS if violates is None else Verdict.VIOLATED
@@ -158,7 +163,8 @@ def _told(report: CheckReport, violates: str | None) -> Iterator[str]:
 
 def _violation(report: CheckReport, violation: Violation) -> Iterator[str]:
     yield violation.message
-    yield from (f"assumes: {one}" for one in report.result.assumed.get(violation.property, ()))
+    for assumption in report.result.assumed.get(violation.property, ()):
+        yield f"assumes: {assumption}"
     if violation.trace is not None:
         if why := explain_violation(violation.trace, report.instance):
             yield from why.lines()
@@ -240,7 +246,6 @@ def linearized(
     doubted: Doubted = lambda _: None,
 ) -> HistoryResult:
     """Check a history. Raises UnexpectedResult unless it holds, and leaves a page in the folder."""
-    from ..api.functions.histories import histories
     from ..checkers.code.histories import Recorder
     from ..checkers.code.histories.check import model_of
     from ..reports.histories import drawing, render
@@ -249,7 +254,10 @@ def linearized(
         {"instance", "parameters", "flaws", "unlogged"}
     ):
         model = model_of(model)  # It has its own defaults here, whatever a manifest says.
-    result = histories(history, model, one_run=True, **options)
+    options = {**options, "time_limit": _finite(options.get("time_limit"))}
+    if isinstance(memory := options.get("max_memory"), float):  # such as 2e9
+        options["max_memory"] = int(memory) if math.isfinite(memory) else sys.maxsize
+    result = api.histories(history, model, one_run=True, **options)
     (judged,) = result.evidence
     if (found := judged.found) is None:
         raise UsageError(judged.error)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import math
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from importlib import import_module
@@ -257,3 +258,11 @@ def test_each_call_gets_the_release_that_it_names(tmp_path, monkeypatch):
     monkeypatch.syspath_prepend(tmp_path / "2")
     import_module("shop")
     assert outcome("shop==1") == ("nothing found", [OmissionKind.UNUSED_RELEASE])
+
+
+def test_the_fixtures_take_limits_that_are_infinite_or_not_whole(check_spec, check_history):
+    for name in ("turns.py", "fresh.jsonl"):
+        Path(name).write_text(FILES[name])
+    assert check_spec("turns.py", time_limit=math.inf).properties
+    history = Path("fresh.jsonl").resolve()
+    assert check_history(history, "register", time_limit=math.inf, max_memory=2e9)
