@@ -7,7 +7,7 @@ import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from enum import Enum
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ..checkers.code.stages import CampaignStage, stages_named
 from ..harness.adapter import Adapter, Control
@@ -15,9 +15,10 @@ from ..language.spec import Spec
 from ..support.errors import UsageError
 from ..support.suggestions import brief
 from .catalog.imports import require_unedited
-from .catalog.notebooks import require_source
 from .catalog.objects import hold
-from .catalog.registry import Model, find
+
+if TYPE_CHECKING:
+    from .catalog.registry import Model
 
 PathLike = str | os.PathLike[str]
 SpecLike = type[Spec] | PathLike
@@ -46,12 +47,16 @@ def model_name(spec: SpecLike) -> str:
 
 def model_of(spec: SpecLike) -> Model:
     """The model of a class, a path or a name. Raises UsageError, SpecErrors."""
+    from .catalog.registry import find  # `histories` mostly does without specs
+
     return find(model_name(spec))
 
 
 def code_name(code: object) -> str:
     """The name of an adapter, a log map or a function during this call."""
     if getattr(code, "control", None) is Control.SCHEDULED:
+        from .catalog.notebooks import require_source
+
         require_source(getattr(code, "start", None))
     return os.fspath(code) if isinstance(code, str | os.PathLike) else hold(code)
 

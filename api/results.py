@@ -7,18 +7,20 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
-from typing import Any, Self
+from typing import TYPE_CHECKING, Any, Self
 
-from ..language.instance import Instance
 from ..support.escaping import plain
 from ..support.omissions import doubt_lines, omission_keys
 from ..support.results import CommandResult, Evidence, Status
 from ..traces.trace import Trace
 from .calls import library_call
-from .catalog.registry import Model
 from .figures import Figure, result_html, trace_figure
 from .observer import current_observer
 from .spec_errors import SpecErrorEntry, distinct_errors
+
+if TYPE_CHECKING:
+    from ..language.instance import Instance
+    from .catalog.registry import Model
 
 
 @dataclass(frozen=True)
