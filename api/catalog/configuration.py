@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import os
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -61,9 +62,11 @@ def read_configuration(file: Path | None) -> tuple[CiConfiguration, Path]:
     """Return the configuration and the folder its paths are relative to. Raises ManifestError.
 
     `file` defaults to the nearest `pyproject.toml`. Other files may omit the `[tool.quorate]`
-    header.
+    header. A folder stands for its `pyproject.toml`.
     """
     file = _nearest() if file is None else file
+    if os.path.isfile(file / PROJECT):
+        file /= PROJECT
     found = configured(file)
     if found is None:
         raise ManifestError(f"{file}: there is no [tool.quorate]; for example:\n{_EXAMPLE}")

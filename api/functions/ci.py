@@ -20,7 +20,6 @@ from .. import arguments
 from ..arguments import SpecLike
 from ..calls import api_function
 from ..catalog.configuration import CiConfiguration, manifests_of, overridden, read_configuration
-from ..catalog.loading import PROJECT
 from ..catalog.locations import relative
 from ..catalog.manifest import MANIFEST, Manifest
 from ..judging.implementations import TypedJobResult
@@ -93,10 +92,7 @@ def _configuration(config: SpecLike | CiConfiguration | None) -> tuple[CiConfigu
         if model.manifest is None:
             raise UsageError(f"{model.name} has no instances: there is no {MANIFEST} beside it")
         return CiConfiguration((relative(str(model.manifest.path)),)), Path()
-    file = arguments.optional_path("config", config)
-    if file is not None and (file / PROJECT).is_file():
-        file /= PROJECT
-    return read_configuration(file)
+    return read_configuration(arguments.optional_path("config", config))
 
 
 def judge_project(

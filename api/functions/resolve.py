@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import os
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
@@ -54,9 +53,7 @@ def resolve(
     addresses = arguments.names_of("databases", databases)
     if not addresses:
         raise arguments.refusal("databases", databases, "one or more connection strings")
-    if isinstance(data, str | os.PathLike):
-        data = [data]
-    folders = [arguments.path_of("data", folder) for folder in data or ()]
+    folders = [arguments.path_of("data", folder) for folder in arguments.one_or_many(data)]
     with needing_the_runtime("postgres"), doing("resolving the transactions"):
         from ...runtime.postgres.resolve import resolve as finish_prepared
 

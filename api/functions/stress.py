@@ -18,7 +18,6 @@ from ...checkers.code.stress.search import FaultName, StressSearchResult, search
 from ...checkers.code.stress.target import StressTarget
 from ...reports.timeline import page, timeline
 from ...support.errors import UsageError
-from ...support.files import write_whole
 from ...support.limits import Deadline
 from ...support.omissions import OmissionKind
 from ...support.results import CommandResult
@@ -26,8 +25,8 @@ from .. import arguments
 from ..arguments import PathLike
 from ..calls import api_function
 from ..catalog.targets import faults_named, find_target, with_settings
-from ..folders import DEFAULT_TRACE_DIR, require_writable
-from ..observer import notify, progress_meter, running_user_code
+from ..folders import DEFAULT_TRACE_DIR, require_writable, write_or_note
+from ..observer import progress_meter, running_user_code
 from ..progress import ProgressCallback
 from ..results import Result
 from .stress_logs import validate_apart
@@ -143,7 +142,7 @@ def stress(
     )
     verdict = _verdict(report)
     if report.html != Path("-"):
-        _save_page(verdict)
+        write_or_note(report.html, timeline_page(verdict), "--html")
     return StressedSystem.of(verdict)
 
 
@@ -252,11 +251,3 @@ def timeline_page(result: CommandResult[StressReport]) -> str:
         }
     timelines = [timeline(title, run, report.target) for title, run in runs.items()]
     return page(timelines, result.omissions)
-
-
-def _save_page(result: CommandResult[StressReport]) -> None:
-    path = result.evidence.html
-    try:
-        write_whole(path, timeline_page(result))
-    except OSError as error:
-        notify(f"error: --html {path}: not written: {error.strerror}")

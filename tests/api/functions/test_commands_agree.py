@@ -155,7 +155,7 @@ CASES = [
     Case("measure", lambda: api.measure(), 2),
     Case("bisect lease.py --package a", lambda: api.bisect("lease.py", package="a"), 2),
     Case("report turns.py --trials 0", lambda: api.report("turns.py", trials=0), 0),
-    Case("report --trials 0", lambda: api.report(trials=0), 1, edit=KEEPS_HOLDERS),
+    Case("report --trials 0", lambda: api.report(config=".", trials=0), 1, edit=KEEPS_HOLDERS),
     Case("report lease --set clients=3", lambda: api.report("lease", {"clients": 3}), 2),
 ]
 

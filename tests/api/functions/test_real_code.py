@@ -186,6 +186,7 @@ def test_operations_are_ordered_by_their_positions(read_at, seen, holds):
         (partial(api.interleave, lambda _: None), "without arguments"),
         (partial(api.stress, 5), "a target is"),
         (partial(api.stress, "raft", only=3), "only is 3"),
+        (partial(api.resolve, "stand-in", data=5), "data is 5"),
         (partial(api.resolve, []), "one or more connection strings"),
     ],
 )
