@@ -18,7 +18,8 @@ from .listing import CoverageListing
 from .measures import MarkovReport
 
 GOOD = ("holds", "reached")
-_VERDICTS = ("violated", "unreached", "inconclusive", "limited", *GOOD, "not checked")
+NOT_CHECKED = "not checked"
+_VERDICTS = ("violated", "unreached", "inconclusive", "limited", *GOOD, NOT_CHECKED)
 _OF_ONE_SEARCH = OmissionKind.OTHER_PARAMETERS, OmissionKind.FLAW
 """Limits that apply to a single search, but not to the report as a whole."""
 
@@ -273,7 +274,7 @@ class PropertyRow:
             return "unreached" if self.is_witness else "violated"
         if holds:
             return "limited" if self.failures else "reached" if self.is_witness else "holds"
-        return "inconclusive" if any(not one.flaws for one in self.undecided) else "not checked"
+        return "inconclusive" if any(not one.flaws for one in self.undecided) else NOT_CHECKED
 
     @property
     def unflawed(self) -> tuple[ReportedInstance, ...]:

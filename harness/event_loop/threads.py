@@ -46,6 +46,8 @@ from .scheduler import (
 )
 from .stepwise import Contender, StepwiseOrder
 
+THREAD_PREFIX = "thread "
+"""Begins the name of a thread that the program starts. Saved schedules have such names."""
 T = TypeVar("T")
 
 _start = threading.Thread.start
@@ -561,7 +563,7 @@ def start(scheduler: Scheduler, real: threading.Thread) -> None:
     if not threads.pooling:
         target = getattr(real, "_target", None) or type(real)
         name = function_name(getattr(target, "__qualname__", "thread"))
-        name = scheduler.numbered(f"thread {name}#")
+        name = scheduler.numbered(f"{THREAD_PREFIX}{name}#")
         if threads.service is None and (line := caller()) != IN_PYTHON:
             threads.started[line] = None
         if hasattr(real, "_target"):

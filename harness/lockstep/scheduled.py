@@ -31,6 +31,7 @@ from ..event_loop.real_sockets import watching_first
 from ..event_loop.schedule import Schedule
 from ..event_loop.scheduler import AbortKind, Deadlocked, DelayChooser, RunAborted, TaskGroup
 from ..event_loop.sessions import LATE, SessionDriver, differs, process_name
+from ..event_loop.threads import THREAD_PREFIX
 from ..user_errors import UnhandledTaskError
 
 T = TypeVar("T")
@@ -311,7 +312,7 @@ class ScheduledSession:
         steered = tuple(f"{group.name} " for group, _ in self._now.processes.values())
         every = self._now.loop.waiting(by_function=True)
         waiting = (name for name in every if not name.startswith(steered))
-        return [name if name.startswith("thread ") else f"task {name}" for name in waiting]
+        return [name if name.startswith(THREAD_PREFIX) else f"task {name}" for name in waiting]
 
     def linger(self) -> None:
         """Let pending work run on after the last step."""
