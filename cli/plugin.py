@@ -70,7 +70,7 @@ def doubt_properties(omissions: Iterable[Omission]) -> list[tuple[str, object]]:
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     """List the doubts of all tests above the summary, also under `-q` and with several workers."""
-    reports = (one for some in terminalreporter.stats.values() for one in some)
+    reports = (report for group in terminalreporter.stats.values() for report in group)
     lines = [
         f"{report.outcome.upper()} {report.nodeid} - {text}"
         for report in reports
@@ -230,7 +230,7 @@ def check_history(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..
     def check(history: Any, model: Any = None, **options: Any) -> HistoryResult:
         history = from_root(request.config, history) if isinstance(history, str | Path) else history
         if isinstance(history, list | tuple) and all(isinstance(x, str | Path) for x in history):
-            history = [from_root(request.config, one) for one in history]
+            history = [from_root(request.config, file) for file in history]
         if isinstance(model, str) and model.endswith(".py"):
             model = str(from_root(request.config, model))
         model = _found(request.config, model)

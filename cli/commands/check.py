@@ -8,6 +8,7 @@ from typing import Annotated, Any
 
 import typer
 
+from ...api.arguments import MOST_WORKERS
 from ...api.functions.check import LARGEST_K, MOST_ACTORS, check
 from ...api.results import Result
 from ...api.running.results import CheckReport
@@ -57,7 +58,9 @@ AgainstOption = Annotated[
 ]
 WorkersOption = Annotated[
     int | None,
-    int_option("Number of parallel workers. Default for a large search: all cores.", most=64),
+    int_option(
+        "Number of parallel workers. Default for a large search: all cores.", most=MOST_WORKERS
+    ),
 ]
 MaxMemoryOption = Annotated[
     int | None, size_option("Memory for states, such as 8G; older ones go to disk. Default: most.")

@@ -13,9 +13,7 @@ from typing import IO, Annotated
 
 from rich.text import Text
 
-from ...api.catalog.configuration import (
-    CiConfiguration,
-)
+from ...api.catalog.configuration import CiConfiguration
 from ...api.catalog.named_code import replay_command
 from ...api.functions import ci as function
 from ...api.functions.ci import judge_project, sorted_findings

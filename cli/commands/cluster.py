@@ -45,8 +45,8 @@ def command(
 ) -> CommandResult[object]:
     """Run a cluster on this machine and show what each node is doing, until Ctrl-C."""
     deadline = Deadline(time_limit or None)
-    options = [f"--timeout={timeout}", *(f"--set={one}" for one in set_ or ())]
-    options += [f"--flaw={one}" for one in flaw or ()]
+    options = [f"--timeout={timeout}", *(f"--set={setting}" for setting in set_ or ())]
+    options += [f"--flaw={name}" for name in flaw or ()]
     with needing_the_runtime():
         from ...runtime.node.service import find
 

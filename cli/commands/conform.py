@@ -11,6 +11,7 @@ from typing import Annotated, Any
 
 import typer
 
+from ...api.arguments import MOST_WORKERS
 from ...api.catalog.registry import find
 from ...api.functions.conform import conform
 from ...api.results import Result
@@ -81,7 +82,7 @@ def command(
     schedules: Annotated[int | None, int_option(_SCHEDULES_HELP)] = None,
     stages: StagesOption = None,
     seed: CampaignSeedOption = None,
-    workers: Annotated[int | None, int_option(_WORKERS_HELP, most=64)] = None,
+    workers: Annotated[int | None, int_option(_WORKERS_HELP, most=MOST_WORKERS)] = None,
     max_states: MaxStatesOption = None,
     time_limit: TimeLimitOption = None,
     trace_dir: TraceDirOption = None,

@@ -54,14 +54,20 @@ def command(
 
     named: str | None = model
     if trace is None and model.endswith(".json"):
-        named, trace = None, Path(model)
+        named = None
+        trace = Path(model)
     if trace is not None and (instance or set_ or flaw):
         raise UsageError("a trace has its own settings: leave out --instance, --set and --flaw")
     if step and trace is None:
         raise UsageError("--step needs a trace")
-    given = instance, tuple(set_ or ()), tuple(flaw or ())
     options = ExploreOptions(
-        named, *given, trace, trace_dir or DEFAULT_TRACE_DIR, time_limit or SECONDS
+        model=named,
+        instance=instance,
+        set_=tuple(set_ or ()),
+        flaws=tuple(flaw or ()),
+        trace=trace,
+        trace_dir=trace_dir or DEFAULT_TRACE_DIR,
+        seconds=time_limit or SECONDS,
     )
     with contextlib.closing(SpecWorker(options)) as worker, ExploreServer(worker, port) as server:
         first = worker.ask(WebUiRequest("view", at=step))

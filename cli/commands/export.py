@@ -122,7 +122,7 @@ def export_model(
         raise UsageError("--out -: a module has a configuration beside it, so name a folder")
     module, omissions = _translated(model, settings)
     require_writable(out, f"--out {out}", create=True)
-    files = {out / f"{one.name}.tla": one.text for one in (*module.abstract, module)}
+    files = {out / f"{part.name}.tla": part.text for part in (*module.abstract, module)}
     files[out / f"{module.name}.cfg"] = module.configuration
     files |= {out / f"{stem}.cfg": text for stem, text in module.further.items()}
     try:
@@ -132,9 +132,16 @@ def export_model(
     except OSError as error:
         raise UsageError(f"--out {out}: {error.strerror}") from None
     omissions += [*module.omissions(), *doubts]
-    result = CommandResult(Status.HOLDS, "exported", module.name, module, model.name, (*omissions,))
+    result = CommandResult(
+        status=Status.HOLDS,
+        outcome="exported",
+        reason=module.name,
+        evidence=module,
+        covered=model.name,
+        omissions=tuple(omissions),
+    )
     if omissions:  # Scripts read the names of the files from stdout.
-        limits = [f"note: {one}" for one in omissions if not one.is_doubt]
+        limits = [f"note: {omission}" for omission in omissions if not omission.is_doubt]
         present(result, lambda _: limits, sys.stderr, whole=True)
     with tolerating_closed_output():
         sys.stdout.write(plain("".join(f"{path}\n" for path in files)))
@@ -150,7 +157,10 @@ def _translated(model: Model, settings: CheckSettings) -> tuple[TlaModule, list[
     """The module, and the omissions that its title names."""
     instance = build(model, settings.parameters, settings.flaws)
     omissions = [*require_same(model, instance), *_unbounded(instance, settings)]
-    limits = [str(one) + f"; {one.remedy}" * one.is_doubt for one in omissions]
+    limits = [
+        f"{omission}; {omission.remedy}" if omission.is_doubt else str(omission)
+        for omission in omissions
+    ]
     parameters = stored(instance.parameters)
     options = instance_options(settings, parameters)
     command = " ".join(["quorate export", model.name, "--to tla", *options])
@@ -169,7 +179,8 @@ def _translated(model: Model, settings: CheckSettings) -> tuple[TlaModule, list[
 
 def _unbounded(instance: Instance, settings: CheckSettings) -> Iterator[Omission]:
     """Values without bounds. A short search gives collections the room that they need."""
-    if names := [one.name for one in instance.ir.variables if INT in parts(one.type)]:
+    names = [variable.name for variable in instance.ir.variables if INT in parts(variable.type)]
+    if names:
         text = "TLC's ints have 32 bits, not 64; beyond that it stops"
         yield OmissionKind.OUT_OF_SCOPE.of(text, ", ".join(names))
     if not instance.provisional:

@@ -56,10 +56,10 @@ def command(
 
 
 def _details(plan: ProjectScaffold) -> Iterator[Line]:
-    yield from (f"  {one.name:<31}{one.about}" for one in plan.files)
+    yield from (f"  {file.name:<31}{file.about}" for file in plan.files)
     yield from (Text(f"Note: {note}.", "yellow") for note in plan.notes)
     yield heading("Try:")
     if not plan.folder.samefile("."):
-        dashed = str(plan.folder).startswith("-")
-        yield Text(f"  cd {'./' * dashed}{shlex.quote(str(plan.folder))}", no_wrap=True)
+        here = "./" if str(plan.folder).startswith("-") else ""
+        yield Text(f"  cd {here}{shlex.quote(str(plan.folder))}", no_wrap=True)
     yield from (_NEXT, heading("Then plant a mistake:"), _MISTAKES)

@@ -55,10 +55,12 @@ def list_models(*, json: str | None = None) -> CommandResult[Mapping[str, Manife
         except (UsageError, SpecErrors) as error:
             problems.append(f"{name}: {error}")
             note_spec_errors(entries_of(error))
-    protocols = [_protocol(one) for one in known.values()]
-    own, built_in = protocols.count(""), counted(len({*protocols} - {""}), "protocol")
-    outcome = f"{counted(own, 'model')} in this project, and " * bool(own)
-    outcome += f"{len(known) - own} built-in models of {built_in}"
+    protocols = [_protocol(manifest) for manifest in known.values()]
+    own = protocols.count("")
+    built_in = counted(len({*protocols} - {""}), "protocol")
+    outcome = f"{len(known) - own} built-in models of {built_in}"
+    if own:
+        outcome = f"{counted(own, 'model')} in this project, and {outcome}"
     result = CommandResult(Status.USAGE if problems else Status.HOLDS, outcome, "", known)
     publish(result, output, _by_protocol, lambda _: {"models": documents}, whole=True)
     for problem in problems:
@@ -68,15 +70,17 @@ def list_models(*, json: str | None = None) -> CommandResult[Mapping[str, Manife
 
 def list_model(name: str, *, json: str | None = None) -> CommandResult[Model]:
     """Describe one model. Raises UsageError, SpecErrors."""
-    output, model = JsonOutput(json), find(name)
+    output = JsonOutput(json)
+    model = find(name)
     title = f"{model.name}  {model.manifest.title if model.manifest else ''}".rstrip()
     result = CommandResult(Status.HOLDS, title, "", model)
-    return publish(result, output, _description, lambda one: {"models": [describe(one)]})
+    return publish(result, output, _description, lambda _: {"models": [describe(model)]})
 
 
 def describe(model: Model) -> dict[str, Any]:
     """A model as JSON data."""
-    manifest, nearest = model.manifest, model.nearest
+    manifest = model.manifest
+    nearest = model.nearest
     return {
         "name": model.name,
         "title": manifest.title if manifest else "",
@@ -108,7 +112,7 @@ def _fairness(model: Model) -> list[tuple[str, str]]:
     from ...language.progress import fairness_text
 
     found = fairness_of(model.spec).items()
-    return [(name, fairness_text(as_written(name, one))) for name, (one, _) in found]
+    return [(name, fairness_text(as_written(name, fairness))) for name, (fairness, _) in found]
 
 
 def _protocol(manifest: Manifest) -> str:
@@ -123,7 +127,8 @@ def _by_protocol(known: Mapping[str, Manifest]) -> Iterator[Line]:
         groups.setdefault(_protocol(known[name]), []).append((name, known[name].title))
     if own := groups.pop("", []):
         yield from _table("this project", own)
-    yield from [""] * (not is_verbose())
+    if not is_verbose():
+        yield ""
     width = max(map(len, groups), default=0)
     for protocol, models in groups.items():
         if is_verbose():
@@ -143,25 +148,28 @@ def _table(title: str, rows: list[tuple[str, str]]) -> Iterator[Line]:
 
 def _description(model: Model) -> Iterator[ScreenSection]:
     """A model's description, or only the names in it where the window is too small."""
-    source, nearest = model.manifest and model.manifest.source, model.nearest
+    source = model.manifest and model.manifest.source
+    nearest = model.nearest
     sections = {
         "source": [(source, "")] if source else [],
         "spec": [(f"{model.spec.__module__}:{model.spec.__name__}", "")],
-        "parameters": [(_parameter(one), _range(one)) for one in model.parameters.values()],
-        "properties": [(one.name, _property(one)) for one in model.properties.values()],
+        "parameters": [
+            (_parameter(parameter), _range(parameter)) for parameter in model.parameters.values()
+        ],
+        "properties": [(claim.name, _property(claim)) for claim in model.properties.values()],
         "fairness": _fairness(model),
         "flaws": list(model.flaws.items()),
     }
     if nearest:
-        sections["instances"] = [(one.name, _instance(one)) for one in nearest.instances]
-        sections["implementations"] = [(one.name, "") for one in nearest.implementations]
-        sections["logs"] = [(one.name, "") for one in nearest.logs]
+        sections["instances"] = [(entry.name, _instance(entry)) for entry in nearest.instances]
+        sections["implementations"] = [(entry.name, "") for entry in nearest.implementations]
+        sections["logs"] = [(entry.name, "") for entry in nearest.logs]
     sections = {title: rows for title, rows in sections.items() if rows}
 
     def names(most: int | None) -> Iterator[Line]:
         for title, rows in sections.items():
             shown = [name for name, _ in rows[:most]]
-            rest = f" and {len(rows) - len(shown)} more" * (len(shown) < len(rows))
+            rest = f" and {len(rows) - len(shown)} more" if len(shown) < len(rows) else ""
             yield Text.assemble((f"{title:<15}", "bold"), f"  {', '.join(shown)}{rest}")
         yield from more("all, each with its meaning")
 
@@ -170,27 +178,33 @@ def _description(model: Model) -> Iterator[ScreenSection]:
     yield partial(first_that_fits, (whole, *shorter))
 
 
-def _default(one: Parameter) -> Setting | None:
-    return None if one.default is None else stored({one.name: one.default})[one.name]
+def _default(parameter: Parameter) -> Setting | None:
+    if parameter.default is None:
+        return None
+    return stored({parameter.name: parameter.default})[parameter.name]
 
 
-def _parameter(one: Parameter) -> str:
-    return one.name if one.default is None else f"{one.name}={str(_default(one)).lower()}"
+def _parameter(parameter: Parameter) -> str:
+    if parameter.default is None:
+        return parameter.name
+    return f"{parameter.name}={str(_default(parameter)).lower()}"
 
 
-def _range(one: Parameter) -> str:
+def _range(parameter: Parameter) -> str:
     """Describe the values that `--set` accepts for a parameter."""
-    if isinstance(one.kind, tuple):
-        return " or ".join(one.kind)
-    if one.kind == "bool":
+    if isinstance(parameter.kind, tuple):
+        return " or ".join(parameter.kind)
+    if parameter.kind == "bool":
         return "true or false"
-    bounds = [f"at least {one.at_least}"] if one.at_least is not None else []
-    bounds += [f"at most {one.at_most}"] if one.at_most is not None else []
-    return ", ".join(["a number of nodes" if one.kind == "nodes" else "a whole number", *bounds])
+    bounds = [f"at least {parameter.at_least}"] if parameter.at_least is not None else []
+    bounds += [f"at most {parameter.at_most}"] if parameter.at_most is not None else []
+    kind = "a number of nodes" if parameter.kind == "nodes" else "a whole number"
+    return ", ".join([kind, *bounds])
 
 
-def _property(one: PropertyInfo) -> str:
-    return one.kind.replace("_", " ") + f": {one.text}" * bool(one.text)
+def _property(claim: PropertyInfo) -> str:
+    kind = claim.kind.replace("_", " ")
+    return f"{kind}: {claim.text}" if claim.text else kind
 
 
 def _instance(entry: InstanceEntry) -> str:

@@ -13,9 +13,7 @@ import typer
 from rich.text import Text
 
 from ... import api
-from ...api.catalog.configuration import (
-    CiConfiguration,
-)
+from ...api.catalog.configuration import CiConfiguration
 from ...api.functions.report import (
     DEFAULT_OUT,
     ReportResult,

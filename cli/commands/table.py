@@ -109,10 +109,11 @@ def load_command(name: str) -> Any:
 def _overview() -> str:
     """The program's help, in two columns so that it fits a screen of 24 lines."""
     groups = [
-        (title, {name: one.summary for name, one in group.items()})
+        (title, {name: entry.summary for name, entry in group.items()})
         for title, group in _GROUPS.items()
     ]
-    left, right = _column(groups[:_LEFT]), _column([*groups[_LEFT:], ("Options", _OPTIONS)])
+    left = _column(groups[:_LEFT])
+    right = _column([*groups[_LEFT:], ("Options", _OPTIONS)])
     width = max(map(len, left))
     rows = itertools.zip_longest(left, right, fillvalue="")
     return _OVERVIEW.format(commands="\n".join(f"{a:{width}}  {b}".rstrip() for a, b in rows))

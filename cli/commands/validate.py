@@ -17,9 +17,7 @@ from ...api.functions.validate import (
     validate,
 )
 from ...checkers.code import validation
-from ...support.omissions import (
-    INTERRUPTION,
-)
+from ...support.omissions import INTERRUPTION
 from ...support.results import CommandResult
 from ...traces.display.fitting import Line
 from ..terminal.detail import is_verbose

@@ -50,12 +50,16 @@ class ExploreSession:
         if options.trace is not None:
             first = _OpenedInstance.of(replay.load(options.trace, options.model))
         else:
-            given = options.instance, options.set_, options.flaws
-            model, settings = select_layer(find(options.model or ""), *given, shown=True)
+            named = find(options.model or "")
+            model, settings = select_layer(
+                named, options.instance, options.set_, options.flaws, shown=True
+            )
             model = as_checked(model, settings, _QUICK)[0] if has_variant(model) else model
             instance, opinion = confirmed_instance(model, settings)
-            first, self.doubts = _OpenedInstance(model, instance), located(model, opinion.doubts())
-        self.model, self._opened = first.model, {"": first}
+            first = _OpenedInstance(model, instance)
+            self.doubts = located(model, opinion.doubts())
+        self.model = first.model
+        self._opened = {"": first}
         self._models: dict[Path, str] = {}
 
     def answer(self, question: WebUiRequest) -> dict[str, Any]:
@@ -83,7 +87,8 @@ class ExploreSession:
     def _view(self, opened: _OpenedInstance, question: WebUiRequest) -> dict[str, Any]:
         path, trace, note = opened.walked(question)
         at = min(question.at, len(trace.labels) + (trace.meta.trap is not None))
-        navigator, glossary = opened.navigator, opened.glossary
+        navigator = opened.navigator
+        glossary = opened.glossary
         found = {"next": next_part(navigator, trace, path, at, glossary, question.trace), "at": at}
         if not question.whole:
             return found
@@ -105,11 +110,13 @@ class ExploreSession:
     def _search(self, opened: _OpenedInstance, question: WebUiRequest) -> dict[str, Any]:
         path, trace, _ = opened.walked(question)
         here = path.first(min(question.at, len(trace.labels)))
-        goal, seconds = question.text.strip(), self._options.seconds
+        goal = question.text.strip()
+        seconds = self._options.seconds
         if goal != DEADLOCK and not any(
-            one.name == goal and one.kind in SOUGHT for one in opened.instance.ir.properties
+            claim.name == goal and claim.kind in SOUGHT for claim in opened.instance.ir.properties
         ):
-            opened, goal = opened.with_condition(goal), conditions.NAME
+            opened = opened.with_condition(goal)
+            goal = conditions.NAME
         # Compiled code can begin only at the initial states.
         anew = question.anew or not (here.steps or opened.navigator.starts[1:])
         told = f"No run leads there{'' if anew else ' from this state'} within the bounds."
@@ -120,7 +127,8 @@ class ExploreSession:
         except Limit.TIME.reached() as limit:
             advice = "`--time-limit` gives more time" if anew else "it is faster from the start"
             seen = counted(limit.done, "state")
-            found, told = None, f"Not decided: it is in none of the nearest {seen}; {advice}."
+            found = None
+            told = f"Not decided: it is in none of the nearest {seen}; {advice}."
         if found is None:
             why = opened.navigator.undefined.get(goal)
             return {"told": told + (f" In some states it has no value: {why}." if why else "")}
@@ -227,7 +235,8 @@ class _OpenedInstance:
             time_limit=seconds,
             once=True,
         )
-        traces = {one.property: one.trace for one in result.violations} | {**result.witness_traces}
+        traces = {violation.property: violation.trace for violation in result.violations}
+        traces.update(result.witness_traces)
         if trace := traces.get(goal):
             return self.navigator.path_of(trace)[0]
         if result.verdict is Verdict.INCONCLUSIVE:

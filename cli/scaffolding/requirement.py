@@ -44,7 +44,8 @@ def _origin() -> str | None:
     if not (ROOT / ".git").exists():
         return None
     try:
-        url, commit = _git("remote", "get-url", "origin"), _git("merge-base", "HEAD", "origin/HEAD")
+        url = _git("remote", "get-url", "origin")
+        commit = _git("merge-base", "HEAD", "origin/HEAD")
     except (OSError, subprocess.SubprocessError):
         return None
     url = re.sub(r"^([\w.-]+@[\w.-]+):/?", r"ssh://\1/", url)

@@ -125,7 +125,7 @@ def _converted(parameter: Any, context: Any, value: Any) -> Any:
     if (given and parser is None) or (parameter.required and not given):
         return general(context, value)
     try:
-        parsed = [parser(one) for one in given]
+        parsed = [parser(text) for text in given]
     except (typer.BadParameter, ValueError):
         return general(context, value)
     value = parsed if many else next(iter(parsed), None)
@@ -136,14 +136,17 @@ def with_switches(
     command: Callable[..., None], run: Callable[..., None], **switches: Any
 ) -> Callable[..., None]:
     """Make `run` the function of a command that has these switches after its own options."""
-    own, kind = inspect.signature(command, eval_str=True), inspect.Parameter.KEYWORD_ONLY
+    own = inspect.signature(command, eval_str=True)
+    kind = inspect.Parameter.KEYWORD_ONLY
     added = (
         inspect.Parameter(name, kind, default=False, annotation=Annotated[bool, option])
         for name, option in switches.items()
     )
     signature = own.replace(parameters=[*own.parameters.values(), *added])
     run = functools.wraps(command)(run)
-    run.__annotations__ = {name: one.annotation for name, one in signature.parameters.items()}
+    run.__annotations__ = {
+        name: parameter.annotation for name, parameter in signature.parameters.items()
+    }
     run.__dict__["__signature__"] = signature
     return run
 
@@ -154,7 +157,8 @@ def with_detail(command: Callable[..., None]) -> Callable[..., None]:
     def run(*, verbose: bool, quiet: bool, **given: Any) -> None:
         if verbose and quiet:
             raise typer.BadParameter("-q and -v exclude each other")
-        with detailed(Verbosity.FULL if verbose else Verbosity.QUIET if quiet else Verbosity.BRIEF):
+        usual = Verbosity.QUIET if quiet else Verbosity.BRIEF
+        with detailed(Verbosity.FULL if verbose else usual):
             command(**given)
 
     more = typer.Option("--verbose", "-v", help="Print everything, not only what fits the window.")

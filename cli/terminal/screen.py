@@ -79,7 +79,7 @@ def present(
     first = verdict(result.outcome, result.status, result.reason)
     if result.doubts and result.status is Status.HOLDS:
         first.stylize("yellow", 0, len(result.outcome))
-    doubts = [Text(one, "yellow") for one in doubt_lines(result.omissions, advice=not is_quiet())]
+    doubts = [Text(line, "yellow") for line in doubt_lines(result.omissions, advice=not is_quiet())]
     if is_quiet():
         lines = [Text(" ").join(Text("; ").join([first, *doubts]).split("\n"))]
     else:
@@ -96,8 +96,9 @@ def _laid_out(
     head = all_wrapped(head, width)
     height = max(height - len(head) - 1, _LEAST_LINES)  # the prompt takes a line
     height = sys.maxsize if is_verbose() else height
-    fixed = [all_wrapped([one], width) if isinstance(one, Line) else [] for one in parts]
-    free, lines = height - sum(map(len, fixed)), []
+    fixed = [all_wrapped([part], width) if isinstance(part, Line) else [] for part in parts]
+    free = height - sum(map(len, fixed))
+    lines = []
     for part, found in zip(parts, fixed, strict=True):
         if not isinstance(part, Line):
             found += all_wrapped(part(TextSizeLimit(width, max(free, _LEAST_LINES), strict)), width)
@@ -111,8 +112,10 @@ def window(file: IO[str] | None = None) -> TextSizeLimit:
     columns = lines = 0
     with contextlib.suppress(OSError, ValueError):
         columns, lines = os.get_terminal_size((file or sys.stdout).fileno())
-    columns, lines = _variable("COLUMNS") or columns, _variable("LINES") or lines
-    width, height = columns or _USUAL.width, lines or _USUAL.height
+    columns = _variable("COLUMNS") or columns
+    lines = _variable("LINES") or lines
+    width = columns or _USUAL.width
+    height = lines or _USUAL.height
     # Nothing is cut out of a log: its reader cannot run the command again with -v.
     return TextSizeLimit(max(width, _SMALLEST.width), max(height, _SMALLEST.height), bool(lines))
 
@@ -126,7 +129,8 @@ def verdict(word: str, status: Status, reason: str = "") -> Text:
     """The first line of a result, in the colour of an exit status."""
     style = f"bold {_COLOURS.get(status, 'magenta')}"
     first, newline, more = reason.partition("\n")
-    return Text.assemble((word, style), f": {first}" * bool(first), (newline + more, "bold yellow"))
+    continued = f": {first}" if first else ""
+    return Text.assemble((word, style), continued, (newline + more, "bold yellow"))
 
 
 def heading(text: str) -> Text:
