@@ -277,6 +277,11 @@ class PropertyRow:
         return "inconclusive" if any(not one.flaws for one in self.undecided) else NOT_CHECKED
 
     @property
+    def is_unchecked(self) -> bool:
+        """True if no instance without flaws has checked the property."""
+        return self.verdict == NOT_CHECKED
+
+    @property
     def unflawed(self) -> tuple[ReportedInstance, ...]:
         """The explored instances without flaws in which the property holds."""
         return tuple(one for one in self.holds if not one.flaws and not one.is_proof)

@@ -11,7 +11,7 @@ from ..support.omissions import SourceLine
 from ..support.plurals import counted
 from ..traces.differences import FieldDiff
 from ..traces.trace import Outcome
-from .contents import NOT_CHECKED, ProtocolReport, ReportedInstance
+from .contents import ProtocolReport, ReportedInstance
 from .counterexample import CounterexampleView
 from .findings import SPEC_FIRST, is_broken
 from .judged import CiVerdict, JobResult
@@ -69,7 +69,7 @@ def assurance(protocols: Sequence[ProtocolReport]) -> str:
     told = f"{design} {counted(kept, 'promise')} in {counted(held, 'small configuration')}"
     if any(claim.verdict == "holds" and len(claim.unflawed) < held for claim in claims):
         told += ", each in those that check it"
-    if unchecked := sum(claim.verdict == NOT_CHECKED for claim in claims):
+    if unchecked := sum(claim.is_unchecked for claim in claims):
         told += f"; {counted(unchecked, 'more was', 'more were')} not checked"
     if broken := sum(claim.verdict in ("violated", "limited") for claim in claims):
         told += f"; {counted(broken, 'more is', 'more are')} known to be broken in some"
