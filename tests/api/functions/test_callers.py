@@ -8,6 +8,7 @@ import subprocess
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from itertools import groupby
 from pathlib import Path
 
 import pytest
@@ -132,12 +133,18 @@ def test_a_run_that_only_cpython_has_is_replayed():
     assert api.replay(result.counterexamples[0].trace, model="mirror.py")
 
 
-def test_calls_from_several_threads_keep_their_own_results():
+def test_calls_from_several_threads_take_turns_and_keep_their_own_results():
+    together = threading.Barrier(3)
+    speakers = []
+
     def count(size):
-        return api.check("turns.py", {"workers": size}).evidence.result.distinct_states
+        together.wait()
+        result = api.check("turns.py", {"workers": size}, progress=lambda _: speakers.append(size))
+        return result.evidence.result.distinct_states
 
     with ThreadPoolExecutor(3) as pool:
         assert list(pool.map(count, [1, 2, 3])) == [2, 3, 4]
+    assert len(list(groupby(speakers))) == 3
 
 
 def test_an_endless_step_is_given_up_in_a_thread_too(monkeypatch):
