@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 import json
 import re
 import shlex
@@ -12,6 +13,7 @@ from typing import NamedTuple
 import pytest
 
 from quorate import api
+from quorate.cli.commands.table import COMMANDS, load_command
 from quorate.tests.cli import specs
 from quorate.tests.cli.terminal.project import FILES
 
@@ -124,6 +126,12 @@ CASES = [
     Case("interleave server.py:Server", lambda: api.interleave("server.py:Server"), 2),
     Case("stress raft --faults flood", lambda: api.stress("raft", faults=["flood"]), 2),
     Case("resolve --database none --data none", lambda: api.resolve("none", data="none"), 2),
+    Case(
+        "import foreign.json --model turns.py",
+        lambda: api.import_trace("foreign.json", "turns.py", out="result.json"),
+        0,
+    ),
+    Case("import foreign.json --model lease", lambda: api.import_trace("foreign.json", "lease"), 2),
     Case("conform lease", lambda: api.conform("lease"), 0),
     Case("conform lease", lambda: api.conform("lease"), 1, edit=KEEPS_HOLDERS),
     Case("conform turns.py", lambda: api.conform("turns.py"), 2),
@@ -160,6 +168,25 @@ CASES = [
 ]
 
 
+WITHOUT_VERDICT = {"init", "list", "explore", "export", "serve", "cluster"}
+FUNCTIONS = {name: name for name in COMMANDS if name not in WITHOUT_VERDICT}
+FUNCTIONS["import"] = "import_trace"
+OF_THE_OUTPUT = {"json", "junit", "sarif", "markdown", "html", "verbose", "quiet", "watch"}
+RENAMED = {"set": "parameters", "property": "properties", "map": "log_map", "with": "releases"}
+
+
+@pytest.mark.parametrize("command", FUNCTIONS)
+def test_a_command_with_a_verdict_has_cases_and_a_function_with_its_options(command):
+    assert any(case.command.split()[0] == command for case in CASES)
+    keywords = inspect.signature(getattr(api, FUNCTIONS[command])).parameters
+    assert keywords["progress"].kind is inspect.Parameter.KEYWORD_ONLY
+    for option in load_command(command).params:
+        name = option.name.rstrip("_")
+        if option.param_type_name == "option" and name not in OF_THE_OUTPUT:
+            keyword = keywords.get(RENAMED.get(name, name)) or keywords[f"{name}s"]
+            assert option.default in (None, keyword.default), name
+
+
 def timeless(value):
     """A document or a text without what two runs measure differently."""
     if isinstance(value, dict):
@@ -180,7 +207,7 @@ def test_a_function_gives_the_verdict_of_its_command(case, quorate, capfd):
     if case.before:
         quorate(*shlex.split(case.before))
     written = Path("result.json")
-    has_json = not case.command.startswith("report")
+    has_json = not case.command.startswith(("report", "import"))
     ran = quorate(*shlex.split(case.command), "--json" if has_json else "--out", written)
     assert ran.status == case.status, ran.out + ran.err
     capfd.readouterr()
