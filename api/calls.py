@@ -8,7 +8,7 @@ import os
 import sys
 import threading
 import traceback
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import ParamSpec, TypeVar
 
@@ -18,6 +18,7 @@ from ..language.cpython.failures import watched_without_signals
 from ..language.ir.capacity import OutOfCapacity
 from ..support.errors import UsageError
 from ..support.limits import Limit, LimitReached
+from ..support.suggestions import brief
 from .catalog.imports import fresh_imports
 from .catalog.objects import holding_objects
 from .observer import Observer, is_observed, notify, observed_by
@@ -36,6 +37,7 @@ def api_function(function: Callable[P, R]) -> Callable[P, R]:
 
     @functools.wraps(function)
     def call(*args: P.args, **kwargs: P.kwargs) -> R:
+        _require_switches(function, kwargs)
         with library_call(kwargs.get("progress")):
             forget_globals()
             return on_large_stack(function, *args, **kwargs)
@@ -43,16 +45,25 @@ def api_function(function: Callable[P, R]) -> Callable[P, R]:
     return call
 
 
+def _require_switches(function: Callable[..., object], options: Mapping[str, object]) -> None:
+    """Raise UsageError for a switch with a value such as "false", which would turn it on."""
+    for option, value in options.items():
+        is_switch = function.__annotations__.get(option) in ("bool", "bool | None")
+        if is_switch and value not in (True, False, None):
+            raise UsageError(f"{option} is {brief(repr(value))}; allowed: True or False")
+
+
 @contextmanager
 def library_call(progress: object = None) -> Iterator[None]:
     """Run a block in its turn, without the caller's event loop, and let nothing in it exit."""
+    for_command = is_observed()
     with (
         _turn,
         _reporting_to(progress),
         _outside_event_loop(),
         watched_without_signals(),
         holding_objects(),
-        fresh_imports(),
+        fresh_imports(for_command=for_command),
     ):
         try:
             yield

@@ -14,6 +14,7 @@ import mmap
 import os
 import resource
 import sys
+import time
 from collections.abc import Iterator, Mapping
 from contextlib import closing, suppress
 from pathlib import Path
@@ -66,6 +67,15 @@ def boot_name() -> bytes:
     with suppress(OSError, psutil.Error):
         return b"%d" % psutil.boot_time()
     return b""
+
+
+def process_start() -> float:
+    """A time of the wall clock just before this process began; 0 where that is unknown."""
+    fields = _read(Path("/proc/self/stat")).rpartition(")")[2].split()
+    if not fields:
+        return 0
+    since_boot = int(fields[19]) / os.sysconf("SC_CLK_TCK")
+    return time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + since_boot
 
 
 def machine_memory() -> int:

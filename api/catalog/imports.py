@@ -10,37 +10,59 @@ import contextlib
 import importlib
 import linecache
 import os
-import struct
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from functools import cached_property
+from importlib.machinery import ModuleSpec, PathFinder
 from pathlib import Path
 from types import ModuleType
 
+from ...checkers.code.modules import imported_by
 from ...harness.user_errors import is_own
+from ...language.cpython.reachable_code import ReachableCode
+from ...language.declare.flaws import with_flaws
+from ...language.spec import Spec
 from ...support.errors import UsageError
+from .edits import file_digest, has_old_bytecode, has_old_function, is_old, remove_old_bytecode
 from .objects import held_modules
 
-_Stamp = tuple[int, int]
-"""The time of a file's last change in nanoseconds, and its size."""
-_UNKNOWN = (0, 0)
-_BYTECODE_HEADER = struct.Struct("<4sIII")  # magic number, flags, the source's time and size
 
-
-@dataclass(frozen=True)
+@dataclass
 class _Imported:
     """A module of the user's. A reload gives it a new `spec`, and so a new record."""
 
     module: ModuleType
     spec: ModuleSpec
     file: str
-    stamp: _Stamp
+    digest: bytes | None
+    """That of the file at the import; None if it was edited before we saw it."""
     by_caller: bool
+    holds_old_code: bool = False
 
     @property
     def is_edited(self) -> bool:
-        return _stamp(self.file) != self.stamp
+        return file_digest(self.file) != self.digest
+
+    @cached_property
+    def specs(self) -> list[type]:
+        members = list(vars(self.module).values())
+        classes = (member for member in members if issubclass(type(member), type))
+        return [cls for cls in classes if Spec in cls.__mro__ and cls.__module__ == self.spec.name]
+
+    @property
+    def imports(self) -> set[str]:
+        """The names of its package, of the modules that it imports, and of those of its flaws."""
+        derived = (cls for spec in self.specs for cls in type.__subclasses__(spec))
+        flawed = (cls for cls in derived if cls.__module__ == self.spec.name)
+        return self._written_imports | {base.__module__ for cls in flawed for base in cls.__mro__}
+
+    @cached_property
+    def _written_imports(self) -> set[str]:
+        names = {self.spec.parent or ""}
+        with contextlib.suppress(Exception):  # A proxy among its globals raises anything.
+            names.update(imported_by(self.spec.name))
+        return names
 
 
 _imported: dict[str, _Imported] = {}
@@ -55,19 +77,29 @@ class _CallImports:
         self._earlier = dict(_imported)
         self._set_aside: dict[str, _Imported] = {}
         """The caller's modules that are out of `sys.modules` until the call ends."""
+        self.outdated: list[_Imported] = []
+        """The outdated modules that must stay, because they define an object of the call."""
 
     def find_spec(
         self, name: str, path: Sequence[str] | None = None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
         """Leave to Python what it has in its library, in installed packages or on PYTHONPATH."""
-        if path is not None:
-            return None
+        found = PathFinder.find_spec(name, path)
+        if found is None or not _is_users(found):
+            return found
+        packages = name.split(".")[:-1]
+        folders = [os.path.join(folder, *packages) for folder in self._search_path()]
+        if path is not None:  # A namespace package has a folder in each project.
+            folders = [folder for folder in folders if folder in path]
+        nearest = PathFinder.find_spec(name, folders)
+        if nearest is not None and nearest.origin is not None:
+            found = nearest
+        remove_old_bytecode(found)
+        return found
+
+    def _search_path(self) -> list[str]:
         chosen = filter(None, os.environ.get("PYTHONPATH", "").split(os.pathsep))
-        nearest = PathFinder.find_spec(name, [*chosen, *self._folders, *self._project_folders])
-        if nearest is None or nearest.origin is None:
-            return None
-        usual = PathFinder.find_spec(name)
-        return nearest if usual and usual.origin and is_own(usual.origin) else None
+        return [*chosen, *self._folders, *self._project_folders]
 
     def enter(self, folder: Path, project_folders: Sequence[str]) -> None:
         """Take out of `sys.modules` what would hide the files of a folder as they are now."""
@@ -75,52 +107,51 @@ class _CallImports:
             return
         self._folders.append(str(folder))
         self._project_folders += project_folders
-        given = held_modules()
         present = {
             name: record
             for name, record in self._earlier.items()
-            if sys.modules.get(name) is record.module and record.module not in given
+            if sys.modules.get(name) is record.module
         }
-        hiding = {name for name, record in present.items() if self._hides_another(name, record)}
-        nearby = tuple(os.path.join(place, "") for place in (str(folder), *project_folders))
-        related = {
-            name
-            for name, record in present.items()
-            if record.file.startswith(nearby) or not record.by_caller
+        given = {module.__name__ for module in held_modules()} & present.keys()
+        search_path = self._search_path()
+        hiding = {name for name in present.keys() - given if _hides(present[name], search_path)}
+        edited = {
+            name for name, record in present.items() if record.holds_old_code or record.is_edited
         }
-        edited = {name for name in related if present[name].is_edited}
         if not (hiding or edited):
             return
-        # Whatever has imported an outdated module is outdated too.
-        is_caller_outdated = any(present[name].by_caller for name in edited)
-        dependent = {name for name in related if is_caller_outdated or not present[name].by_caller}
-        for name in hiding | dependent:
+        replaced = {name for name in edited if not present[name].by_caller}
+        for name in _with_importers(replaced, present):  # The next call will not see these edits.
+            present[name].holds_old_code = True
+        edited = _with_importers(edited, present)
+        self.outdated += [present[name] for name in edited & given]
+        # A given object must share its classes with the code that is imported again.
+        neighbours = self._neighbours(present, edited, hiding) - _with_imports(given, present)
+        for name in _with_importers(hiding | edited | neighbours, present) - given:
             self._remove(name, present[name])
 
-    def _hides_another(self, name: str, record: _Imported) -> bool:
-        """True if a module, or its package, has the name of another in the call's folders."""
-        wanted = self.find_spec(name.partition(".")[0])
-        if wanted is None:
-            return False
-        places = wanted.submodule_search_locations or [str(wanted.origin)]
-        file = Path(record.file).resolve()
-        return not any(file.is_relative_to(Path(place).resolve()) for place in places)
+    def _neighbours(
+        self, present: Mapping[str, _Imported], edited: set[str], hiding: set[str]
+    ) -> set[str]:
+        """The modules that may hold outdated code without importing it, as a registry does."""
+        nearby = tuple(os.path.join(place, "") for place in self._folders + self._project_folders)
+        ours = {name for name, record in present.items() if not record.by_caller}
+        callers = {name for name in present.keys() - ours if present[name].file.startswith(nearby)}
+        if edited & callers:
+            return ours | callers
+        return ours if hiding or edited & ours else set()
 
     def _remove(self, name: str, record: _Imported) -> None:
         _unbind(name)
         if record.by_caller:
             self._set_aside[name] = record
-        if record.is_edited and record.spec.cached:
-            with contextlib.suppress(OSError):  # Bytecode tells times apart by whole seconds.
-                os.remove(record.spec.cached)
+        remove_old_bytecode(record.spec)
 
     def restore(self) -> None:
         """Give the caller its modules back, and forget all that may refer to their stand-ins."""
-        if not self._set_aside:
-            return
-        for name, record in _imported.items():
-            if not record.by_caller:
-                _unbind(name)
+        for name in _with_importers(self._set_aside, _imported) & _imported.keys():
+            if not _imported[name].by_caller:
+                _forget(name)
         for name, record in sorted(self._set_aside.items()):
             _bind(name, record.module)
         _imported.update(self._set_aside)
@@ -130,7 +161,7 @@ _current: _CallImports | None = None
 
 
 @contextlib.contextmanager
-def fresh_imports() -> Iterator[None]:
+def fresh_imports(*, for_command: bool = False) -> Iterator[None]:
     """Make names and paths inside the block mean the files as they are now."""
     global _current
     if _current is not None:
@@ -148,6 +179,8 @@ def fresh_imports() -> Iterator[None]:
         sys.meta_path.remove(imports)
         _record_modules(by_caller=False)
         imports.restore()
+        if not for_command:
+            _uncover_callers_files()
 
 
 def prepare_imports(folder: Path, project_folders: Sequence[str]) -> None:
@@ -162,51 +195,128 @@ def note_imports() -> None:
         _record_modules(by_caller=False)
 
 
-def require_unedited(spec: type) -> None:
+def require_current(module: ModuleType) -> None:
+    """Raise UsageError if a name has led to an outdated module that cannot be imported again."""
+    for record in _current.outdated if _current else ():
+        if record.module is module:
+            raise UsageError(
+                f"{record.file}, or a file that it imports, has changed since it was imported: "
+                "reload the modules, or give only names and files"
+            )
+
+
+def require_unedited(spec: type[Spec]) -> None:
     """Raise UsageError if the compiler would read another text than a class was made from."""
-    for base in spec.__mro__:
+    flawed = with_flaws(spec)
+    for base in reversed(flawed.__mro__):
         record = _imported.get(base.__module__)
         if record is not None and record.is_edited and os.path.exists(record.file):
-            raise UsageError(
-                f"{record.file} has changed since {base.__name__} was imported from it: "
-                "reload the module, or give the file in place of the class"
-            )
+            raise _changed(record.file, base.__name__)
+    for function in ReachableCode(flawed, ()).functions:
+        if is_old(function):
+            raise _changed(function.__code__.co_filename, function.__qualname__)
+    record = _imported.get(spec.__module__)
+    if record is not None and not record.by_caller and _hides(record, sys.path):
+        raise UsageError(
+            f"{spec.__name__} comes from {record.file}, which an earlier call has imported, and "
+            f"not from your own module {spec.__module__}: give the file in place of the class"
+        )
+
+
+def _changed(file: str, name: str) -> UsageError:
+    return UsageError(
+        f"{file} has changed since {name} was imported from it: "
+        "reload the module, or give the file in place of the class"
+    )
+
+
+def _uncover_callers_files() -> None:
+    """Forget the code of other projects that the caller would get by importing its own.
+
+    Specs stay, since results look up their modules.
+    """
+    ours = {name: record for name, record in _imported.items() if not record.by_caller}
+    hiding = {name for name, record in ours.items() if _hides(record, sys.path)}
+    if hiding:
+        specs = {name for name, record in ours.items() if record.specs}
+        for name in _with_importers(hiding, ours) - _with_imports(specs, ours):
+            _forget(name)
+
+
+def _hides(record: _Imported, search_path: Iterable[str]) -> bool:
+    """True if a module, or its package, has the name of another of the user's in these folders."""
+    folders = list(search_path)
+    for part in record.spec.name.split("."):
+        wanted = PathFinder.find_spec(part, folders)
+        if wanted is None:
+            return False
+        folders = list(wanted.submodule_search_locations or [str(wanted.origin)])
+        if wanted.origin is not None:  # Otherwise it is a namespace package.
+            if wanted.origin == record.file or not _is_users(wanted):
+                return False
+            file = Path(record.file).resolve()
+            return not any(file.is_relative_to(Path(place).resolve()) for place in folders)
+    return False
+
+
+def _is_users(spec: ModuleSpec) -> bool:
+    return spec.origin is not None and is_own(spec.origin)
+
+
+def _with_importers(names: Collection[str], records: Mapping[str, _Imported]) -> set[str]:
+    """Some modules, and all that import them directly or through others."""
+    found = set(names)
+    new = set(names)
+    while new:
+        new = {name for name in records.keys() - found if records[name].imports & new}
+        found |= new
+    return found
+
+
+def _with_imports(names: Collection[str], records: Mapping[str, _Imported]) -> set[str]:
+    """Some modules, and all that they import directly or through others."""
+    found = set(names)
+    new = set(names)
+    while new:
+        new = {used for name in new for used in records[name].imports if used in records} - found
+        found |= new
+    return found
 
 
 def _record_modules(*, by_caller: bool) -> None:
     """Bring `_imported` up to date with `sys.modules`."""
     earlier = dict(_imported)
+    kept: dict[str, _Imported] = {}
     _imported.clear()
     for name, module in sys.modules.copy().items():
         spec = vars(module).get("__spec__") if type(module) is ModuleType else None
         if spec is None or spec.name != name or name.startswith("quorate."):
             continue
         if name in earlier and earlier[name].spec is spec:
-            _imported[name] = earlier[name]
+            _imported[name] = kept[name] = earlier.pop(name)
         elif str(spec.origin).endswith(".py") and is_own(spec.origin):
-            stamp = _stamp_at_import(spec) if by_caller else _stamp(spec.origin)
-            _imported[name] = _Imported(module, spec, spec.origin, stamp, by_caller)
+            _imported[name] = _first_seen(module, spec, by_caller=by_caller)
+    if by_caller:  # A reload leaves the old code in the modules that have imported it.
+        reloaded = {name for name, record in earlier.items() if record.is_edited}
+        for name in _with_importers(reloaded, kept) - reloaded:
+            kept[name].holds_old_code = True
 
 
-def _stamp(file: str) -> _Stamp:
-    try:
-        status = os.stat(file)
-    except OSError:
-        return _UNKNOWN
-    return status.st_mtime_ns, status.st_size
+def _first_seen(module: ModuleType, spec: ModuleSpec, *, by_caller: bool) -> _Imported:
+    """The record of a module. The caller may have edited its file since the import."""
+    file = str(spec.origin)
+    record = _Imported(module, spec, file, file_digest(file), by_caller)
+    if by_caller:
+        record.holds_old_code = has_old_function(module)
+        if not sys.dont_write_bytecode and has_old_bytecode(spec):
+            record.digest = None
+            remove_old_bytecode(spec)  # A reload could take it again.
+    return record
 
 
-def _stamp_at_import(spec: ModuleSpec) -> _Stamp:
-    """The stamp of a module that is first seen now. Only its bytecode can tell of an edit."""
-    changed, size = stamp = _stamp(str(spec.origin))
-    if sys.dont_write_bytecode or type(spec.loader) is not SourceFileLoader or not spec.cached:
-        return stamp
-    # Bytecode that cannot be written may be older than the import.
-    with contextlib.suppress(OSError, struct.error), open(spec.cached, "r+b") as bytecode:
-        _, flags, *compiled = _BYTECODE_HEADER.unpack(bytecode.read(_BYTECODE_HEADER.size))
-        if not flags and compiled != [changed // 10**9, size]:
-            return _UNKNOWN
-    return stamp
+def _forget(name: str) -> None:
+    _unbind(name)
+    del _imported[name]
 
 
 def _unbind(name: str) -> None:

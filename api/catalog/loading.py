@@ -29,7 +29,8 @@ from ...support.suggestions import unknown
 from ..observer import (
     running_user_code,
 )
-from .imports import note_imports, prepare_imports
+from .edits import remove_old_bytecode
+from .imports import note_imports, prepare_imports, require_current
 from .objects import IN_MEMORY
 
 PROJECT = "pyproject.toml"
@@ -181,6 +182,7 @@ def _import_as(name: str, full: Path, shown: Path) -> ModuleType:
     found = importlib.util.spec_from_file_location(name, full)
     assert found is not None
     assert found.loader is not None
+    remove_old_bytecode(found)
     module = importlib.util.module_from_spec(found)
     sys.modules[name] = module
     try:
@@ -205,6 +207,7 @@ def _import(name: str, what: str) -> ModuleType:
         raise _import_error(error, what) from None
     if is_new:
         note_imports()
+    require_current(module)
     return module
 
 

@@ -17,7 +17,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from enum import Enum
 from pathlib import Path
-from types import FunctionType, ModuleType
+from types import FunctionType, MethodType, ModuleType
 from typing import Any
 
 from ...harness.adapter import Adapter, Control
@@ -263,7 +263,8 @@ class Model:
                 raise
             raise UsageError(f"{error}\n  `{name}@VERSION` installs one to replay on") from None
         try:
-            made = adapter() if isinstance(adapter, type | FunctionType) else adapter
+            is_factory = isinstance(adapter, type | FunctionType | MethodType | functools.partial)
+            made = adapter() if is_factory else adapter
         except Exception as error:  # noqa: BLE001 - the user's code raises anything
             raise UsageError(f"{name}: {error_line(error)}") from None
         if not callable(getattr(made, "start", None)) or not hasattr(made, "control"):

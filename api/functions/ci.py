@@ -22,6 +22,7 @@ from ..calls import api_function
 from ..catalog.configuration import CiConfiguration, manifests_of, overridden, read_configuration
 from ..catalog.locations import relative
 from ..catalog.manifest import MANIFEST, Manifest
+from ..catalog.registry import from_manifest
 from ..judging.implementations import TypedJobResult
 from ..judging.project import CiShard, judge_cases, judge_implementations
 from ..judging.specs import cases_of, unreadable
@@ -91,6 +92,8 @@ def _configuration(config: SpecLike | CiConfiguration | None) -> tuple[CiConfigu
         model = arguments.model_of(config)
         if model.manifest is None:
             raise UsageError(f"{model.name} has no instances: there is no {MANIFEST} beside it")
+        if from_manifest(model.manifest).spec is not config:
+            raise UsageError(f"{model.manifest.path} is about another class than {model.name}")
         return CiConfiguration((relative(str(model.manifest.path)),)), Path()
     return read_configuration(arguments.optional_path("config", config))
 

@@ -156,7 +156,7 @@ def _parsed(path: str) -> SourceFile:
     """The file as it is on disk, parsed once for all instances."""
     try:
         stat = os.stat(path) if os.path.exists(path) else None  # A part's copy is in memory.
-        key = (path, stat.st_mtime_ns, stat.st_size) if stat else (path, source_in_context(path))
+        key = (path, stat.st_ctime_ns, stat.st_size) if stat else (path, source_in_context(path))
         if key not in _known:
             text = source_in_context(path)
             _known[key] = _index(SourceFile(path, lines_of(text)), desugared(path, text))

@@ -6,6 +6,7 @@ import ast
 import functools
 from dataclasses import dataclass
 
+from ....language.base.caches import depends_on_globals
 from ....language.base.diagnostics import read_source
 from ....language.ir.nodes import SourceSpan
 from ....support.files import lines_of
@@ -50,6 +51,7 @@ def _function(file: str, line: int) -> str:
     return inner[-1][0] if inner else ""
 
 
+@depends_on_globals
 @functools.cache
 def functions(file: str) -> tuple[tuple[str, int, int], ...]:
     """The functions of a file, outer ones first: `Class.method`, first line, last line."""
