@@ -133,6 +133,19 @@ def _imports_code(module: dict[str, Any]) -> bool:
     )
 
 
+def modules_behind(adapter: object) -> set[str]:
+    """The project's modules that an adapter or its attributes come from, and all they import."""
+    parts = [adapter, *getattr(adapter, "__dict__", {}).values()]
+    modules = [sys.modules.get(type(part).__module__) for part in parts]
+    found: set[str] = set()
+    for module in filter(None, modules):  # It grows on the way.
+        is_own_code = module.__name__ == "__main__" or is_own(vars(module).get("__file__") or "<")
+        if is_own_code and module.__name__ not in found:
+            found.add(module.__name__)
+            modules += _imported(vars(module))
+    return found
+
+
 def _imported(module: dict[str, Any]) -> Iterator[ModuleType]:
     """The modules that a module has imported, whole or for a class or function."""
     for value in list(module.values()):

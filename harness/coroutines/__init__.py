@@ -62,7 +62,7 @@ def strict_awaiting(adapter: object = None) -> Iterator[None]:
 
 def _watching(adapter: object) -> AbstractContextManager[None]:
     if getattr(adapter, "control", None) is not Control.SCHEDULED:
-        return watching()
+        return watching(adapter)
     from ..event_loop.intercepting import intercepting
 
     return intercepting()

@@ -20,6 +20,7 @@ from types import FrameType
 from typing import Any
 
 from ..user_errors import error_line, is_users, place
+from .bystanders import Bystanders, hand_over
 
 _current: BackgroundTasks | None = None
 _left: weakref.WeakSet[Any] = weakref.WeakSet()
@@ -136,7 +137,7 @@ def _prune(items: list[Any], keep: Callable[[Any], bool]) -> None:
 
 
 @contextmanager
-def watching() -> Iterator[None]:
+def watching(adapter: object = None) -> Iterator[None]:
     """Intercept new tasks, timers and threads, and the exceptions that Python would only print."""
     global _current
     loop = asyncio.BaseEventLoop
@@ -146,6 +147,7 @@ def watching() -> Iterator[None]:
         (loop, "create_future", _on_promise),
         (asyncio.futures, "_chain_future", _on_chain),
         (gathered, "__init__", _on_gather),
+        (loop, "call_soon_threadsafe", _on_handover),
         (loop, "call_at", _on_timer),
         (loop, "call_exception_handler", _on_loop_error),
         (ThreadPoolExecutor, "submit", _on_job),
@@ -157,11 +159,12 @@ def watching() -> Iterator[None]:
     ]
     if hasattr(Future, "_get_snapshot"):  # asyncio reads a result through it
         hooks.append((Future, "_get_snapshot", _on_read))
+    bystanders = Bystanders(adapter)
     with ExitStack() as undo:
         for owner, name, hook in hooks:
             original = getattr(owner, name)
             undo.callback(setattr, owner, name, original)
-            setattr(owner, name, _hooked(original, hook))
+            setattr(owner, name, _hooked(original, hook, bystanders))
         try:
             yield
         finally:
@@ -182,14 +185,24 @@ def adopt(loop: asyncio.AbstractEventLoop) -> None:
 # -- hooks: each gets the session's background, the intercepted call, and its arguments ------------
 
 
-def _hooked(original: Callable[..., Any], hook: Callable[..., Any]) -> Callable[..., Any]:
+def _hooked(
+    original: Callable[..., Any], hook: Callable[..., Any], bystanders: Bystanders | None = None
+) -> Callable[..., Any]:
     @wraps(original)
     def hooked(*args: Any, **options: Any) -> Any:
         if (owner := _current) is None:
             return original(*args, **options)
+        if bystanders and hook is not _on_read and bystanders.are_calling(args):
+            if hook is _on_thread:
+                bystanders.threads.add(args[0])
+            return original(*args, **options)
         return hook(owner, partial(original, *args, **options), *args)
 
     return hooked
+
+
+def _on_handover(owner: BackgroundTasks, call: Callable[[], Any], *_: Any) -> Any:
+    return hand_over(call)
 
 
 def _on_future(owner: BackgroundTasks, call: Callable[[], Any], *_: Any) -> Any:
