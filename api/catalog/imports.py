@@ -24,6 +24,7 @@ from ...language.cpython.reachable_code import ReachableCode
 from ...language.declare.flaws import with_flaws
 from ...language.spec import Spec
 from ...support.errors import UsageError
+from ..observer import notify
 from .edits import file_digest, has_old_bytecode, has_old_function, is_old, remove_old_bytecode
 from .objects import held_modules
 
@@ -45,7 +46,7 @@ class _Imported:
         return file_digest(self.file) != self.digest
 
     @cached_property
-    def specs(self) -> list[type]:
+    def specs(self) -> list[type[Spec]]:
         members = list(vars(self.module).values())
         classes = (member for member in members if issubclass(type(member), type))
         return [cls for cls in classes if Spec in cls.__mro__ and cls.__module__ == self.spec.name]
@@ -53,7 +54,7 @@ class _Imported:
     @property
     def imports(self) -> set[str]:
         """The names of its package, of the modules that it imports, and of those of its flaws."""
-        derived = (cls for spec in self.specs for cls in type.__subclasses__(spec))
+        derived = (cls for spec in self.specs for cls in spec.__subclasses__())
         flawed = (cls for cls in derived if cls.__module__ == self.spec.name)
         return self._written_imports | {base.__module__ for cls in flawed for base in cls.__mro__}
 
@@ -74,6 +75,7 @@ class _CallImports:
     def __init__(self) -> None:
         self._folders: list[str] = []
         self._project_folders: list[str] = []
+        self._reported: set[str] = set()
         self._earlier = dict(_imported)
         self._set_aside: dict[str, _Imported] = {}
         """The caller's modules that are out of `sys.modules` until the call ends."""
@@ -147,6 +149,14 @@ class _CallImports:
             self._set_aside[name] = record
         remove_old_bytecode(record.spec)
 
+    def newly_hiding(self, name: str, folder: Path) -> Iterator[_Imported]:
+        """The imports of a module that hide a file of its folder, each once in a call."""
+        if len(self._folders) > 1 and name in _imported:
+            for used in sorted(_with_imports([name], _imported) - self._reported):
+                if _hides(_imported[used], [str(folder)]):
+                    self._reported.add(used)
+                    yield _imported[used]
+
     def restore(self) -> None:
         """Give the caller its modules back, and forget all that may refer to their stand-ins."""
         for name in _with_importers(self._set_aside, _imported) & _imported.keys():
@@ -199,10 +209,14 @@ def require_current(module: ModuleType) -> None:
     """Raise UsageError if a name has led to an outdated module that cannot be imported again."""
     for record in _current.outdated if _current else ():
         if record.module is module:
-            raise UsageError(
-                f"{record.file}, or a file that it imports, has changed since it was imported: "
-                "reload the modules, or give only names and files"
-            )
+            raise _outdated(record)
+
+
+def warn_of_hidden_neighbours(name: str, folder: Path) -> None:
+    """Warn if a module has got another folder's file in place of the one beside it."""
+    if _current is not None:
+        for record in _current.newly_hiding(name, folder):
+            notify(f"warning: {record.file} is imported in place of its namesake in {folder}")
 
 
 def require_unedited(spec: type[Spec]) -> None:
@@ -216,11 +230,20 @@ def require_unedited(spec: type[Spec]) -> None:
         if is_old(function):
             raise _changed(function.__code__.co_filename, function.__qualname__)
     record = _imported.get(spec.__module__)
+    if record is not None and record.holds_old_code and flawed is not spec:
+        raise _outdated(record)
     if record is not None and not record.by_caller and _hides(record, sys.path):
         raise UsageError(
             f"{spec.__name__} comes from {record.file}, which an earlier call has imported, and "
             f"not from your own module {spec.__module__}: give the file in place of the class"
         )
+
+
+def _outdated(record: _Imported) -> UsageError:
+    return UsageError(
+        f"{record.file}, or a file that it imports, has changed since it was imported: "
+        "reload the modules, or give only names and files"
+    )
 
 
 def _changed(file: str, name: str) -> UsageError:

@@ -30,7 +30,7 @@ from ..observer import (
     running_user_code,
 )
 from .edits import remove_old_bytecode
-from .imports import note_imports, prepare_imports, require_current
+from .imports import note_imports, prepare_imports, require_current, warn_of_hidden_neighbours
 from .objects import IN_MEMORY
 
 PROJECT = "pyproject.toml"
@@ -104,7 +104,11 @@ def _load_file(path: Path) -> ModuleType:
     if Path(getattr(script, "__file__", None) or "").resolve() == full:
         return script  # An import would run it a second time.
     module = _import_exactly(name, full, path)
-    return module if module is not None else _import_as(f"_quorate_spec_{full.stem}", full, path)
+    if module is None:
+        module = _import_as(f"_quorate_spec_{full.stem}", full, path)
+        note_imports()
+    warn_of_hidden_neighbours(module.__name__, folder)
+    return module
 
 
 def project_root(folder: Path) -> Path:

@@ -34,8 +34,8 @@ class Bystanders:
             return False
         error = None
         match arguments:
-            case [threading.ExceptHookArgs(exc_value=raised)]:
-                error = raised
+            case [report] if type(report) is threading.ExceptHookArgs:
+                error = report.exc_value
             case [_, {"exception": BaseException() as raised} as report]:
                 error = raised
                 # A loop reports an error outside the context of its callback.
