@@ -55,6 +55,7 @@ INTERPRETER = (
         " checkers/code/conformance/test_commits.py checkers/code/interleaving/test_seen.py"
         " checkers/code/interleaving/test_threads.py"
     ),
+    "api/functions/test_callers.py api/notebook",
 )
 
 

@@ -54,6 +54,8 @@ def write(name: str, text: str) -> None:
     place = Path(name)
     place.parent.mkdir(parents=True, exist_ok=True)
     place.write_text(text, encoding="utf-8")
+    # Bytecode hides an edit that keeps the size, if it comes within the same second.
+    shutil.rmtree(place.parent / "__pycache__", ignore_errors=True)
     linecache.checkcache()
     folders = str(Path.cwd()), str(place.absolute().parent)
     for module in [name for name, one in sys.modules.items() if _folder_of(one) in folders]:
