@@ -8,6 +8,7 @@ To the nodes that is only a delay.
 from __future__ import annotations
 
 import asyncio
+import json
 import re
 import threading
 from collections import Counter, deque
@@ -17,8 +18,6 @@ from dataclasses import replace
 from pathlib import Path
 from random import Random
 from typing import Any
-
-import msgspec
 
 from .cluster import ProcessCluster
 from .schedule import Link, ScheduledFault, moved_to
@@ -48,7 +47,7 @@ class EventLogFollower:
         """The kinds of each new event: `NAME`, and `NAME:VARIABLE` for each change of `state`."""
         for text in (line for file in self._files for line in self._lines(file)):
             try:
-                line = msgspec.json.decode(text)
+                line = json.loads(text)
             except (ValueError, RecursionError):
                 continue
             if isinstance(line, dict) and isinstance(name := line.get("event"), str) and name:

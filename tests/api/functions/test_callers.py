@@ -206,6 +206,10 @@ def test_a_class_whose_file_has_changed_is_refused_until_it_is_reloaded(monkeypa
 
 SCRIPT = """
 import sys
+
+# An installation without extras lacks these.
+EXTRAS = "grpc httptools msgspec prometheus_client psycopg pytest ray scipy uvloop"
+sys.modules.update(dict.fromkeys(EXTRAS.split()))
 from quorate import api
 
 print("begun")
