@@ -99,7 +99,9 @@ def weaker(
             if variables not in falses:
                 falses[variables] = _falses((truth,), variables, deadline)
             known = falses[variables]
-            false = functools.reduce(operator.and_, (known[one] for one in clause.literals))
+            # `known` has `a == b` in one order only, and a clause may have it in the other.
+            masks = (_false_mask(truth, literal, variables) for literal in clause.literals)
+            false = functools.reduce(operator.and_, masks)
             others = {one: at for one, at in known.items() if one.negated not in clause.literals}
             for chosen in _covering(others, false, sizes, deadline):
                 found[_named(variables, (*clause.literals, *chosen))] = None
@@ -115,12 +117,17 @@ def failing(truth: TruthTable, clauses: Sequence[CandidateClause]) -> list[bool]
         for literal in clause.literals:
             key = clause.variables, literal
             if key not in falses:
-                whole = (1 << truth.size(clause.variables)) - 1
-                true = truth.over(literal, clause.variables)
-                falses[key] = whole ^ true if literal.positive else true
+                falses[key] = _false_mask(truth, literal, clause.variables)
             together &= falses[key]
         found.append(together != 0)
     return found
+
+
+def _false_mask(truth: TruthTable, literal: ClauseLiteral, variables: tuple[str, ...]) -> int:
+    """The bit mask where one literal is false."""
+    whole = (1 << truth.size(variables)) - 1
+    true = truth.over(literal, variables)
+    return whole ^ true if literal.positive else true
 
 
 def _atoms(grammar: InvariantGrammar, variables: tuple[str, ...]) -> Iterator[ClauseLiteral]:

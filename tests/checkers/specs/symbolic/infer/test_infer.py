@@ -18,6 +18,8 @@ from quorate.checkers.specs.symbolic.infer.clauses import (
     CandidateClause,
     ClauseTemplate,
     candidates,
+    failing,
+    weaker,
 )
 from quorate.checkers.specs.symbolic.infer.engine import infer, loaded
 from quorate.checkers.specs.symbolic.infer.patterns import InvariantGrammar
@@ -189,6 +191,16 @@ def test_candidates_are_what_the_reference_finds_true_and_no_shorter_clause_is(n
     ]
     assert all(_true_everywhere(make, grammar, truth, some))
     assert not any(_true_everywhere(make, grammar, truth, shorter))
+
+
+def test_a_clause_is_weakened_whichever_way_round_it_compares_its_variables() -> None:
+    template = ClauseTemplate(variables=2, literals=3)
+    _, grammar, truth, _ = learnt("distributed-lock", ClauseTemplate(variables=1, literals=1))
+    number, equal = next(pair for pair in enumerate(grammar.patterns) if pair[1].symmetric)
+    clause = CandidateClause(equal.holes, (ClauseLiteral(number, (1, 0), True),))
+    weakened = weaker(truth, [clause], template, Deadline())
+    assert weakened
+    assert failing(truth, [clause, *weakened]) == [True] + [False] * len(weakened)
 
 
 def test_no_clause_is_forgotten() -> None:
