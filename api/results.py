@@ -77,7 +77,8 @@ class Result(CommandResult[Evidence]):
 
     def __str__(self) -> str:
         verdict = f"{self.outcome}: {self.reason}" if self.reason else self.outcome
-        return plain("\n".join([verdict, *doubt_lines(self.omissions), *self.notes]))
+        lines = dict.fromkeys([verdict, *doubt_lines(self.omissions), *self.notes])
+        return plain("\n".join(lines))
 
     def __repr__(self) -> str:
         return f"<Result {self}>"

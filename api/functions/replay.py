@@ -21,7 +21,7 @@ from ..figures import Figure, trace_figure
 from ..observer import doing, notify
 from ..progress import ProgressCallback
 from ..results import Counterexample, Result
-from ..running.instances import runnable, under_python
+from ..running.instances import CORRECT, runnable, under_python
 from ..running.replay import LoadedTrace, files_of, load
 from ..running.replay_verdict import (
     FinishedReplay,
@@ -95,6 +95,8 @@ def replay(
     sources = list(_sources(traces, spec))
     if not sources:
         raise UsageError("there is no trace to replay")
+    if code is None and any(map(_is_divergence, sources)):
+        raise UsageError("this trace was found in code: give that code as `against`")
     outcomes: list[ReplayedFile] = []
     kept: list[FinishedReplay] = []
     for number, source in enumerate(sources):
@@ -116,7 +118,22 @@ def replay(
     if fixed and code:
         code = corrected(code)
     result = ReplayedTraces.of(replay_result(outcomes, fixed=fixed))
-    return replace(result, against=code, replays=tuple(kept))
+    notes = result.notes if code else (*result.notes, *_what_has_run(outcomes))
+    return replace(result, against=code, replays=tuple(kept), notes=notes)
+
+
+def _is_divergence(source: _Source) -> bool:
+    """True for a campaign's trace, which passes on its spec and maybe on the manifest's code."""
+    return isinstance(source, Counterexample) and source.trace.meta.engine == "conform"
+
+
+def _what_has_run(outcomes: Iterable[ReplayedFile]) -> Iterator[str]:
+    """The notes for a caller who has named no code."""
+    for code in dict.fromkeys(outcome.summary.against for outcome in outcomes if outcome.summary):
+        if code is None:
+            yield "note: only the spec has run; to run the code too, give `against`"
+        else:
+            yield f"note: the code is {code.removesuffix(CORRECT)}, from the manifest"
 
 
 def _sources(traces: TraceLike | Iterable[TraceLike], spec: str | None) -> Iterator[_Source]:

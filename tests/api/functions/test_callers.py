@@ -126,6 +126,15 @@ def test_a_trace_is_replayed_in_each_of_its_forms():
     assert "give it again" in api.replay(found.path).reason
 
 
+def test_a_replay_without_code_says_what_has_run_and_cannot_clear_a_divergence():
+    violated = api.check("lease", flaws=["impatient"])
+    assert "only the spec has run" in str(api.replay(violated))
+    assert "the code is server" in str(api.replay(violated, fixed=True))
+    diverged = api.conform(counter_spec()[0], against=Counting(2))
+    with pytest.raises(api.UsageError, match="give that code as `against`"):
+        api.replay(diverged)
+
+
 def test_a_run_that_only_cpython_has_is_replayed():
     write(Path(), "mirror.py", MIRROR)
     result = api.check("mirror.py", confirm="all")
