@@ -58,7 +58,7 @@ class NondeterministicStep(Exception):
 class Session(Protocol):
     """One run of the implementation."""
 
-    def apply(self, label: Label, before: Named, after: Named) -> None:
+    def apply(self, label: Label, before: Named, after: Named) -> object:
         """Make the implementation take the step that leads the spec from `before` to `after`.
 
         Read `after` only to learn what the label does not say, such as which message was taken.
