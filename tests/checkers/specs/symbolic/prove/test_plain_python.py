@@ -63,7 +63,7 @@ def test_only_the_true_claim_is_proved(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, template: str, right: str, wrong: str
 ) -> None:
     monkeypatch.setattr(engine, "second_opinion", lambda *_: ())
-    monkeypatch.setattr(engine, "evidence", lambda *_: VacuityCheck())
+    monkeypatch.setattr(engine, "evidence", lambda *_: VacuityCheck(depth=1))
     monkeypatch.setattr(engine.SmallCounterexampleFinder, "find", lambda *_: None)
     assert proof(tmp_path, template.format(right)).verdict is Verdict.HOLDS
     assert proof(tmp_path, template.format(wrong)).verdict is Verdict.INCONCLUSIVE

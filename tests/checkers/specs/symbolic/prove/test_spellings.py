@@ -148,7 +148,7 @@ SOLVENT = "return all(v >= 0 for v in self.mark.values())"
 @pytest.fixture
 def one_size(monkeypatch):
     monkeypatch.setattr(engine, "second_opinion", lambda *_: ())
-    monkeypatch.setattr(engine, "evidence", lambda *_: engine.VacuityCheck())
+    monkeypatch.setattr(engine, "evidence", lambda *_: engine.VacuityCheck(depth=1))
 
 
 @pytest.mark.usefixtures("one_size")
