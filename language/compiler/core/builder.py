@@ -17,7 +17,7 @@ from types import CodeType
 from typing import Any, ClassVar, NoReturn
 
 from ....support.annotations import type_parameters
-from ...base.diagnostics import Code, DiagnosticSink
+from ...base.diagnostics import Code, DefinitionAdvice, DiagnosticSink
 from ...declare.computed import ComputedDefault
 from ...declare.members import AnnotationError, evaluated
 from ...declare.records import has_identity, own_method
@@ -82,7 +82,9 @@ class Builder(abc.ABC):
         named = (ast.unparse(part) for part in ast.walk(node) if isinstance(part, ast.expr))
         follows = code in (Code.NAME, Code.NONE, Code.TYPE, Code.CALL) and self.sink.all()
         if not (follows and not self.failed.isdisjoint(named)):
-            self.sink.error(code, self.in_source(message), self.span(node), self.in_source(advice))
+            if not isinstance(advice, DefinitionAdvice):  # which names no local
+                advice = self.in_source(advice)
+            self.sink.error(code, self.in_source(message), self.span(node), advice)
         if self.unit.lost is not None and self.in_function and self._is_made_up(node):
             self.unit.obscure.add(self.span(node))
         raise context.SkipStatement
