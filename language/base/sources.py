@@ -52,7 +52,7 @@ def module_file(name: str) -> str:
 
 def in_notebook(definition: Any) -> bool:
     """True for a class or function of a notebook or a prompt."""
-    return module_file(definition.__module__) == NOTEBOOK
+    return module_file(getattr(definition, "__module__", "")) == NOTEBOOK
 
 
 def class_statement(cls: type) -> tuple[CodeType, FrameType] | None:
