@@ -100,8 +100,8 @@ def _load_file(path: Path) -> ModuleType:
         name = f"{folder.name}.{name}"
         folder = folder.parent
     _search_in(folder)
-    script = sys.modules["__main__"]
-    if Path(getattr(script, "__file__", None) or "").resolve() == full:
+    script = sys.modules.get("__main__")  # A mutant's process drops it with the code's importers.
+    if script and Path(getattr(script, "__file__", None) or "").resolve() == full:
         return script  # An import would run it a second time.
     module = _import_exactly(name, full, path)
     if module is None:

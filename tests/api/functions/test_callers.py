@@ -245,6 +245,15 @@ def test_a_script_runs_once_and_gets_neither_output_nor_the_command_line():
     assert ran.stdout.splitlines() == ["begun", *["1 True True"] * 4, "[]"]
 
 
+def test_a_script_that_has_imported_the_code_can_mutate_it():
+    script = """from adapter import Adapter
+from quorate import api
+
+assert api.mutate("lease", against=Adapter, most=3, workers=1).evidence.score.noticed
+"""
+    subprocess.run([sys.executable, write(Path(), "script.py", script)], check=True)
+
+
 def test_progress_goes_to_the_callback_and_warnings_stay_in_the_result(capfd):
     Path("quorate-traces").touch()
     heard = []
