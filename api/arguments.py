@@ -63,6 +63,8 @@ def code_name(code: object) -> str:
 
 def assignments_of(parameters: Parameters | None) -> list[str]:
     """Parameters as the texts `NAME=VALUE`. Raises UsageError."""
+    if not isinstance(parameters, Iterable | None):
+        raise refusal("parameters", parameters, "a dict of values by name")
     if not isinstance(parameters, Mapping):
         return list(names_of("parameters", parameters))
     return [

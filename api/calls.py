@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import inspect
 import logging
 import os
 import sys
@@ -18,7 +19,7 @@ from ..language.cpython.failures import watched_without_signals
 from ..language.ir.capacity import OutOfCapacity
 from ..support.errors import UsageError
 from ..support.limits import Limit, LimitReached
-from ..support.suggestions import brief
+from .arguments import refusal
 from .catalog.imports import fresh_imports
 from .catalog.objects import holding_objects
 from .observer import Observer, is_observed, notify, observed_by
@@ -37,7 +38,7 @@ def api_function(function: Callable[P, R]) -> Callable[P, R]:
 
     @functools.wraps(function)
     def call(*args: P.args, **kwargs: P.kwargs) -> R:
-        _require_switches(function, kwargs)
+        _require_plain_types(function, kwargs)
         with library_call(kwargs.get("progress")):
             forget_globals()
             return on_large_stack(function, *args, **kwargs)
@@ -45,12 +46,16 @@ def api_function(function: Callable[P, R]) -> Callable[P, R]:
     return call
 
 
-def _require_switches(function: Callable[..., object], options: Mapping[str, object]) -> None:
-    """Raise UsageError for a switch with a value such as "false", which would turn it on."""
+def _require_plain_types(function: Callable[..., object], options: Mapping[str, object]) -> None:
+    """Raise UsageError for a wrong switch or name. The text "false" would turn a switch on."""
     for option, value in options.items():
-        is_switch = function.__annotations__.get(option) in ("bool", "bool | None")
-        if is_switch and value not in (True, False, None):
-            raise UsageError(f"{option} is {brief(repr(value))}; allowed: True or False")
+        match function.__annotations__.get(option):
+            case "bool" | "bool | None" if value not in (True, False, None):
+                raise refusal(option, value, "True or False")
+            case "str | None" if value is None:
+                pass
+            case "str" | "str | None" if not isinstance(value, str):
+                raise refusal(option, value, "a string")
 
 
 @contextmanager
@@ -85,8 +90,8 @@ def _reporting_to(progress: object) -> Iterator[None]:
         with observed_by(Observer()), _logging_as_notes():
             yield
         return
-    if not callable(progress):
-        raise UsageError(f"progress is {progress!r}; allowed: a function of one argument")
+    if not callable(progress) or inspect.iscoroutinefunction(progress):
+        raise refusal("progress", progress, "a function of one argument that is not async")
     observer = CallbackObserver(progress)
     try:
         with observed_by(observer), _logging_as_notes():

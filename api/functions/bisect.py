@@ -90,9 +90,6 @@ def bisect(
     The result is true if some version reproduces the trace. With both `good` and `bad`, only the
     versions between them are searched. The spec needs a manifest that names the package.
     """
-    for option, text in {"package": package, "good": good or "", "bad": bad or ""}.items():
-        if not isinstance(text, str):
-            raise arguments.refusal(option, text, "a string")
     loaded = _loaded(trace, model)
     _require_importable(loaded.model)
     implementation = _implementation(loaded, package)
@@ -138,6 +135,8 @@ def bisection_result(report: BisectReport) -> Result[BisectReport]:
 
 def _loaded(trace: Counterexample | PathLike, model: SpecLike | None) -> LoadedTrace:
     name = None if model is None else arguments.model_name(model)
+    if isinstance(trace, Result):
+        raise UsageError("bisect takes one trace: give one of the result's `counterexamples`")
     if not isinstance(trace, Counterexample):
         return load(arguments.path_of("trace", trace), name)
     loaded = load(in_memory(trace.trace, trace.instance), name or trace.model)

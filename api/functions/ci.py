@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from pathlib import Path
 
 from ...reports.doubts import omissions_of
@@ -79,13 +79,14 @@ def ci(
     selected = arguments.stages_of(stages)
     names = None if selected is None else tuple(stage.value for stage in selected)
     configuration = overridden(configuration, slow=slow, workers=workers, stages=names, seed=seed)
-    shard = CiShard.named(str(part))
+    shard = CiShard.named(part)
     return judge_project(configuration, folder, cache=cache, part=shard, cluster=cluster)
 
 
 def _configuration(config: SpecLike | CiConfiguration | None) -> tuple[CiConfiguration, Path]:
     """The configuration, and the folder that its paths are relative to."""
     if isinstance(config, CiConfiguration):
+        config = replace(config, manifests=arguments.names_of("manifests", config.manifests))
         config.validate()
         return config, Path()
     if isinstance(config, type):

@@ -293,6 +293,8 @@ def test_code_that_exits_does_not_end_the_caller():
         (lambda: api.check("lease", trace_dir=""), "a file or folder"),
         (lambda: api.check("lease", progress=True), "a function of one argument"),
         (lambda: api.conform("lease", against=7), "an adapter has `control`"),
+        (lambda: api.check("lease", engine=None), "engine is None; allowed: a string"),
+        (lambda: api.check("lease", progress=asyncio.sleep), "not async"),
         (lambda: api.replay([]), "no trace to replay"),
         (lambda: api.replay(api.check("lease")), "no trace to replay"),
     ],
