@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import asdict, replace
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
 from ...reports.doubts import omissions_of
@@ -26,15 +26,18 @@ from ..catalog.registry import from_manifest
 from ..judging.implementations import TypedJobResult
 from ..judging.project import CiShard, judge_cases, judge_implementations
 from ..judging.specs import cases_of, unreadable
+from ..kept_traces import KeptTrace, kept_traces
 from ..progress import ProgressCallback
 from ..results import Counterexample, Result
 from ..running.pools import pool_for_manifests, require_one_of
-from ..running.replay import load
 from ..spec_errors import SpecErrorEntry
 
 
+@dataclass(frozen=True, repr=False, eq=False)
 class JudgedProject(Result[Sequence[JobResult]]):
     """The result of `ci`."""
+
+    _traces: tuple[KeptTrace, ...] = ()
 
     def _document(self) -> Json:
         tested = [job for job in self.evidence if job.implementation and not job.is_untested]
@@ -48,10 +51,7 @@ class JudgedProject(Result[Sequence[JobResult]]):
         return (entry for job in self.evidence for entry in job.spec_errors)
 
     def _counterexamples(self) -> Iterator[Counterexample]:
-        for finding in sorted_findings(self.evidence):
-            if saved := finding.path or finding.in_memory:
-                loaded = load(saved, anywhere=True)  # Its code has just been judged.
-                yield Counterexample(loaded.trace, finding.path, loaded.model, loaded.instance)
+        return (trace.counterexample() for trace in self._traces)
 
 
 @api_function
@@ -122,7 +122,10 @@ def judge_project(
             manifests, judged, configuration, cache=cache, part=part, began=began, cluster=pool
         )
     judged = [TypedJobResult(**vars(job)) for job in judged]
-    return JudgedProject.of(_verdict(judged, time.perf_counter() - began))
+    saved = (finding.path or finding.in_memory for finding in sorted_findings(judged))
+    traces = tuple(kept_traces(saved))
+    result = JudgedProject.of(_verdict(judged, time.perf_counter() - began))
+    return replace(result, _traces=traces)
 
 
 def sorted_findings(judged: Sequence[JobResult]) -> list[ReportedFinding]:

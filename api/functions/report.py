@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from ...reports.changes import changes, facts_of
@@ -13,7 +13,6 @@ from ...reports.problems import KNOWN, assurance, problems
 from ...support.errors import UsageError
 from ...support.results import CommandResult, Status, gravest
 from ...support.version import VERSION
-from ...traces.itf.document import read_document
 from .. import arguments
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
@@ -21,7 +20,7 @@ from ..catalog.built_in import is_built_in
 from ..catalog.configuration import CiConfiguration, manifests_of, overridden, read_configuration
 from ..catalog.locations import relative
 from ..catalog.manifest import MANIFEST, Manifest
-from ..catalog.objects import held, hold
+from ..catalog.objects import held
 from ..catalog.registry import find
 from ..folders import require_file, write_or_note
 from ..judging.earlier_facts import facts_at
@@ -29,10 +28,10 @@ from ..judging.implied import implied_manifest, is_implied
 from ..judging.protocols import contents_of
 from ..judging.report_data import ReportLimits
 from ..judging.revisions import GitRevision
+from ..kept_traces import KeptTrace, kept_traces
 from ..observer import current_observer
 from ..progress import ProgressCallback
 from ..results import Counterexample, Result
-from ..running import replay
 
 DEFAULT_OUT = Path("quorate-report.html")
 
@@ -41,8 +40,7 @@ DEFAULT_OUT = Path("quorate-report.html")
 class ReportResult(Result[ReportContents]):
     """The result of `report`."""
 
-    _classes: Mapping[str, object] = field(default_factory=dict)
-    """The specs that were given as classes, by the names that their traces use."""
+    _traces: tuple[KeptTrace, ...] = ()
 
     def page(self) -> str:
         """The report as one HTML page."""
@@ -51,17 +49,7 @@ class ReportResult(Result[ReportContents]):
         return render(self.evidence)
 
     def _counterexamples(self) -> Iterator[Counterexample]:
-        jobs = (job for protocol in self.evidence.protocols for job in protocol.judged)
-        seen = []  # A replay on code has the trace of its instance.
-        for trace in (trace for job in jobs for trace in job.counterexamples.values()):
-            if trace in seen:
-                continue
-            seen.append(trace)
-            document = read_document(trace) if isinstance(trace, Path) else trace
-            spec = self._classes.get(document.required_header().model)
-            loaded = replay.load(document, None if spec is None else hold(spec), anywhere=True)
-            path = trace if isinstance(trace, Path) else None
-            yield Counterexample(loaded.trace, path, loaded.model, loaded.instance)
+        return (trace.counterexample() for trace in self._traces)
 
 
 @api_function
@@ -130,7 +118,6 @@ def report_on(
     if since and unlisted:
         raise UsageError(f"--since compares instances, but {unlisted[0]} has no {MANIFEST}")
     revision = None if since is None else GitRevision.named(since)
-    classes = {manifest.spec: spec for manifest in named if (spec := held(manifest.spec))}
     protocols = contents_of(manifests, configuration, effort=effort, cache=cache)
     made = time.strftime("%Y-%m-%d %H:%M")
     contents = ReportContents(made, VERSION, "quorate.api.report", protocols)
@@ -139,7 +126,9 @@ def report_on(
         contents = replace(
             contents, since=revision.title, changes=changes(before, facts_of(protocols))
         )
-    return replace(ReportResult.of(_verdict(contents)), _classes=classes)
+    jobs = (job for protocol in protocols for job in protocol.judged)
+    traces = tuple(kept_traces(trace for job in jobs for trace in job.counterexamples.values()))
+    return replace(ReportResult.of(_verdict(contents)), _traces=traces)
 
 
 def problem_texts(contents: ReportContents) -> list[str]:

@@ -323,3 +323,11 @@ def test_a_saved_race_that_passes_under_another_hash_seed_carries_a_doubt(monkey
     assert "STALE_SCHEDULE" not in doubts()
     monkeypatch.setenv("PYTHONHASHSEED", "77")
     assert "STALE_SCHEDULE" in doubts()
+
+
+def test_the_counterexamples_of_a_project_outlast_their_files_and_the_folder(monkeypatch):
+    write(Path(), "server.py", BROKEN_SERVER)
+    result = api.ci(cache=False)
+    Path("quorate-traces").rename("moved")
+    monkeypatch.chdir("..")
+    assert [step.action for step in result.counterexamples[0].trace.labels] == ["lend", "give_back"]

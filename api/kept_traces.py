@@ -1,0 +1,53 @@
+"""Keeps the traces that workers have saved, until a result is asked for its counterexamples."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from ..traces.itf.document import ItfDocument, read_document
+from ..traces.trace import TraceError
+from .arguments import code_name
+from .catalog.objects import held
+from .observer import notify
+from .results import Counterexample
+from .running.replay import load
+
+
+@dataclass(frozen=True)
+class KeptTrace:
+    """A trace that depends neither on its file, which a later run replaces, nor on the folder."""
+
+    document: ItfDocument
+    path: Path | None
+    spec: object
+    """The class that the call was given, or else the model's name."""
+
+    def counterexample(self) -> Counterexample:
+        """Build the trace's instance, which takes too long to do for every result."""
+        loaded = load(self.document, code_name(self.spec))
+        return Counterexample(loaded.trace, self.path, loaded.model, loaded.instance)
+
+
+def kept_traces(saved: Iterable[Path | ItfDocument | None]) -> Iterator[KeptTrace]:
+    """Read each trace once. A replay on code has the trace of its instance."""
+    seen = []
+    for source in saved:
+        if source is None or source in seen:
+            continue
+        seen.append(source)
+        try:
+            document = read_document(source) if isinstance(source, Path) else source
+        except TraceError as error:
+            notify(f"warning: {error}")
+            continue
+        path = source if isinstance(source, Path) else None
+        model = document.required_header().model
+        yield KeptTrace(document, path, held(model) or _from_any_folder(model))
+
+
+def _from_any_folder(model: str) -> str:
+    place, _, name = model.rpartition(":")
+    return f"{os.path.abspath(place)}:{name}" if os.path.isfile(place) else model
