@@ -12,6 +12,7 @@ from contextvars import ContextVar
 from typing import TYPE_CHECKING, Self
 
 from ..support.memory import size
+from ..support.omissions import Omission
 
 if TYPE_CHECKING:
     from ..checkers.specs.explorer.bfs.search import SearchProgress
@@ -43,6 +44,8 @@ class Observer:
 
     def __init__(self) -> None:
         self.notes: list[str] = []
+        self.doubts: list[Omission] = []
+        """The doubts about the call itself, which no engine knows of."""
 
     def noted(self, text: str) -> None:
         """React to a new note."""

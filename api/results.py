@@ -46,15 +46,18 @@ class Result(CommandResult[Evidence]):
 
     @classmethod
     def of(cls, verdict: CommandResult[Evidence]) -> Self:
-        """A verdict with the notes of the call that has reached it."""
+        """A verdict with the notes of the call that has reached it, and with its doubts."""
+        observer = current_observer()
+        known = {omission.subject for omission in verdict.omissions}
+        doubts = (doubt for doubt in observer.doubts if doubt.subject not in known)
         return cls(
             status=verdict.status,
             outcome=verdict.outcome,
             reason=verdict.reason,
             evidence=verdict.evidence,
             covered=verdict.covered,
-            omissions=verdict.omissions,
-            notes=tuple(current_observer().notes),
+            omissions=(*verdict.omissions, *doubts),
+            notes=tuple(observer.notes),
         )
 
     @cached_property

@@ -518,6 +518,12 @@ class OmissionKind(Enum):
     """A test changed a fixture in a forked process, so the teardown does not see the change."""
     STALE_SCHEDULE = _DOUBT, "{}", "search again, without the saved schedule"
     """A saved schedule passes, but no longer fits the program or had another hash seed."""
+    OTHER_MODULE = (
+        _DOUBT,
+        "{}",
+        "give modules different names, or run this in a new process",
+    )
+    """Python may have used another module, or an older text of it, than the one that was meant."""
     UNUSED_RELEASE = (
         _DOUBT,
         "{} was not used, since this process had imported that library",

@@ -7,6 +7,7 @@ import functools
 import hashlib
 import marshal
 import os
+import sys
 import warnings
 from collections.abc import Iterable, Iterator
 from importlib.machinery import ModuleSpec, SourceFileLoader
@@ -47,6 +48,16 @@ def remove_old_bytecode(spec: ModuleSpec) -> None:
     if has_old_bytecode(spec):
         with contextlib.suppress(OSError):
             os.remove(str(spec.cached))
+
+
+def may_be_old(spec: ModuleSpec) -> bool:
+    """True if a module's file is newer than this process, and no bytecode tells what was read."""
+    if not sys.dont_write_bytecode:
+        return False
+    try:
+        return os.stat(str(spec.origin)).st_ctime >= _STARTED
+    except OSError:
+        return False
 
 
 def is_old(function: FunctionType) -> bool:

@@ -24,8 +24,16 @@ from ...language.cpython.reachable_code import ReachableCode
 from ...language.declare.flaws import with_flaws
 from ...language.spec import Spec
 from ...support.errors import UsageError
-from ..observer import notify
-from .edits import file_digest, has_old_bytecode, has_old_function, is_old, remove_old_bytecode
+from ...support.omissions import OmissionKind
+from ..observer import current_observer
+from .edits import (
+    file_digest,
+    has_old_bytecode,
+    has_old_function,
+    is_old,
+    may_be_old,
+    remove_old_bytecode,
+)
 from .objects import held_modules
 
 
@@ -40,6 +48,7 @@ class _Imported:
     """That of the file at the import; None if it was edited before we saw it."""
     by_caller: bool
     holds_old_code: bool = False
+    may_be_old: bool = False
 
     @property
     def is_edited(self) -> bool:
@@ -67,15 +76,18 @@ class _Imported:
 
 
 _imported: dict[str, _Imported] = {}
+_added_folders: set[str] = set()
+"""The entries of `sys.path` that calls have added."""
 
 
 class _CallImports:
     """Finds modules in the folders of one call, before other files of the user's."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, for_command: bool) -> None:
+        self._for_command = for_command
+        self._first_path = set(sys.path)
         self._folders: list[str] = []
         self._project_folders: list[str] = []
-        self._reported: set[str] = set()
         self._earlier = dict(_imported)
         self._set_aside: dict[str, _Imported] = {}
         """The caller's modules that are out of `sys.modules` until the call ends."""
@@ -109,6 +121,7 @@ class _CallImports:
             return
         self._folders.append(str(folder))
         self._project_folders += project_folders
+        _added_folders.update({str(folder), *project_folders} - self._first_path)
         present = {
             name: record
             for name, record in self._earlier.items()
@@ -149,13 +162,19 @@ class _CallImports:
             self._set_aside[name] = record
         remove_old_bytecode(record.spec)
 
-    def newly_hiding(self, name: str, folder: Path) -> Iterator[_Imported]:
-        """The imports of a module that hide a file of its folder, each once in a call."""
-        if len(self._folders) > 1 and name in _imported:
-            for used in sorted(_with_imports([name], _imported) - self._reported):
-                if _hides(_imported[used], [str(folder)]):
-                    self._reported.add(used)
-                    yield _imported[used]
+    def suspicion(self, record: _Imported, folder: Path) -> str:
+        """The reason that an import of a folder's module may not be what its author meant."""
+        if len(self._folders) > 1 and _hides(record, [str(folder)]):
+            return f"is imported in place of its namesake in {folder}"
+        if self._for_command:
+            return ""
+        if record.may_be_old and record.module not in held_modules():
+            return "was written while this process ran, maybe after it was imported"
+        parents = {str(parent) for parent in Path(record.file).parents}
+        reachable = {*self._search_path(), *(set(sys.path) - _added_folders)}
+        if parents & _added_folders and not parents & reachable:
+            return "is found only because an earlier call has used its folder"
+        return ""
 
     def restore(self) -> None:
         """Give the caller its modules back, and forget all that may refer to their stand-ins."""
@@ -180,7 +199,7 @@ def fresh_imports(*, for_command: bool = False) -> Iterator[None]:
     importlib.invalidate_caches()
     linecache.checkcache()
     _record_modules(by_caller=True)
-    _current = imports = _CallImports()
+    _current = imports = _CallImports(for_command=for_command)
     sys.meta_path.insert(sys.meta_path.index(PathFinder), imports)
     try:
         yield
@@ -212,11 +231,17 @@ def require_current(module: ModuleType) -> None:
             raise _outdated(record)
 
 
-def warn_of_hidden_neighbours(name: str, folder: Path) -> None:
-    """Warn if a module has got another folder's file in place of the one beside it."""
-    if _current is not None:
-        for record in _current.newly_hiding(name, folder):
-            notify(f"warning: {record.file} is imported in place of its namesake in {folder}")
+def doubt_imports(name: str, folder: Path) -> None:
+    """Add a doubt for each import of a module that may have got other code than was meant."""
+    if _current is None or name not in _imported:
+        return
+    doubts = current_observer().doubts
+    for used in sorted(_with_imports([name], _imported)):
+        record = _imported[used]
+        if reason := _current.suspicion(record, folder):
+            doubt = OmissionKind.OTHER_MODULE.of(f"{record.file} {reason}")
+            if doubt not in doubts:
+                doubts.append(doubt)
 
 
 def require_unedited(spec: type[Spec]) -> None:
@@ -331,6 +356,7 @@ def _first_seen(module: ModuleType, spec: ModuleSpec, *, by_caller: bool) -> _Im
     record = _Imported(module, spec, file, file_digest(file), by_caller)
     if by_caller:
         record.holds_old_code = has_old_function(module)
+        record.may_be_old = may_be_old(spec)
         if not sys.dont_write_bytecode and has_old_bytecode(spec):
             record.digest = None
             remove_old_bytecode(spec)  # A reload could take it again.

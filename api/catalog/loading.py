@@ -30,7 +30,7 @@ from ..observer import (
     running_user_code,
 )
 from .edits import remove_old_bytecode
-from .imports import note_imports, prepare_imports, require_current, warn_of_hidden_neighbours
+from .imports import doubt_imports, note_imports, prepare_imports, require_current
 from .objects import IN_MEMORY
 
 PROJECT = "pyproject.toml"
@@ -107,7 +107,7 @@ def _load_file(path: Path) -> ModuleType:
     if module is None:
         module = _import_as(f"_quorate_spec_{full.stem}", full, path)
         note_imports()
-    warn_of_hidden_neighbours(module.__name__, folder)
+    doubt_imports(module.__name__, folder)
     return module
 
 

@@ -32,7 +32,7 @@ from ..catalog.registry import Model
 from ..catalog.remote import RemoteAdapter
 from ..catalog.settings import CheckSettings, instance_options, integer_ranges, stored
 from ..folders import DEFAULT_TRACE_DIR
-from ..observer import ProgressMeter, progress_meter, running_user_code
+from ..observer import ProgressMeter, current_observer, progress_meter, running_user_code
 from .causes import DivergenceCause, cause_of
 from .code_claims import claims_at_end
 from .coroutines import past_finally
@@ -338,7 +338,8 @@ def _campaign(
     with running_user_code(), recording as recorder:
         found = run_campaign([small.explored for small in chosen], adapter, options, family)
     result = found.conformance
-    left_out = list(chooser.omissions.values())
+    # In a worker of `ci`, only the report can carry the doubts about imports.
+    left_out = [*current_observer().doubts, *chooser.omissions.values()]
     if asked.stages:
         unselected = [stage.value for stage in CampaignStage if stage not in asked.stages]
         left_out += OmissionKind.UNSELECTED_STAGE.each(unselected)

@@ -203,3 +203,28 @@ def test_mutants_are_placed_in_the_file_as_it_is_now():
 def test_a_text_is_no_switch():
     with pytest.raises(api.UsageError, match="fixed is 'false'; allowed: True or False"):
         api.replay("quorate-traces", fixed="false")
+
+
+def doubted_files(spec="tally.py", against="driver.py:Adapter"):
+    result = api.conform(spec, against=against, stages="transitions", workers=1)
+    subjects = (doubt.subject for doubt in result.doubts if doubt.kind.name == "OTHER_MODULE")
+    return [os.path.relpath(subject.split()[0]) for subject in subjects]
+
+
+def test_a_file_beside_the_spec_that_hides_one_beside_the_adapter_is_a_doubt():
+    make_project("../other", WRONG)
+    assert doubted_files() == []
+    assert doubted_files(against="../other/driver.py:Adapter") == ["adding.py"]
+
+
+def test_a_constant_that_may_have_been_edited_since_its_import_is_a_doubt():
+    import_module("adding")
+    write("adding.py", RIGHT.replace("STEP = 1", "STEP = 2"))
+    assert doubted_files() == ["adding.py"]
+
+
+def test_a_module_that_only_an_earlier_project_has_is_a_doubt():
+    make_project("../other", RIGHT)
+    os.remove("adding.py")
+    assert doubted_files("../other/tally.py", "../other/driver.py:Adapter") == []
+    assert doubted_files() == ["../other/adding.py"]
