@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import heapq
 import random
+import warnings
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field
@@ -64,6 +65,7 @@ def drawn_plans(actions: int, count: int, seed: int) -> list[RunPlan]:
     """
     from hypothesis import HealthCheck, Phase, Verbosity, given, settings, strategies
     from hypothesis import seed as seeded
+    from hypothesis.errors import HypothesisDeprecationWarning
 
     plans: list[RunPlan] = []
 
@@ -87,7 +89,9 @@ def drawn_plans(actions: int, count: int, seed: int) -> list[RunPlan]:
         favoured = tuple(_WEIGHTS[weight] for weight in weights)
         plans.append(RunPlan(favoured, delayed / 8, f"{seed} {len(plans)} {rest}"))
 
-    note()
+    with warnings.catch_warnings():  # of another thread that uses `random` meanwhile
+        warnings.simplefilter("ignore", HypothesisDeprecationWarning)
+        note()
     return plans
 
 
