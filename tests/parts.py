@@ -24,6 +24,7 @@ ROOT = Path(__file__).parents[1]
 # of one part share their translations of built-in instances.
 PARTS = (
     "implementations integrations invariants models corpus api/catalog",
+    "api",
     "runtime support",
     "checkers/code/interleaving",
     "language",
@@ -33,7 +34,6 @@ PARTS = (
     "checkers/code/conformance",
     "checkers/code",
     "cli",
-    "api",
     "cli/commands",
     ".",
     "cli/terminal",
