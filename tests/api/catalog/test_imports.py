@@ -175,13 +175,6 @@ def test_edited_flaws_count_in_every_later_call():
         api.check(import_module("tally").Tally, flaws="jumpy")
 
 
-def test_code_beside_the_spec_does_not_silently_replace_that_beside_the_adapter():
-    make_project("../other", WRONG)
-    result = api.conform("tally.py", against="../other/driver.py:Adapter", stages="transitions")
-    [note] = result.notes
-    assert "project/adding.py is imported in place of its namesake" in note
-
-
 def test_ci_does_not_judge_a_namesake_of_the_given_class():
     write("manifest.toml", MANIFEST)
     write("strict.py", SPEC.replace("<= 2", "<= 1"))

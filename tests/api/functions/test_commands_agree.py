@@ -16,6 +16,7 @@ from quorate import api
 from quorate.cli.commands.table import COMMANDS, load_command
 from quorate.tests.cli import specs
 from quorate.tests.cli.terminal.project import FILES
+from quorate.tests.imports import forgetting
 
 MIRROR = """\
 from quorate.language import Spec, action, invariant, require
@@ -208,7 +209,8 @@ def test_a_function_gives_the_verdict_of_its_command(case, quorate, capfd):
         quorate(*shlex.split(case.before))
     written = Path("result.json")
     has_json = not case.command.startswith(("report", "import"))
-    ran = quorate(*shlex.split(case.command), "--json" if has_json else "--out", written)
+    with forgetting(Path.cwd()):  # as if the command had a process of its own
+        ran = quorate(*shlex.split(case.command), "--json" if has_json else "--out", written)
     assert ran.status == case.status, ran.out + ran.err
     capfd.readouterr()
     if written.exists():

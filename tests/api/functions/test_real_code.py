@@ -257,6 +257,7 @@ def test_each_call_gets_the_release_that_it_names(tmp_path, monkeypatch):
     assert outcome("shop==2") == ("nothing found", [])
     assert outcome("shop==1") == ("failed", [])
     monkeypatch.syspath_prepend(tmp_path / "2")
+    monkeypatch.setattr("sys.dont_write_bytecode", False)  # which shows that it is not edited
     import_module("shop")
     assert outcome("shop==1") == ("nothing found", [OmissionKind.UNUSED_RELEASE])
 
