@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import NamedTuple, Protocol
 
 from .base.kinds import Kind, PropertyKind
-from .values.core import State, Value
+from .values.core import Node, State, Value
 from .values.labels import Label, Transition, Trap
 
 
@@ -63,6 +63,8 @@ class Semantics(Protocol):
         """The state of the abstract spec that a refinement maps a state to. Raises `Trapped`."""
 
 
+MOST_ARGUMENTS = 256
+"""The number of values, at most, that `argument_values` gives for a parameter."""
 SAFETY = PropertyKind.ALWAYS, PropertyKind.STEP
 """The kinds of property that one state or one step can violate."""
 
@@ -117,6 +119,13 @@ class ObservableSemantics(Semantics, Protocol):
     @property
     def roles(self) -> VariableRoles:
         """The parts that the variables play."""
+
+    @property
+    def node_sets(self) -> Mapping[str, Sequence[Node]]:
+        """The members of each parameter that is a set of nodes."""
+
+    def argument_values(self, action: str) -> Mapping[str, Sequence[Value]]:
+        """Values for each parameter of an action: all, or some of a large type, or else none."""
 
     def returns(self, action: str) -> bool:
         """True if an action has a result."""

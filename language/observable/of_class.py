@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+import math
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import cached_property
+from itertools import islice
 from typing import Any
 
 from ..base.kinds import Kind
-from ..cpython.declared_types import StoreMode
+from ..cpython.declared_types import DeclaredInt, DeclaredStr, DeclaredType, StoreMode
 from ..cpython.machine import MachineStep, SpecMachine
 from ..cpython.semantics import AliasedState, CPythonSemantics
 from ..cpython.snapshots import UnstorableError
-from ..semantics import ClaimValue, StepOutcome, VariableRoles
-from ..values.core import State, Value
+from ..runtime.collections import Nodes
+from ..runtime.frozen import freeze
+from ..semantics import MOST_ARGUMENTS, ClaimValue, StepOutcome, VariableRoles
+from ..values.core import Node, State, Value
 from ..values.labels import Label, Transition, Trap, Trapped
 from .foreign_values import thawed
 from .reads import ReadAnalysis
@@ -45,6 +49,20 @@ class ObservableClass(CPythonSemantics):
             if rule.kind is Kind.DELIVER:
                 network |= reads.in_guards
         return VariableRoles(frozenset(claimed), frozenset(claimed - by_steps), frozenset(network))
+
+    @cached_property
+    def node_sets(self) -> dict[str, list[Node]]:
+        """See `ObservableSemantics`."""
+        parameters = self.machine.program.parameters.items()
+        return {name: sorted(nodes) for name, nodes in parameters if isinstance(nodes, Nodes)}
+
+    def argument_values(self, action: str) -> dict[str, list[Value]]:
+        """See `ObservableSemantics`."""
+        with self._entered():
+            return {
+                name: [freeze(value) for value in islice(_some_values(declared), MOST_ARGUMENTS)]
+                for name, declared in self._rules[action].parameters.items()
+            }
 
     def returns(self, action: str) -> bool:
         """See `ObservableSemantics`."""
@@ -126,3 +144,12 @@ class ObservableClass(CPythonSemantics):
                 return AliasedState.of(self.machine, objects.snapshot(live))
             except (Trapped, TypeError, UnstorableError):
                 return None
+
+
+def _some_values(declared: DeclaredType) -> Iterable[Value]:
+    """The values of a type, if those are few enough to make, and small ones of an unbounded int."""
+    if isinstance(declared, DeclaredInt) and declared.count == math.inf:
+        return filter(declared.has, range(10))
+    if isinstance(declared, DeclaredInt | DeclaredStr) or declared.count <= MOST_ARGUMENTS**2:
+        return declared.values()
+    return ()

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from itertools import islice
 
 from ..evaluation.evaluator import IREvaluator
 from ..ir.bounds import without_bounds
 from ..ir.nodes import Assign, For, If, Kind, Mutate, Require, SpecIR
 from ..ir.walk import state_read, statements_of
-from ..semantics import SAFETY, ClaimValue, StepOutcome, VariableRoles
+from ..semantics import MOST_ARGUMENTS, SAFETY, ClaimValue, StepOutcome, VariableRoles
 from ..values.core import State, Value
-from ..values.domains import is_value
+from ..values.domains import is_value, values_of
 from ..values.labels import Label, Transition
 from ..values.universe import Universe
 
@@ -25,6 +26,15 @@ class ObservableIR(IREvaluator):
         self.actions = {action.name: action.kind for action in spec.actions}
         self.safety = {claim.name: claim.kind for claim in spec.properties if claim.kind in SAFETY}
         self.roles = _roles(spec)
+        self.node_sets = universe.nodes
+
+    def argument_values(self, action: str) -> dict[str, list[Value]]:
+        """See `ObservableSemantics`."""
+        (found,) = (known for known in self.spec.actions if known.name == action)
+        return {
+            parameter.name: list(islice(values_of(parameter.type, self.universe), MOST_ARGUMENTS))
+            for parameter in found.parameters
+        }
 
     def returns(self, action: str) -> bool:
         """See `ObservableSemantics`."""

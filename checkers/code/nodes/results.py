@@ -1,0 +1,107 @@
+"""The results of tests on free nodes."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from enum import Enum
+
+from ....harness.nodes.events import RecordedEvent
+from ....harness.nodes.schedule import NodeSchedule
+from ....traces.partial_states import Named
+
+
+class FailureKind(Enum):
+    """The ways in which a run fails."""
+
+    CLAIM = "claim"
+    PANIC = "panic"
+    ANSWERS = "answers"  # the clients' history is not linearizable
+    PROGRESS = "progress"
+
+
+@dataclass(frozen=True)
+class NodeFailure:
+    """A failed run. `name` is a claim, or else `RAISES`, `LINEARIZABLE` or `SETTLES`.
+
+    `states[i]` has the reported and derived variables after `history[i]`, as the spec's values.
+    """
+
+    kind: FailureKind
+    name: str
+    text: str
+    schedule: NodeSchedule
+    history: tuple[RecordedEvent, ...]
+    states: tuple[Named, ...]
+    found_in_run: int = 1
+    steered_by: str = ""
+    steps_before_shrinking: int = 0
+    repeats: bool = True
+    """False if the same schedule has not always failed, since the code has its own randomness."""
+
+
+@dataclass(frozen=True)
+class ClaimCoverage:
+    """The part of a spec that the runs so far have judged."""
+
+    judged: tuple[str, ...] = ()
+    lacking: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    """The claims and witnesses that were not always judged, with the variables that they need."""
+    undefined: Mapping[str, str] = field(default_factory=dict)
+    """The claims and witnesses that were not always judged for another reason, with that."""
+    skipped: tuple[str, ...] = ()
+    """The claims and witnesses that the option `skip` leaves out."""
+    of_the_design: tuple[str, ...] = ()
+    """The claims that no finite run can judge, such as refinements and temporal properties."""
+    reached: tuple[str, ...] = ()
+    unreached: tuple[str, ...] = ()
+    """The witnesses that could be judged, and were never true."""
+    constant: tuple[str, ...] = ()
+    """The reported variables that a claim reads, and that have never changed."""
+    has_progress_rule: bool = False
+
+
+@dataclass(frozen=True)
+class SteeredTrace:
+    """The best attempt at a trace: the code has followed `led` of its `steps`."""
+
+    name: str
+    claim: str
+    steps: int
+    led: int
+    attempts: int
+    is_reproduced: bool = False
+    """True if the trace's own claim was broken in the code's state, or its witness reached."""
+    obstacle: str = ""
+    """The first step that the code has not followed, and the way in which its state differs."""
+
+
+@dataclass
+class NodeResult:
+    """The result of some runs. It has the first failure of each name, in the order of discovery."""
+
+    failures: list[NodeFailure] = field(default_factory=list)
+    coverage: ClaimCoverage = field(default_factory=ClaimCoverage)
+    steered: list[SteeredTrace] = field(default_factory=list)
+    runs: int = 0
+    events: int = 0
+    distinct_states: int = 0
+    happened: Counter[str] = field(default_factory=Counter)
+    """The numbers of events and faults, by kind."""
+    settled: int = 0
+    """The runs in which the cluster has made progress after the faults."""
+    answers: int = 0
+    """The successful answers that the history checker has judged."""
+    undecided_histories: int = 0
+    never_requested: tuple[str, ...] = ()
+    """The requests of the spec for which no arguments could be made."""
+    never_crashed: tuple[str, ...] = ()
+    """The hosts that neither the spec nor the options allow to crash."""
+    skipped_steps: int = 0
+    """The steps of a repeated schedule that were not possible any more."""
+    is_deterministic: bool = True
+    is_late: bool = False
+    """True if the time limit has ended the work."""
+    was_interrupted: bool = False
+    seconds: float = 0.0

@@ -1,0 +1,82 @@
+"""The part that all classes of nodes in Python have in common."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Any, ClassVar
+
+from ...traces.trace import Setting
+from .events import ClientAnswer, ClusterSetup, NodeSystem, Request
+
+
+class ClientRequest:
+    """A client's request: an `action` of the spec with its `arguments`, or `read`."""
+
+    def __init__(self, request: Request, on_answer: Callable[[ClientAnswer], None]) -> None:
+        self.id = request.id
+        self.action = request.action
+        self.arguments = request.arguments
+        self._on_answer = on_answer
+
+    def answer(self, value: object = None) -> None:
+        """Tell the client that the request has succeeded, now or during a later event."""
+        self._on_answer(ClientAnswer(self.id, value))
+
+    def refuse(self) -> None:
+        """Tell the client that the request will never take effect. In doubt, do not answer."""
+        self._on_answer(ClientAnswer(self.id, is_refusal=True))
+
+
+class FreeNode:
+    """One life of a node. Quorate makes a new object for each start, and sets these attributes."""
+
+    options: ClassVar[Mapping[str, object]] = {}
+    """The options of the cluster, such as `{"tick": 10}`."""
+    name: str
+    """The name that the spec has for this node, such as `server1`."""
+    number: int
+    """The position of the node in `nodes`, counted from the option `first_number`."""
+    nodes: tuple[str, ...]
+    """The names of all nodes."""
+    peers: tuple[str, ...]
+    """The names of the other nodes."""
+    parameters: Mapping[str, Setting]
+    """The parameters of the spec."""
+    flaws: tuple[str, ...]
+    """The flaws that the user has switched on."""
+
+    def start(self) -> Any:
+        """Start the node, or restart it from what it has stored."""
+        raise NotImplementedError
+
+    def request(self, request: ClientRequest) -> Any:
+        """Hand a request to the node. It may come at any time, and the node may ignore it."""
+        raise NotImplementedError
+
+    def state(self) -> Mapping[str, Any] | None:
+        """Return the node's share of the spec's variables, or None while it is still starting."""
+        raise NotImplementedError
+
+    @classmethod
+    def system(cls) -> NodeSystem:
+        """The system that runs nodes of this class. Quorate calls this."""
+        raise NotImplementedError
+
+
+def introduce(node: FreeNode, name: str, setup: ClusterSetup) -> None:
+    """Give a new node its place in the cluster."""
+    node.name = name
+    node.number = setup.nodes.index(name) + setup.options.first_number
+    node.nodes = setup.nodes
+    node.peers = tuple(other for other in setup.nodes if other != name)
+    node.parameters = setup.parameters
+    node.flaws = setup.flaws
+
+
+def node_system(code: object) -> NodeSystem | None:
+    """The system of nodes that an object stands for; None for anything else, such as an adapter."""
+    if isinstance(code, NodeSystem):
+        return code
+    if isinstance(code, FreeNode) or (isinstance(code, type) and issubclass(code, FreeNode)):
+        return code.system()
+    return None

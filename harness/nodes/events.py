@@ -1,0 +1,140 @@
+"""The contract between a driver and a cluster: one event goes in, and one reaction comes out.
+
+Each node has a clock of its own, in milliseconds. It stands still between the node's events, and
+never passes a timer that has not fired.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Hashable, Mapping
+from dataclasses import dataclass, field
+from enum import Enum
+from typing import Any, NamedTuple, Protocol
+
+from ...traces.trace import Setting
+from ..simulation.steps import CrashPoint
+from .options import NodeOptions
+
+TICK = "tick"
+"""The timer that the driver itself keeps running, for nodes with the option `tick`."""
+
+
+class EventKind(Enum):
+    """The things that can happen to a node. Only START happens to one that is down."""
+
+    START = "start"
+    CRASH = "crash"
+    DELIVER = "deliver"
+    TIMEOUT = "timeout"
+    REQUEST = "request"
+    DISCONNECT = "disconnect"
+
+
+class Request(NamedTuple):
+    """A client's request. Its `arguments` are ITF's values, so a node of the spec is its name."""
+
+    id: int
+    action: str
+    arguments: Mapping[str, Any]
+
+
+class NodeEvent(NamedTuple):
+    """An event at a `node` whose clock shows `now`.
+
+    `peer` is the sender of a `message`, or the other end of a broken connection. With a `cut`, the
+    node crashes after that many points of this event, or at its end if it has fewer. A CRASH
+    has one too, for the unsynced writes that are `kept`.
+    """
+
+    kind: EventKind
+    node: str
+    now: float
+    peer: str = ""
+    message: Any = None
+    timer: str = ""
+    request: Request | None = None
+    cut: CrashPoint | None = None
+
+
+class Outgoing(NamedTuple):
+    """An opaque message, which must not change any more. People see `str(message)`.
+
+    The messages of one `stream` arrive once and in order. They wait for a partition to heal and for
+    their receiver to restart, and only a broken connection loses them. Others are datagrams.
+    """
+
+    to: str
+    message: Any
+    stream: Hashable = None
+
+
+class ClientAnswer(NamedTuple):
+    """The answer to a request. One that `is_refusal` has had no effect, and never will have."""
+
+    id: int
+    value: Any = None
+    is_refusal: bool = False
+
+
+@dataclass(slots=True)
+class Reaction:
+    """All that a node has done on one event."""
+
+    state: Mapping[str, Any] | None = None
+    """The node's share of the variables, as data that does not change any more.
+
+    A variable that is left out is as it was. None also stands for a node that is still starting.
+    """
+    sent: list[Outgoing] = field(default_factory=list)
+    timers: dict[str, float | None] = field(default_factory=dict)
+    """The timers that were set, with their milliseconds from now; None cancels one."""
+    answers: list[ClientAnswer] = field(default_factory=list)
+    points: int = 0
+    """The number of writes and sends, between which the node could have crashed."""
+    panic: str = ""
+    """The error that has ended the node: a line that names it, and then any details."""
+
+
+class RecordedEvent(NamedTuple):
+    """An entry in the history of a cluster. `sent_by` is the position of a message's cause."""
+
+    event: NodeEvent
+    reaction: Reaction
+    sent_by: int | None = None
+
+
+@dataclass(frozen=True)
+class ClusterSetup:
+    """All that a new cluster depends on. `seed` is for the randomness of its nodes."""
+
+    nodes: tuple[str, ...]
+    parameters: Mapping[str, Setting]
+    flaws: tuple[str, ...]
+    seed: int
+    options: NodeOptions
+
+
+class Cluster(Protocol):
+    """The nodes of one run. At first all are down, and their disks are empty."""
+
+    def handle(self, event: NodeEvent) -> Reaction:
+        """Let a node react. Raises UsageError for a mistake in the code that attaches it."""
+
+    def close(self) -> None:
+        """Release what the run holds."""
+
+
+class NodeSystem(ABC):
+    """Code whose nodes run freely. At most one of its clusters is open at a time."""
+
+    @abstractmethod
+    def options(self) -> Mapping[str, object]:
+        """The `NodeOptions` that the code sets."""
+
+    @abstractmethod
+    def open(self, setup: ClusterSetup) -> Cluster:
+        """Begin a run."""
+
+    def close(self) -> None:  # noqa: B027 - most systems hold nothing between runs
+        """Release what is kept between runs, such as a process. The system can be used again."""

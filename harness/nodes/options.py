@@ -1,0 +1,97 @@
+"""The facts about a cluster that its spec does not state."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, fields, replace
+from typing import Any
+
+from ...support.errors import UsageError
+from ...support.suggestions import brief, unknown
+from ..sessions.guarantees import NetworkGuarantee
+
+ANSWERS = ("register", "counter", "spec")
+_NEEDS = {guarantee.name.lower(): guarantee for guarantee in NetworkGuarantee}
+
+
+@dataclass(frozen=True, kw_only=True)
+class NodeOptions:
+    """The table `[nodes]` of a manifest gives these options, and the nodes can override them."""
+
+    hosts: tuple[str, ...] = ()
+    """The node sets whose members run. By default, those that have a share of some variable."""
+    others: tuple[str, ...] = ()
+    """The names of hosts that belong to no node set, such as a coordinator."""
+    colocated: bool = False
+    """True if one host runs the first member of each set in `hosts`, the next one the second."""
+    requests: tuple[str, ...] | None = None
+    """The actions that clients ask for. By default, those that the spec marks as requests."""
+    fresh: tuple[str, ...] = ()
+    """The node sets that only name payloads, so that each request can have a new member."""
+    answers: str | None = None
+    """The meaning of the clients' answers, as one of `ANSWERS`. None leaves them unchecked."""
+    needs: tuple[str, ...] = ()
+    """The guarantees of the network: `order`, `no_copies`, `no_loss` and `bounded_delay`."""
+    connections: bool = False
+    """True if messages travel in order over connections, whose ends are told when they break."""
+    leases: bool = False
+    """True if safety depends on clocks that run at the same rate."""
+    restarts: bool | None = None
+    """True to crash and restart all hosts, and False for none. By default, as the spec does."""
+    tick: float | None = None
+    """The milliseconds between two ticks, for nodes that count ticks."""
+    first_number: int = 1
+    """The number of the first node, for code that calls nodes by numbers."""
+    skip: tuple[str, ...] = ()
+    """The claims and witnesses that do not apply to this design. The result names them."""
+
+    @property
+    def guarantees(self) -> frozenset[NetworkGuarantee]:
+        """The guarantees that `needs` names."""
+        return frozenset(_NEEDS[name] for name in self.needs)
+
+    @property
+    def is_timed(self) -> bool:
+        """True if a run is only valid while all clocks keep step."""
+        return self.leases or NetworkGuarantee.BOUNDED_DELAY in self.guarantees
+
+    def updated(self, given: Mapping[str, object]) -> NodeOptions:
+        """These options with some of them replaced. Raises UsageError."""
+        return replace(self, **{name: _checked(name, value) for name, value in given.items()})
+
+
+OPTION_NAMES = tuple(option.name for option in fields(NodeOptions))
+
+
+def _checked(name: str, value: Any) -> Any:
+    match name:
+        case "hosts" | "others" | "requests" | "fresh" | "skip":
+            return _names(name, value)
+        case "needs":
+            for need in _names(name, value):
+                if need not in _NEEDS:
+                    raise unknown("guarantee in `needs`", need, list(_NEEDS))
+            return tuple(value)
+        case "colocated" | "connections" | "leases" | "restarts":
+            fits = isinstance(value, bool)
+            wanted = "true or false"
+        case "answers":
+            fits = value is None or value in ANSWERS
+            wanted = "one of " + ", ".join(ANSWERS)
+        case "tick":
+            fits = value is None or (type(value) in (int, float) and 0 < value < 1e9)
+            wanted = "a number of milliseconds above 0"
+        case "first_number":
+            fits = type(value) is int
+            wanted = "a whole number"
+        case _:
+            raise unknown("option of the nodes", name, OPTION_NAMES)
+    if not fits:
+        raise UsageError(f"the nodes' option {name} is {brief(repr(value))}: give {wanted}")
+    return value
+
+
+def _names(option: str, value: object) -> tuple[str, ...]:
+    if isinstance(value, list | tuple) and all(isinstance(name, str) for name in value):
+        return tuple(value)
+    raise UsageError(f"the nodes' option {option} is {brief(repr(value))}: give a list of names")

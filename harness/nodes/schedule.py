@@ -1,0 +1,43 @@
+"""The choices that make up a run of free nodes, as plain data.
+
+Taking the same steps gives the same run. Any part of them is a run too, so a failure can be shrunk.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from ..simulation.steps import CrashPoint
+from .events import EventKind, Request
+
+
+class NodeStep(NamedTuple):
+    """One choice, for a `node` whose clock then shows `at`. A TIMEOUT fires its earliest timer.
+
+    `serial` is unique in a run, and stays when other steps are left out. A message from `peer` is
+    known by its `origin`: the serial of the step that sent it, and its position among what that
+    step sent on this link. With `again`, a copy stays on its way. A DISCONNECT breaks both ends.
+    """
+
+    kind: EventKind
+    node: str
+    at: float = 0
+    peer: str = ""
+    origin: tuple[int, int] | None = None
+    again: bool = False
+    request: Request | None = None
+    cut: CrashPoint | None = None
+    serial: int = 0
+
+
+@dataclass(frozen=True)
+class NodeSchedule:
+    """The steps of a cluster with a `seed`, after all its nodes have started.
+
+    If it `settles`, a time without faults follows, in which the cluster has to make progress.
+    """
+
+    seed: int
+    steps: tuple[NodeStep, ...]
+    settles: bool = False
