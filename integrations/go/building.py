@@ -1,0 +1,50 @@
+"""Builds the programs in this folder against the libraries that Debian ships as source."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from pathlib import Path
+from typing import NamedTuple
+
+from ...checkers.specs.explorer.jit.cache import cache_directory
+from ...support import programs
+from ...support.errors import UsageError
+
+GOPATH = Path("/usr/share/gocode")
+
+
+class GoLibrary(NamedTuple):
+    """A library with its Debian package, and the build tags that its glue needs."""
+
+    import_path: str
+    package: str
+    tags: str = ""
+
+
+LIBRARIES = {
+    "etcd": GoLibrary("go.etcd.io/etcd/raft", "golang-etcd-server-dev"),
+}
+
+
+def obstacle(name: str) -> str:
+    """The reason why a program cannot be built here, or an empty string."""
+    library = LIBRARIES[name]
+    if shutil.which("go") and (GOPATH / "src" / library.import_path).is_dir():
+        return ""
+    return f"{library.import_path} needs Debian's packages golang-go and {library.package}"
+
+
+def build(name: str) -> Path:
+    """Bring a program in the cache up to date, and return its path. Raises UsageError."""
+    if reason := obstacle(name):
+        raise UsageError(reason)
+    program = cache_directory().absolute() / "go" / name
+    built = programs.run(
+        ["go", "build", f"-tags={LIBRARIES[name].tags}", "-o", str(program)],
+        cwd=Path(__file__).resolve().parent / name,
+        env=os.environ | {"GO111MODULE": "off", "GOPATH": str(GOPATH), "CGO_ENABLED": "0"},
+    )
+    if built.returncode:
+        raise UsageError(f"the glue for {name} cannot be built:\n{built.stderr}")
+    return program

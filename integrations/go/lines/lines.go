@@ -1,0 +1,110 @@
+// Package lines speaks version 1 of Quorate's protocol for nodes: a line of JSON in, and one out.
+package lines
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"runtime/debug"
+)
+
+// Object is a JSON object.
+type Object = map[string]any
+
+// Event is a line from Quorate. Its Type says which other fields are set.
+type Event struct {
+	Type      string
+	Nodes     []string
+	Seed      int64
+	Node      string
+	Now       int64
+	From      string
+	Message   json.RawMessage
+	ID        int
+	Action    string
+	Arguments Object
+}
+
+// Reaction is all that a node has done on one event.
+type Reaction struct {
+	State   Object   `json:"state,omitempty"`
+	Sent    []Object `json:"send,omitempty"`
+	Answers []Object `json:"answers,omitempty"`
+	Panic   string   `json:"panic,omitempty"`
+}
+
+// Send hands a message to Quorate's network.
+func (r *Reaction) Send(to string, message any) {
+	r.Sent = append(r.Sent, Object{"to": to, "message": message})
+}
+
+// Answer completes a client's request.
+func (r *Reaction) Answer(id int, value any) {
+	r.Answers = append(r.Answers, Object{"id": id, "value": value})
+}
+
+// Refuse tells a client that its request has had no effect, and never will have.
+func (r *Reaction) Refuse(id int) {
+	r.Answers = append(r.Answers, Object{"id": id, "refused": true})
+}
+
+// Compacted reports a log whose first entries are in a snapshot.
+func Compacted(dropped uint64, lastTerm uint64, rest []Object) any {
+	if dropped == 0 {
+		return rest
+	}
+	return Object{"#compacted": Object{"dropped": dropped, "last": Object{"term": lastTerm}, "rest": rest}}
+}
+
+// Host runs one node. It outlives the node's crashes, so it also keeps the disk.
+type Host interface {
+	Handle(event Event, out *Reaction)
+}
+
+// NewHost makes the host of nodes[position].
+type NewHost func(nodes []string, position int) Host
+
+// Serve answers Quorate until the input ends. Each run gets new hosts.
+func Serve(in io.Reader, out io.Writer, options Object, newHost NewHost) {
+	decoder := json.NewDecoder(in)
+	encoder := json.NewEncoder(out)
+	hosts := map[string]Host{}
+	for decoder.More() {
+		var event Event
+		Check(decoder.Decode(&event))
+		switch event.Type {
+		case "hello":
+			Check(encoder.Encode(Object{"version": 1, "mode": "nodes", "options": options}))
+		case "reset":
+			for position, name := range event.Nodes {
+				hosts[name] = newHost(event.Nodes, position)
+			}
+			Check(encoder.Encode(Object{}))
+		default:
+			Check(encoder.Encode(react(hosts[event.Node], event)))
+		}
+	}
+}
+
+func react(host Host, event Event) (out Reaction) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			out = Reaction{Panic: fmt.Sprintf("%v\n%s", cause, debug.Stack())}
+		}
+	}()
+	host.Handle(event, &out)
+	return out
+}
+
+// Check panics on an error.
+func Check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+// Must returns the result of a call, and panics on its error.
+func Must[T any](result T, err error) T {
+	Check(err)
+	return result
+}
