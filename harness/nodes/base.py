@@ -76,7 +76,7 @@ def introduce(node: FreeNode, name: str, setup: ClusterSetup) -> None:
 def node_system(code: object) -> NodeSystem | None:
     """The system of nodes that an object stands for; None for anything else, such as an adapter."""
     if isinstance(code, NodeSystem):
-        return code
+        return code if code.has_nodes() else None
     if isinstance(code, FreeNode) or (isinstance(code, type) and issubclass(code, FreeNode)):
         return code.system()
     return None

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any, NamedTuple, Protocol
 
+from ...support.errors import UsageError
 from ...traces.trace import Setting
 from ..simulation.steps import CrashPoint
 from .options import NodeOptions
@@ -135,6 +136,14 @@ class NodeSystem(ABC):
     @abstractmethod
     def open(self, setup: ClusterSetup) -> Cluster:
         """Begin a run."""
+
+    def has_nodes(self) -> bool:
+        """False for a program that turns out to be a step-by-step adapter."""
+        return True
+
+    def explained(self, error: UsageError) -> UsageError:
+        """Add what the system knows, such as a program's line, to an error in the last reaction."""
+        return error
 
     def close(self) -> None:  # noqa: B027 - most systems hold nothing between runs
         """Release what is kept between runs, such as a process. The system can be used again."""

@@ -1,0 +1,211 @@
+"""The mode `nodes`: turns each event into a line, and its answer into a reaction."""
+
+from __future__ import annotations
+
+import os
+import random
+import shutil
+from dataclasses import dataclass
+from typing import Any
+
+from ..nodes.events import (
+    TICK,
+    ClientAnswer,
+    ClusterSetup,
+    EventKind,
+    NodeEvent,
+    Outgoing,
+    Reaction,
+)
+from .channel import ProgramDied, encode
+from .error_output import quoted, quoted_lines
+from .launcher import Launcher
+
+MOST_MESSAGES = 200_000
+MOST_BYTES = 128 << 20
+"""The limits of one run, whose history stays in memory."""
+
+_SEEDS = 1 << 31
+_LONGEST_TIMER = 1e15
+_REACTION = {
+    "state": dict,
+    "send": list,
+    "timers": dict,
+    "answers": list,
+    "store": object,
+    "panic": str,
+}
+_EFFECT = {"to": str, "message": object, "store": object}
+_CLIENT_ANSWER = {"id": int, "value": object, "refused": bool}
+
+
+@dataclass(slots=True)
+class JsonMessage:
+    """A message of a program, which people see as JSON."""
+
+    body: Any
+
+    def __str__(self) -> str:
+        return quoted(self.body if isinstance(self.body, str) else encode(self.body))
+
+
+class ProgramCluster:
+    """The nodes of one run, which all live in one process."""
+
+    def __init__(self, launcher: Launcher, setup: ClusterSetup) -> None:
+        self.channel = launcher.take()
+        self._launcher = launcher
+        self._names = {node: encode(node) for node in setup.nodes}
+        self._seeds = {node: random.Random(f"{setup.seed} {node}") for node in setup.nodes}
+        self._has_ticks = setup.options.tick is not None
+        self._may_lose = "no_loss" not in setup.options.needs
+        self._stored: dict[str, object] = {}
+        self._messages = 0
+        self._last_byte = self.channel.received + MOST_BYTES
+        self._is_closed = False
+        self._reset(setup)
+        self._folders = {node: self._empty_folder(index) for index, node in enumerate(setup.nodes)}
+
+    def handle(self, event: NodeEvent) -> Reaction:
+        """See `Cluster`."""
+        try:
+            reaction = self._reaction(event, self.channel.ask(self._line(event), _REACTION))
+            if event.cut is not None and not reaction.panic:
+                self._crash(event, reaction)
+        except ProgramDied as death:
+            if not self._launcher.has_worked:
+                raise
+            return Reaction(panic=death.panic)
+        self._launcher.has_worked = True
+        return reaction
+
+    def close(self) -> None:
+        """See `Cluster`. Raises UsageError if the answers of this run were out of step."""
+        if not self._is_closed:
+            self._is_closed = True
+            self._launcher.give_back(self.channel)
+
+    def _reset(self, setup: ClusterSetup) -> None:
+        question = {
+            "type": "reset",
+            "nodes": setup.nodes,
+            "parameters": dict(setup.parameters),
+            "flaws": setup.flaws,
+            "seed": setup.seed % _SEEDS,
+        }
+        if panic := self.channel.ask(encode(question), _REACTION).get("panic"):
+            raise self.channel.fault(f"cannot begin a run: {quoted(panic)}")
+
+    def _empty_folder(self, index: int) -> str:
+        folder = os.path.join(self._launcher.folder(), str(index + 1))
+        if not os.path.isdir(folder) or os.listdir(folder):
+            shutil.rmtree(folder, ignore_errors=True)
+            os.makedirs(folder, exist_ok=True)
+        return folder
+
+    def _line(self, event: NodeEvent) -> str:
+        """Encode an event. The frequent ones are put together as text, which is much faster."""
+        kind = event.kind
+        place = f'"node":{self._names[event.node]},"now":{round(event.now)}'
+        if kind is EventKind.DELIVER:
+            sender = self._names[event.peer]
+            message = encode(event.message.body)
+            return f'{{"type":"deliver",{place},"from":{sender},"message":{message}}}'
+        if kind is EventKind.TIMEOUT and event.timer == TICK and self._has_ticks:
+            return f'{{"type":"tick",{place}}}'
+        common = {"type": kind.value, "node": event.node, "now": round(event.now)}
+        return encode(common | self._details(event))
+
+    def _details(self, event: NodeEvent) -> dict[str, Any]:
+        match event.kind:
+            case EventKind.START:
+                return {
+                    "seed": self._seeds[event.node].randrange(1, _SEEDS - 1),
+                    "stored": self._stored.get(event.node),
+                    "folder": self._folders[event.node],
+                }
+            case EventKind.TIMEOUT:
+                return {"timer": event.timer}
+            case EventKind.REQUEST if event.request is not None:
+                return event.request._asdict()
+            case EventKind.DISCONNECT:
+                return {"peer": event.peer}
+        return {}
+
+    def _reaction(self, event: NodeEvent, answer: dict[str, Any]) -> Reaction:
+        if panic := answer.get("panic"):
+            return Reaction(panic=quoted_lines(panic) or "panic")
+        if event.kind is EventKind.CRASH:
+            return Reaction()
+        if self.channel.received > self._last_byte:
+            raise self.channel.fault(f"has written more than {MOST_BYTES >> 20} MiB in one run")
+        reaction = Reaction(answer.get("state"))
+        if (stored := answer.get("store")) is not None:
+            reaction.points = 1
+            if event.cut is None or event.cut.effects > 0:
+                self._stored[event.node] = stored
+        if effects := answer.get("send"):
+            self._take_effects(event, effects, reaction)
+        if timers := answer.get("timers"):
+            reaction.timers = self._timers(timers)
+        if answers := answer.get("answers"):
+            reaction.answers = [self._client_answer(entry) for entry in answers]
+        return reaction
+
+    def _take_effects(self, event: NodeEvent, effects: list[Any], reaction: Reaction) -> None:
+        """Carry out the sends and stores in their order, up to the crash if there is one."""
+        self._messages += len(effects)
+        if self._messages > MOST_MESSAGES:
+            raise self.channel.fault(f"has sent more than {MOST_MESSAGES:,} messages in one run")
+        count = len(effects)
+        # A disk of the program's own has all writes of the event, and one of them may say that a
+        # message was sent. Holding that message back is only fair if the network could lose it.
+        if event.cut is not None and (self._may_lose or self._stored or reaction.points):
+            effects = effects[: max(0, event.cut.effects - reaction.points)]
+        reaction.points += count
+        for effect in effects:
+            try:
+                if len(effect) == 2 and effect["to"] in self._names:
+                    reaction.sent.append(Outgoing(effect["to"], JsonMessage(effect["message"])))
+                    continue
+            except (TypeError, KeyError):
+                pass
+            self._take_rare_effect(event.node, effect, reaction)
+
+    def _take_rare_effect(self, node: str, effect: Any, reaction: Reaction) -> None:
+        place = 'an entry of "send"'
+        self.channel.check(effect, _EFFECT, place)
+        receiver = effect.get("to")
+        if effect.get("store") is not None:
+            if receiver:
+                raise self.channel.wrong_type(place, effect, "either a message or a store")
+            self._stored[node] = effect["store"]
+        elif receiver in self._names:
+            reaction.sent.append(Outgoing(receiver, JsonMessage(effect.get("message"))))
+        else:
+            wanted = f"one of {', '.join(self._names.values())}"
+            raise self.channel.wrong_type(f'"to" of {place}', receiver, wanted)
+
+    def _timers(self, timers: dict[str, Any]) -> dict[str, float | None]:
+        for name, delay in timers.items():
+            if not name.isprintable():
+                raise self.channel.wrong_type("the name of a timer", name, "printable")
+            if delay is None or (type(delay) in (int, float) and 0 <= delay < _LONGEST_TIMER):
+                continue
+            wanted = "a number of milliseconds from 0, or null"
+            raise self.channel.wrong_type(f'the timer "{quoted(name)}"', delay, wanted)
+        return timers
+
+    def _client_answer(self, entry: Any) -> ClientAnswer:
+        place = 'an entry of "answers"'
+        self.channel.check(entry, _CLIENT_ANSWER, place)
+        if entry.get("id") is None:
+            raise self.channel.wrong_type(f'"id" of {place}', None, "the id of a request")
+        return ClientAnswer(entry["id"], entry.get("value"), bool(entry.get("refused")))
+
+    def _crash(self, event: NodeEvent, reaction: Reaction) -> None:
+        """Take a node down after an event that was cut short."""
+        reaction.state = None
+        reaction.answers.clear()
+        if event.kind is not EventKind.CRASH:
+            reaction.panic = self.handle(NodeEvent(EventKind.CRASH, event.node, event.now)).panic
