@@ -11,15 +11,17 @@ from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 
 from ...checkers.code import validation
+from ...checkers.code.validation.log import RuledOutAction
 from ...harness.log_map import LogMap
 from ...language.instance import Instance
 from ...support.errors import UsageError
+from ...support.limits import Deadline
 from ...support.omissions import Omission, OmissionKind, as_limits, collected, sentences
 from ...support.plurals import counted
 from ...support.results import CommandResult
 from ...support.suggestions import unknown
 from ...traces.claims.lassos import finite_runs_note
-from ...traces.trace import Setting
+from ...traces.trace import Setting, TraceError
 from .. import arguments
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
@@ -28,6 +30,7 @@ from ..catalog.locations import located
 from ..catalog.objects import IN_MEMORY
 from ..catalog.registry import Model, find
 from ..catalog.settings import CheckSettings, assignments, non_defaults, stored
+from ..judging.log_parameters import ParameterAdvice, ParameterTrials
 from ..observer import doing, notify, running_user_code
 from ..progress import ProgressCallback
 from ..results import Result
@@ -40,6 +43,7 @@ LogLike = PathLike | Iterable[Mapping[str, Any] | str]
 
 STATES = 3
 """Maximum number of possible states to show."""
+_TRIAL_SECONDS = 10.0  # for trying other parameters on a log that has failed
 
 
 @dataclass(frozen=True)
@@ -62,6 +66,7 @@ class LogCheckReport:
     found: validation.Validation
     seconds: float
     omissions: tuple[Omission, ...] = ()
+    advice: ParameterAdvice = field(default_factory=ParameterAdvice)
 
     @property
     def parameters(self) -> dict[str, Setting]:
@@ -145,7 +150,13 @@ def judge_log(
             wanted = {key: value for key, value in wanted.items() if key in model.parameters}
         instance = build(model, {**usual, **wanted}, settings.flaws, followed=True)
         begin = time.perf_counter()
-        events = validation.read_events(objects, name, instance, log_map)
+        deadline = Deadline(options.limits.seconds)
+        try:
+            events = validation.read_events(objects, name, instance, log_map)
+        except RuledOutAction as error:
+            trials = ParameterTrials(model, instance, deadline.within(_TRIAL_SECONDS))
+            hint = trials.hint(error.action)
+            raise TraceError(f"{error}: {hint}" if hint else str(error)) from None
         if not events:
             raise UsageError(f"{place}: no line is an event of {model.name}")
 
@@ -171,7 +182,29 @@ def judge_log(
     report = LogCheckReport(
         log=place, model=model, instance=instance, found=found, seconds=seconds, omissions=omissions
     )
+    if found.verdict is validation.Verdict.INVALID:
+        report = _with_advice(report, events, log_map, options, deadline.within(_TRIAL_SECONDS))
     return ValidatedLog.of(_verdict(report))
+
+
+def _with_advice(
+    report: LogCheckReport,
+    events: Sequence[validation.LogEvent],
+    log_map: LogMap,
+    options: LogCheckOptions,
+    deadline: Deadline,
+) -> LogCheckReport:
+    """Add the parameters that stand in the way of an invalid log."""
+
+    def judged(other: Instance) -> validation.Validation:
+        limits = replace(options.limits, seconds=deadline.check())
+        return validation.validate(other, events, log_map, order=options.order, limits=limits)
+
+    # A map that surveys the log has chosen the parameters for its own unlogged steps.
+    unlogged = options.unlogged if log_map.survey else tuple(log_map.unlogged or ())
+    trials = ParameterTrials(report.model, report.instance, deadline)
+    with running_user_code():
+        return replace(report, advice=trials.advice(report.found, unlogged, judged))
 
 
 def _opened(log: LogLike) -> AbstractContextManager[Iterator[str]]:
@@ -258,6 +291,7 @@ def document(report: LogCheckReport) -> dict[str, Any]:
         "states": _states(report),
         "next": stuck and {"line": stuck.line, "event": stuck.name, "node": stuck.node},
         "why_not": [_reason(reason) for reason in found.reasons],
+        **report.advice.document(),
         "not_checked": list(sentences(report.omissions)),
     }
 
@@ -289,6 +323,7 @@ def explanation(
     if found.stuck is not None:
         yield heading(f"next is {_next_event(report)}")
         yield from (f"  {line}" for reason in found.reasons for line in reason.lines())
+        yield from (f"  {line}" for line in report.advice.lines())
         if with_states or not found.states:
             yield from _possible(_states(report), len(found.states), heading)
     if notes := sentences(omission for omission in report.omissions if not omission.is_doubt):

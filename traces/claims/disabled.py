@@ -132,6 +132,14 @@ def false_guards(
     return tuple(g for g in observer.found if g.choices[: len(made)] == made[: len(g.choices)])
 
 
+def guards_of(action: Action) -> tuple[FalseGuard, ...]:
+    """The guards that can disable an action, without values."""
+    return tuple(
+        FalseGuard(_text(guard.span, guard.condition), guard.span, (), beyond=guard.beyond)
+        for guard in find(action, Require)
+    )
+
+
 def drawing_guards(action: Action, ir: SpecIR, universe: Universe) -> tuple[FalseGuard, ...]:
     """The guards that give an action's parameters their values, as `message in network` does."""
     evaluator, found = IREvaluator(ir, universe), list[FalseGuard]()

@@ -61,6 +61,12 @@ NAMED = 8
 """Nodes that a message lists, at most."""
 
 
+class RuledOutAction(TraceError):
+    """A line of the log names an `action` that is never possible with these parameters."""
+
+    action = ""
+
+
 @dataclass(frozen=True)
 class CandidateAction:
     """An action that an event may stand for, with its logged parameters."""
@@ -237,8 +243,6 @@ class _EventReader:
                     raise TraceError(f"the event {event}: {self._no_action(action)}")
 
     def _no_action(self, name: str) -> str:
-        if is_declared(self._instance, name):
-            return f"the parameters rule the action {name} out"
         return f"no action {name} (actions: {', '.join(self._actions)})"
 
     def read(self, place: tuple[str, int], line: Line) -> Iterator[LogEvent]:
@@ -269,10 +273,15 @@ class _EventReader:
 
     def _named(self, actions: str | tuple[str, ...], where: str) -> tuple[Action, ...]:
         names = (actions,) if isinstance(actions, str) else actions
-        for one in names:
-            if one not in self._actions:
-                raise TraceError(f"{where}, event: {self._no_action(one)}")
-        return tuple(self._actions[one] for one in names)
+        for name in names:
+            if name in self._actions:
+                continue
+            if not is_declared(self._instance, name):
+                raise TraceError(f"{where}, event: {self._no_action(name)}")
+            error = RuledOutAction(f"{where}, event: the parameters rule the action {name} out")
+            error.action = name
+            raise error
+        return tuple(self._actions[name] for name in names)
 
     def _candidate(self, action: Action, item: Line, where: str) -> CandidateAction:
         given = _object(item, "parameters", where)
