@@ -40,6 +40,8 @@ class NodeOptions:
     """True to crash and restart all hosts, and False for none. By default, as the spec does."""
     tick: float | None = None
     """The milliseconds between two ticks, for nodes that count ticks."""
+    timeout: float | None = None
+    """The milliseconds of a typical time-out, to which faults are scaled. By default, measured."""
     first_number: int = 1
     """The number of the first node, for code that calls nodes by numbers."""
     skip: tuple[str, ...] = ()
@@ -78,7 +80,7 @@ def _checked(name: str, value: Any) -> Any:
         case "answers":
             fits = value is None or value in ANSWERS
             wanted = "one of " + ", ".join(ANSWERS)
-        case "tick":
+        case "tick" | "timeout":
             fits = value is None or (type(value) in (int, float) and 0 < value < 1e9)
             wanted = "a number of milliseconds above 0"
         case "first_number":

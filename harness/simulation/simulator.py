@@ -267,20 +267,7 @@ class ClusterSimulator:
                 self._doomed.add(site)
             elif self._session.sites[site].up:
                 self._take(site, CrashStep(site, self._kept()))
-        if chance() < faults.partition * DISTURBED_EVERY / 1000:
-            side = {name for name in names if chance() < 0.5}
-            apart = [(a, b) for a in names for b in names if (a in side) != (b in side)]
-            self._sever("partitions", apart)
-        if chance() < faults.one_way * DISTURBED_EVERY / 1000 and len(names) > 1:
-            sender, to = self._random.sample(names, 2)
-            self._sever("one-way partitions", [(sender, to)])
-
-    def _sever(self, fault: str, links: list[tuple[str, str]]) -> None:
-        """Nothing arrives on these links any more, until they are all repaired."""
-        self._count(fault)
-        severed = self._links.severed
-        severed.update(links)
-        self._plan(self._random.randint(50, 1000), lambda: severed.difference_update(links))
+        self._links.disturb(self._now, DISTURBED_EVERY)
 
     def _strikes(self, site: str, effects: tuple[Any, ...]) -> CrashPoint | None:
         """The crash between two effects, if there is one.

@@ -22,6 +22,7 @@ class ClusterLayout:
     def __init__(self, semantics: ObservableSemantics, options: NodeOptions) -> None:
         self._semantics = semantics
         self._options = options
+        self.others = options.others
         node_sets = semantics.node_sets
         for name in (*options.hosts, *options.fresh):
             if name not in node_sets:

@@ -91,6 +91,8 @@ class NodeResult:
     """The numbers of events and faults, by kind."""
     settled: int = 0
     """The runs in which the cluster has made progress after the faults."""
+    undecided_progress: int = 0
+    """The runs without progress that had too many events to wait long enough. None follow them."""
     answers: int = 0
     """The successful answers that the history checker has judged."""
     undecided_histories: int = 0

@@ -1,0 +1,104 @@
+"""The clients of free nodes: their requests, and the history of their answers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from random import Random
+from typing import Any
+
+from ....harness.nodes.events import EventKind, RecordedEvent, Request
+from ....harness.nodes.options import NodeOptions
+from ....harness.nodes.run import NodeRun
+from ....harness.nodes.schedule import NodeStep
+from ....harness.sessions.clients import ClientHistory
+from ....language.base.kinds import Kind
+from ....language.semantics import ObservableSemantics
+from ....language.values.core import Node, Value
+from ....support.errors import UsageError
+from ....support.suggestions import unknown
+from .claims import as_argument
+from .layout import ClusterLayout
+
+READ = "read"
+_READ_SHARE = 0.4
+
+
+class Workload:
+    """Makes the spec's requests. Those that are `impossible` have a parameter without values."""
+
+    def __init__(
+        self, semantics: ObservableSemantics, layout: ClusterLayout, options: NodeOptions
+    ) -> None:
+        """Raises UsageError."""
+        marked = [name for name, kind in semantics.actions.items() if kind is Kind.REQUEST]
+        self._layout = layout
+        self._options = options
+        self._domains = {}
+        for action in marked if options.requests is None else options.requests:
+            if action not in semantics.actions:
+                raise unknown("action in `requests`", action, list(semantics.actions))
+            self._domains[action] = dict(semantics.argument_values(action))
+        self.actions = [name for name, domains in self._domains.items() if all(domains.values())]
+        self.impossible = tuple(name for name in self._domains if name not in self.actions)
+        self._hosts = {action: layout.hosts_taking(action) for action in self.actions}
+        self._places = {action: layout.host_parameter(action) or "" for action in self.actions}
+        for action in self.actions:
+            self._domains[action].pop(self._places[action], None)
+        self._has_reads = options.answers in ("register", "counter")
+
+    def drawn(self, run: NodeRun, random: Random, preferred: str) -> NodeStep | None:
+        """A random request, for the `preferred` host if that can take it."""
+        if not self.actions:
+            return None
+        action = random.choice(self.actions)
+        hosts = self._hosts[action]
+        if self._has_reads and random.random() < _READ_SHARE:
+            request = Request(run.next_request, READ, {})
+            return NodeStep(EventKind.REQUEST, random.choice(hosts), request=request)
+        values = {name: random.choice(domain) for name, domain in self._domains[action].items()}
+        host = preferred if preferred in hosts else random.choice(hosts)
+        return self.step(run, host, action, values)
+
+    def step(self, run: NodeRun, host: str, action: str, values: Mapping[str, Value]) -> NodeStep:
+        """A certain request. A member of a `fresh` set is replaced by one that is new in the run."""
+        number = run.next_request
+        arguments = {}
+        for name in self._domains[action]:
+            value = values[name]
+            if isinstance(value, Node) and value.sort.name in self._options.fresh:
+                value = type(value)(value.sort, number - 1)
+            arguments[name] = as_argument(value)
+        return NodeStep(EventKind.REQUEST, host, request=Request(number, action, arguments))
+
+    def history(self, events: Iterable[RecordedEvent]) -> ClientHistory:
+        """The calls and their first answers. Raises UsageError for an answer to no request."""
+        clients = ClientHistory()
+        calls: dict[int, int | None] = {}
+        for event, reaction, _ in events:
+            if event.request is not None:
+                calls[event.request.id] = clients.call(*self._operation(event.node, event.request))
+            for answer in reaction.answers:
+                if answer.id not in calls:
+                    raise UsageError(f"{event.node} answers request {answer.id!r}, which is none")
+                if (call := calls[answer.id]) is None:
+                    continue
+                calls[answer.id] = None
+                asked = clients.events[call]
+                has_result = asked["f"] == READ or not self._has_reads
+                if answer.is_refusal:
+                    clients.answer(call, asked["value"], "fail")
+                else:
+                    clients.answer(call, answer.value if has_result else asked["value"])
+        return clients
+
+    def _operation(self, host: str, request: Request) -> tuple[str, Any]:
+        """A request in the words of the model of its answers."""
+        if not self._has_reads:
+            place = self._places[request.action]
+            arguments = {place: host, **request.arguments} if place else dict(request.arguments)
+            return request.action, arguments or None
+        if request.action == READ:
+            return READ, None
+        if self._options.answers == "counter":
+            return "add", 1
+        return "write", [request.id, *request.arguments.values()][-1]

@@ -1,0 +1,65 @@
+"""Remembers the ways to rare states, so that random runs can go on from there.
+
+Terms and logs grow without end, so nearly every state is new. Here a state counts only by how the
+nodes compare: which is ahead in each variable, and which agree.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Hashable, Mapping, Sequence
+from enum import Enum
+from random import Random
+
+from ....harness.nodes.schedule import NodeSchedule, NodeStep
+from ....language.values.core import Value
+from ....traces.partial_states import Named
+
+_LONGEST_WAY = 400  # steps; a longer one costs more than a new run
+_CANDIDATES = 8
+
+
+def outline(shares: Sequence[Named]) -> Hashable:
+    """The state of some hosts, without their names and without the sizes of its numbers."""
+    names = sorted({name for share in shares for name in share})
+    columns = [_compared([share.get(name) for share in shares]) for name in names]
+    return frozenset(zip(*columns, strict=True))
+
+
+def _compared(values: Sequence[Value]) -> list[Hashable]:
+    kinds = set(map(type, values))
+    if kinds == {int}:
+        ranks = sorted(values)
+        return [ranks.index(value) for value in values]
+    if all(issubclass(kind, tuple) for kind in kinds):
+        ranks = sorted(map(len, values))
+        longest = max(values, key=len)
+        return [(ranks.index(len(value)), longest[: len(value)] == value) for value in values]
+    if any(issubclass(kind, Mapping) for kind in kinds):
+        return [None for _ in values]
+    return [x if x is None or isinstance(x, bool | Enum) else values.count(x) for x in values]
+
+
+class RareStates:
+    """The outlines that runs have reached, each with the shortest known way to it."""
+
+    def __init__(self) -> None:
+        self.visits: Counter[Hashable] = Counter()
+        self._ways: dict[Hashable, tuple[int, Sequence[NodeStep], int]] = {}
+
+    def add(self, seed: int, steps: Sequence[NodeStep], reached: Mapping[Hashable, int]) -> None:
+        """Note a run, which has first `reached` each outline after some number of its steps."""
+        self.visits.update(reached.keys())
+        beginning = steps[:_LONGEST_WAY]
+        for state, length in reached.items():
+            shortest = self._ways[state][2] if state in self._ways else _LONGEST_WAY
+            if length < shortest:
+                self._ways[state] = seed, beginning, length
+
+    def way_to_one(self, random: Random) -> NodeSchedule | None:
+        """The way to the least visited of a few states."""
+        if not self._ways:
+            return None
+        candidates = random.choices(list(self._ways), k=_CANDIDATES)
+        seed, steps, length = self._ways[min(candidates, key=self.visits.__getitem__)]
+        return NodeSchedule(seed, tuple(steps[:length]))

@@ -1,0 +1,205 @@
+"""Makes random and steered runs of free nodes, and gathers their failures."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Hashable, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import replace
+from random import Random
+
+from ....harness.nodes.events import EventKind, RecordedEvent
+from ....harness.nodes.run import NodeRun
+from ....harness.nodes.schedule import NodeSchedule
+from ....harness.nodes.simulator import FaultMix, NodeSimulator
+from ....harness.simulation.session import LINEARIZABLE
+from ....support.limits import Deadline, Limit
+from ....traces.trace import Trace
+from .novelty import RareStates, outline
+from .repeating import FailureShrinker, failure_of, states_of
+from .results import NodeFailure, NodeResult, SteeredTrace
+from .steering import Steering
+from .tester import NodeTester
+from .waypoints import waypoints_of
+
+_LENGTHS = (150, 400, 1000)  # steps of a random run
+_TAILS = (0, 40, 150)  # random steps after a trace
+_COMPARED_RUNS = 3
+_FIRST_SHRINKING = 120_000  # events
+_LATER_SHRINKING = 15_000
+_SEEDS = 1 << 31
+_WORDS = {
+    EventKind.START: "starts",
+    EventKind.CRASH: "crashes",
+    EventKind.DELIVER: "deliveries",
+    EventKind.TIMEOUT: "time-outs",
+    EventKind.REQUEST: "requests",
+    EventKind.DISCONNECT: "disconnections",
+}
+
+
+class Guide:
+    """A trace to steer by, with the `best` of the attempts at it."""
+
+    def __init__(self, name: str, trace: Trace, tester: NodeTester) -> None:
+        self.waypoints = waypoints_of(trace, tester.layout)
+        self.best = SteeredTrace(name, trace.meta.property, len(trace.labels), led=0, attempts=0)
+
+    def note(self, led: int, obstacle: str, *, is_reproduced: bool) -> None:
+        """Count an attempt."""
+        best = self.best
+        if led == len(self.waypoints) < best.steps:
+            obstacle = f"step {led + 1} needs a node that the cluster lacks"
+        if (is_reproduced, led) >= (best.is_reproduced, best.led):
+            best = replace(best, led=led, obstacle=obstacle, is_reproduced=is_reproduced)
+        self.best = replace(best, attempts=best.attempts + 1)
+
+
+class NodeSearch:
+    """Each method adds a run to the `result`, and may raise LimitReached."""
+
+    def __init__(self, tester: NodeTester, seed: int, deadline: Deadline) -> None:
+        self.result = NodeResult(never_requested=tester.workload.impossible)
+        self.found: set[str] = set()
+        self._tester = tester
+        self._random = Random(seed)
+        self._deadline = deadline
+        self._clock = Deadline()
+        self._rare = RareStates()
+        tester.monitor.muted.clear()
+
+    @contextmanager
+    def limited(self) -> Iterator[None]:
+        """Leave a block at the time limit or an interrupt, and say so in the result."""
+        try:
+            yield
+        except Limit.TIME.reached():
+            self.result.is_late = True
+        except KeyboardInterrupt:
+            self.result.was_interrupted = True
+
+    def random_run(self) -> None:
+        """A run under random faults. Every second one first returns to a rare state."""
+        random = self._random
+        way = self._rare.way_to_one(random) if random.random() < 0.5 else None
+        way = way or NodeSchedule(random.randrange(_SEEDS), ())
+        with self._running(way.seed) as run:
+            for step in way.steps:
+                run.take(step)
+            self._disturb(run, _LENGTHS[0] if way.steps else random.choice(_LENGTHS))
+            self._conclude(run, settles=True)
+
+    def steered_run(self, guide: Guide) -> None:
+        """A run along a trace. Random steps may follow, since the code can be a step behind."""
+        monitor = self._tester.monitor
+        claim = guide.best.claim
+        monitor.wanted.add(claim)
+        with self._running(self._random.randrange(_SEEDS)) as run:
+            steering = Steering(self._tester, run, self._random, self._deadline.check)
+            progress = steering.follow(guide.waypoints)
+            tail = _TAILS[guide.best.attempts % len(_TAILS)]
+            self._disturb(run, tail)
+            broken = self._conclude(run, settles=not tail, steered_by=guide.best.name)
+            is_reproduced = broken == claim or claim in monitor.reached_now
+        monitor.wanted.discard(claim)
+        guide.note(progress.led, progress.obstacle, is_reproduced=is_reproduced)
+
+    @contextmanager
+    def _running(self, seed: int) -> Iterator[NodeRun]:
+        monitor = self._tester.monitor
+        result = self.result
+        reached: dict[Hashable, int] = {}
+
+        def note_change() -> None:
+            reached.setdefault(outline([monitor.share(x) for x in run.nodes]), len(run.steps))
+
+        self._deadline.check()
+        with self._tester.running(seed) as run:
+            run.on_change = note_change
+            result.runs += 1
+            try:
+                yield run
+            finally:
+                result.events += len(run.history)
+                for kind, number in Counter(x.event.kind for x in run.history).items():
+                    result.happened[_WORDS[kind]] += number
+        self._rare.add(seed, run.steps, reached)
+        result.distinct_states = len(self._rare.visits)
+        if result.runs <= _COMPARED_RUNS:
+            self._compare(NodeSchedule(seed, tuple(run.steps[: _LENGTHS[-1]])), run.history)
+
+    def _disturb(self, run: NodeRun, steps: int) -> None:
+        if steps:
+            mix = FaultMix.drawn(self._random, run)
+            world = self._tester.world
+            simulator = NodeSimulator(run, world, mix, self._random, self.result.happened)
+            simulator.disturb(steps, self._deadline.check)
+
+    def _conclude(self, run: NodeRun, *, settles: bool, steered_by: str = "") -> str | None:
+        """End the faults and judge the run. Returns the name of what has failed."""
+        tester = self._tester
+        violation = tester.violation(run)
+        faulty_steps = len(run.steps)
+        # After a broken claim, a cluster that is stuck is no news, and takes long to show.
+        if violation is None and settles and not (self.found or self.result.undecided_progress):
+            violation = tester.settle(run, self.result, self._deadline)
+        if violation is None and LINEARIZABLE not in self.found:
+            violation = tester.judge_answers(run, self.result)
+        if violation is None:
+            return None
+        if violation.name not in self.found:
+            failure = failure_of(run, violation, faulty_steps)
+            self.add(replace(failure, found_in_run=self.result.runs, steered_by=steered_by))
+        return violation.name
+
+    def add(self, failure: NodeFailure) -> None:
+        """Keep the first failure of a name."""
+        self.found.add(failure.name)
+        self._tester.monitor.muted.add(failure.name)
+        self.result.failures.append(failure)
+
+    def compare_two_runs(self, schedule: NodeSchedule) -> None:
+        """Note if the same steps give different runs."""
+        self._compare(schedule, self._history_of(schedule))
+
+    def _compare(self, schedule: NodeSchedule, history: Sequence[RecordedEvent]) -> None:
+        pairs = zip(history, self._history_of(schedule), strict=False)
+        if any(_behaviour(first) != _behaviour(second) for first, second in pairs):
+            self.result.is_deterministic = False
+
+    def _history_of(self, schedule: NodeSchedule) -> list[RecordedEvent]:
+        with self._tester.running(schedule.seed) as run:
+            for step in schedule.steps:
+                self._deadline.check()
+                run.take(step)
+            return run.history
+
+    def finished(self, *, shrinks: bool) -> NodeResult:
+        """The result, with its coverage, and with the states of each failure."""
+        tester = self._tester
+        result = self.result
+        result.coverage = tester.monitor.coverage()
+        result.never_crashed = tuple(x for x in tester.layout.hosts if x not in tester.crashing)
+        for at, failure in enumerate(result.failures):
+            tester.monitor.muted.update(result.coverage.judged, self.found)
+            tester.monitor.muted.discard(failure.name)
+            if shrinks and not result.was_interrupted:
+                events = _LATER_SHRINKING if at else _FIRST_SHRINKING
+                with self.limited():
+                    shrinker = FailureShrinker(tester, failure, events, self._deadline)
+                    result.failures[at] = shrinker.shrunk()
+        result.is_deterministic &= all(failure.repeats for failure in result.failures)
+        result.failures = [
+            replace(x, states=tuple(states_of(tester, x.history)), repeats=result.is_deterministic)
+            for x in result.failures
+        ]
+        tester.monitor.muted.clear()
+        result.seconds = self._clock.elapsed
+        return result
+
+
+def _behaviour(recorded: RecordedEvent) -> object:
+    """An event without its messages, whose identifiers and time stamps may differ harmlessly."""
+    event, reaction, _ = recorded
+    receivers = sorted(outgoing.to for outgoing in reaction.sent)
+    return event.kind, event.node, event.timer, reaction.state, receivers

@@ -1,0 +1,198 @@
+"""Leads free nodes along a trace, by its time-outs, requests, crashes, and who hears from whom.
+
+Messages are opaque, and the code may need more of them than the spec, or fewer. So for each step
+the obvious event is tried first, and then further ones, until the node's state has followed.
+Steering only chooses steps. Whatever it chooses, the run is a real one.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import islice, takewhile
+from random import Random
+from typing import NamedTuple
+
+from ....harness.nodes.events import EventKind
+from ....harness.nodes.run import Envelope, NodeRun, delivery
+from ....harness.nodes.schedule import NodeStep
+from ....harness.nodes.timing import undisturbed_steps
+from ....language.base.kinds import Kind
+from ....traces.formatting import show_briefly, step_text
+from .tester import NodeTester
+from .waypoints import Likeness, Waypoint
+
+_MOST_STEPS = 300  # for one step of the trace
+_LONGEST_WAIT = 6  # typical time-outs
+_ROUNDS = 4
+
+
+class Progress(NamedTuple):
+    """The code was `led` through the first steps of a trace, and has `followed` so many in all."""
+
+    led: int
+    followed: int
+    obstacle: str
+
+
+class Steering:
+    """One attempt at a trace. `check` is called at each step, and may raise."""
+
+    def __init__(
+        self, tester: NodeTester, run: NodeRun, random: Random, check: Callable[[], object]
+    ) -> None:
+        self._tester = tester
+        self._run = run
+        self._random = random
+        self._check = check
+        self._likeness = Likeness(tester.layout, counts_own_entries=random.random() < 0.4)
+        self._insists = random.choice((1, 1, 0.7))
+        """The chance that more is tried where the obvious event has not been enough."""
+        self._marks = [0]
+        """The length of the history after each step of the trace."""
+
+    def follow(self, waypoints: Sequence[Waypoint]) -> Progress:
+        """Try each step, even after one that has failed: the code may catch up."""
+        warm_up = self._tester.world.timeout * self._random.choice((0, 0.3))
+        if warm_up:  # Nodes connect.
+            self._take(takewhile(lambda step: step.at <= warm_up, undisturbed_steps(self._run)))
+        obstacles = []
+        for waypoint in waypoints:
+            if self._run.violated is not None:
+                break
+            obstacles.append(self._reach(waypoint))
+            self._marks.append(len(self._run.history))
+        for led, obstacle in enumerate(obstacles):
+            if obstacle:
+                text = f"step {led + 1}, {step_text(waypoints[led].label)}: {obstacle}"
+                return Progress(led, obstacles.count(""), text)
+        return Progress(len(obstacles), len(obstacles), "")
+
+    def _take(self, steps: Iterable[NodeStep], is_done: Callable[[], bool] = bool) -> int:
+        """Take steps until a goal is reached, and return the number of possible ones."""
+        taken = 0
+        for step in islice(steps, _MOST_STEPS):
+            self._check()
+            taken += self._run.take(step)
+            if self._run.violated is not None or is_done():
+                break
+        return taken
+
+    def _reach(self, waypoint: Waypoint) -> str:
+        """Lead the code through one step. Returns the way in which it has not followed."""
+        host = waypoint.host
+        share = self._tester.monitor.share
+        before = share(host)
+        kind = waypoint.label.kind
+        is_visible = any(name in before for name in waypoint.changes)
+
+        def unmet() -> list[str]:
+            return self._likeness.unmet(waypoint, before, share(host))
+
+        def has_followed() -> bool:
+            return is_visible and not unmet()
+
+        if kind in (Kind.CRASH, Kind.RESTART, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL):
+            return self._fault(waypoint)
+        if has_followed() and kind is not Kind.DELIVER:
+            return ""
+        taken = self._take(self._obvious_steps(waypoint), has_followed)
+        if unmet() and self._random.random() < self._insists:
+            taken += self._take(self._further_steps(waypoint), has_followed)
+        for name in unmet():
+            wanted = show_briefly(waypoint.changes[name][1])
+            return f"{name} of {host} is {show_briefly(share(host)[name])}, not {wanted}"
+        if kind is Kind.DELIVER and not (taken or is_visible):
+            return f"the code has sent no such message to {host}"
+        return ""
+
+    def _fault(self, waypoint: Waypoint) -> str:
+        """Crash, restart or disconnect. Other faults only decide which messages arrive later."""
+        run = self._run
+        host = waypoint.host
+        world = self._tester.world
+        match waypoint.label.kind:
+            case Kind.CRASH if host in world.crashing:
+                run.take(NodeStep(EventKind.CRASH, host))
+            case Kind.RESTART if host in world.returning:
+                run.take(NodeStep(EventKind.CRASH, host))  # Some specs do both in one step.
+                run.take(NodeStep(EventKind.START, host))
+                if not run.nodes[host].has_reported:
+                    self._take(self._waiting(host), lambda: run.nodes[host].has_reported)
+            case Kind.CRASH | Kind.RESTART:
+                return f"{host} is not crashed or restarted with these options"
+            case Kind.DROP if run.has_streams:
+                run.take(NodeStep(EventKind.DISCONNECT, host, peer=waypoint.peer))
+        return ""
+
+    def _obvious_steps(self, waypoint: Waypoint) -> Iterator[NodeStep]:
+        label = waypoint.label
+        workload = self._tester.workload
+        if label.action in workload.actions:
+            yield workload.step(self._run, waypoint.host, label.action, dict(label.parameters))
+        elif label.kind is Kind.DELIVER:
+            yield from self._arriving(self._counterparts(waypoint), again=waypoint.again)
+        elif label.kind is Kind.TIMEOUT or self._random.random() < 0.5:
+            yield from self._waiting(waypoint.host)
+
+    def _counterparts(self, waypoint: Waypoint) -> list[Envelope]:
+        """The messages that the code sent when the spec sent this one, or else the last before."""
+        waiting = self._messages(waypoint.peer, waypoint.host)
+        sending = waypoint.sent_in or len(self._marks) - 1
+        earlier = [x for x in waiting if x.sent_by < self._marks[sending]]
+        meanwhile = [x for x in earlier if x.sent_by >= self._marks[sending - 1]]
+        return meanwhile or earlier[-self._random.choice((1, 1, 3)) :]
+
+    def _further_steps(self, waypoint: Waypoint) -> Iterator[NodeStep]:
+        """Let the host talk with its peer, or with all if it has none, and let time pass."""
+        host = waypoint.host
+        is_delivery = waypoint.label.kind is Kind.DELIVER and bool(waypoint.peer)
+        peers = [waypoint.peer] if waypoint.peer else [x for x in self._run.nodes if x != host]
+        self._random.shuffle(peers)
+        since = self._marks[-1]
+        if self._run.has_streams:  # A polling node acts on what has arrived at its next timer.
+            yield NodeStep(EventKind.TIMEOUT, host)
+        for attempt in range(_ROUNDS):
+            for peer in peers:
+                yield from self._exchange(host, peer, since)
+            if is_delivery and attempt == 0:
+                yield from self._arriving(self._messages(waypoint.peer, host)[-3:])
+                continue
+            if attempt > 0 and not is_delivery and peers:  # A peer may have to give up its leader.
+                yield from self._waiting(self._random.choice(peers))
+                since = len(self._run.history)
+            yield from self._waiting(waypoint.peer if is_delivery else host)
+
+    def _exchange(self, host: str, peer: str, since: int) -> Iterator[NodeStep]:
+        """Deliver the new messages between two nodes, and the answers to those."""
+        for _ in range(_ROUNDS):
+            for sender, to in ((host, peer), (peer, host)):
+                waiting = self._messages(sender, to)
+                yield from self._arriving(
+                    [x for x in waiting if x.sent_by >= since or x.stream is not None]
+                )
+
+    def _messages(self, sender: str, to: str) -> list[Envelope]:
+        """The messages on their way to a node; from anybody if no sender is given."""
+        senders = [sender] if sender else self._run.nodes
+        return [envelope for name in senders for envelope in self._run.links[name, to].values()]
+
+    def _arriving(self, envelopes: list[Envelope], *, again: bool = False) -> Iterator[NodeStep]:
+        """Deliver messages, each after those that it cannot overtake."""
+        run = self._run
+        for envelope in envelopes:
+            first = None
+            while first is not envelope and run.holds(envelope) and run.nodes[envelope.to].is_up:
+                first = run.next_in_line(envelope)
+                yield delivery(first, again=again and first is envelope)
+
+    def _waiting(self, host: str) -> Iterator[NodeStep]:
+        """Let a node's time pass until it acts. Where clocks keep step, it passes for all."""
+        run = self._run
+        status = run.nodes[host]
+        until = status.due + _LONGEST_WAIT * self._tester.world.timeout
+        own = NodeStep(EventKind.TIMEOUT, host)
+        while status.timers and status.due <= until:
+            step = next(undisturbed_steps(run), own) if run.options.is_timed else own
+            yield step
+            if step[:2] == own[:2] and (run.changed or run.sent):
+                return

@@ -1,0 +1,176 @@
+"""Opens runs of free nodes, and judges each by the claims, its progress and its answers."""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, closing, contextmanager
+from functools import cached_property
+from random import Random
+from typing import TYPE_CHECKING, NamedTuple, Self
+
+from ....harness.nodes.events import ClusterSetup, NodeSystem, RecordedEvent
+from ....harness.nodes.options import NodeOptions
+from ....harness.nodes.run import NodeRun, Watch
+from ....harness.nodes.simulator import Environment, FaultMix, NodeSimulator
+from ....harness.nodes.timing import typical_timeout
+from ....harness.simulation.session import LINEARIZABLE, RAISES, SETTLES
+from ....language.base.kinds import Kind
+from ....language.instance import Instance
+from ....language.observable import observable
+from ....support.limits import Deadline
+from ....traces.trace import stored
+from .claims import ClaimMonitor
+from .clients import Workload
+from .layout import ClusterLayout
+from .results import FailureKind, NodeResult
+
+if TYPE_CHECKING:
+    from ..histories import SpecModel
+
+_HISTORY_SECONDS = 10
+_HISTORY_BYTES = 256 << 20
+_DELAYS_IN_A_TIMEOUT = 8
+
+
+class Violation(NamedTuple):
+    """The reason why a run has failed."""
+
+    kind: FailureKind
+    name: str
+    text: str = ""
+
+
+class NodeTester:
+    """Some code, attached to an instance of a spec. Leaving the context closes the system."""
+
+    def __init__(
+        self,
+        instance: Instance,
+        system: NodeSystem,
+        options: NodeOptions,
+        flaws: tuple[str, ...] = (),
+    ) -> None:
+        """The system's own options go on top of `options`. Raises UsageError."""
+        self.instance = instance
+        self.system = system
+        self.flaws = flaws
+        try:
+            self.options = options.updated(system.options())
+            semantics = observable(instance)
+            self.layout = ClusterLayout(semantics, self.options)
+            self.crashing = self.layout.fault_targets(Kind.CRASH)
+            self.workload = Workload(semantics, self.layout, self.options)
+            self.monitor = ClaimMonitor(instance, self.layout, self.options)
+        except BaseException:
+            system.close()
+            raise
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.system.close()
+
+    @cached_property
+    def world(self) -> Environment:
+        """The faults and requests that runs can have. This may run the code, to measure it."""
+        return Environment(
+            timeout=self.options.timeout or self._measured_timeout(),
+            crashing=self.crashing,
+            returning=self.layout.fault_targets(Kind.RESTART),
+            request=self.workload.drawn,
+        )
+
+    def _measured_timeout(self) -> float:
+        def validate(recorded: RecordedEvent) -> None:
+            self.monitor.see(recorded)
+
+        with self._opened(0, validate, math.inf) as run:
+            return typical_timeout(run, self.workload.drawn(run, Random(0), ""))
+
+    def running(self, seed: int) -> AbstractContextManager[NodeRun]:
+        """A run whose nodes have just started."""
+        return self._opened(seed, self.monitor.see, self.world.timeout / _DELAYS_IN_A_TIMEOUT)
+
+    @contextmanager
+    def _opened(self, seed: int, watch: Watch, longest_delay: float) -> Iterator[NodeRun]:
+        setup = ClusterSetup(
+            nodes=tuple(self.layout.hosts),
+            parameters=stored(self.instance.parameters),
+            flaws=self.flaws,
+            seed=seed,
+            options=self.options,
+        )
+        self.monitor.begin()
+        with closing(self.system.open(setup)) as cluster:
+            yield NodeRun(cluster, setup, watch, longest_delay)
+
+    def violation(self, run: NodeRun) -> Violation | None:
+        """The claim or the panic that has ended a run."""
+        if run.violated is None:
+            return None
+        if run.violated == RAISES:
+            return Violation(FailureKind.PANIC, RAISES, run.history[-1].reaction.panic)
+        return Violation(FailureKind.CLAIM, run.violated)
+
+    def settle(self, run: NodeRun, result: NodeResult, deadline: Deadline) -> Violation | None:
+        """End the faults, and demand progress unless a node stays down. Raises LimitReached."""
+        monitor = self.monitor
+        if any(not x.is_up and name not in self.world.returning for name, x in run.nodes.items()):
+            return None
+
+        def open_work() -> str:
+            for name, status in run.nodes.items():
+                if not status.has_reported:
+                    return f"{name} has not reported a state since its start"
+            return monitor.unsettled()
+
+        monitor.faults_end()
+        simulator = NodeSimulator(run, self.world, FaultMix(), Random(run.setup.seed), Counter())
+        has_settled = simulator.settle(
+            lambda: not (open_work() or monitor.overdue()), deadline.check
+        )
+        if run.violated is not None:
+            return self.violation(run)
+        if has_settled is None:
+            result.undecided_progress += 1
+            return None
+        if has_settled:
+            result.settled += 1
+            return None
+        if claim := monitor.overdue():
+            return Violation(FailureKind.CLAIM, claim, "it stays false after the faults have ended")
+        return Violation(FailureKind.PROGRESS, SETTLES, open_work())
+
+    def judge_answers(self, run: NodeRun, result: NodeResult) -> Violation | None:
+        """Give the clients' history to the history checker."""
+        if self.options.answers is None:
+            return None
+        from ..histories import check_history
+        from ..histories.result import Verdict
+
+        events = self.workload.history(run.history).events
+        if not (answers := sum(event["type"] == "ok" for event in events)):
+            return None
+        judged = check_history(
+            events, self._history_model, time_limit=_HISTORY_SECONDS, max_memory=_HISTORY_BYTES
+        )
+        if judged.verdict is Verdict.VIOLATED:
+            return Violation(FailureKind.ANSWERS, LINEARIZABLE, "\n".join(judged.lines()))
+        if judged:
+            result.answers += answers
+        else:
+            result.undecided_histories += 1
+        return None
+
+    @cached_property
+    def _history_model(self) -> str | SpecModel | None:
+        if self.options.answers != "spec" or self.instance.spec is None:
+            return self.options.answers
+        from ..histories import SpecModel
+
+        actions = observable(self.instance).actions
+        unlogged = [name for name in actions if name not in self.workload.actions]
+        return SpecModel(self.instance.spec, self.instance.parameters, unlogged=unlogged)

@@ -1,0 +1,304 @@
+"""Takes the steps of a schedule on a cluster, and keeps its messages, timers and clocks.
+
+A step that is impossible, or that would break a guarantee of the options, is not taken. So every
+sequence of steps gives a run that could really happen, whoever has chosen them.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Hashable, Iterator
+from dataclasses import dataclass, field
+from typing import Any
+
+from ...support.suggestions import unknown
+from ..sessions.guarantees import NetworkGuarantee
+from ..simulation.session import RAISES
+from ..simulation.steps import CrashPoint
+from .events import TICK, Cluster, ClusterSetup, EventKind, NodeEvent, Reaction, RecordedEvent
+from .schedule import NodeStep
+
+Watch = Callable[[RecordedEvent], str | None]
+"""Sees each event, and returns the name of a claim that it breaks."""
+
+_STARTING = 200  # timers that a node gets to finish its start, after a crash inside an event
+_UNREPORTED = object()
+
+
+@dataclass(eq=False, slots=True)
+class Envelope:
+    """A message on its way. `sent_by` is a position in the history; see `NodeStep` for `origin`."""
+
+    sender: str
+    to: str
+    message: Any
+    stream: Hashable
+    origin: tuple[int, int]
+    sent_by: int
+    sent_at: float
+    is_news: bool
+    """True if the sender's state has changed in the same event."""
+
+
+@dataclass(slots=True)
+class NodeStatus:
+    """The driver's knowledge of a node. `timers` has the times at which they are due."""
+
+    is_up: bool = False
+    has_reported: bool = False
+    clock: float = 0
+    timers: dict[str, float] = field(default_factory=dict)
+    due: float = math.inf
+    """The time of the earliest timer."""
+    state: dict[str, Any] = field(default_factory=dict)
+
+
+class NodeRun:
+    """A cluster and its `history`. Nothing more happens once something is `violated`.
+
+    With `bounded_delay`, no message takes more than `longest_delay` milliseconds.
+    """
+
+    def __init__(
+        self, cluster: Cluster, setup: ClusterSetup, watch: Watch, longest_delay: float = math.inf
+    ) -> None:
+        """Start all nodes."""
+        self.setup = setup
+        self.options = setup.options
+        self.nodes = {name: NodeStatus() for name in setup.nodes}
+        self.links: dict[tuple[str, str], dict[tuple[int, int], Envelope]] = {
+            (sender, to): {} for sender in setup.nodes for to in setup.nodes
+        }
+        """The messages that have not arrived, oldest first. A lost message stays here."""
+        self.steps: list[NodeStep] = []
+        self.history: list[RecordedEvent] = []
+        self.violated: str | None = None
+        self.sent: list[Envelope] = []
+        self.changed: list[str] = []
+        """The messages that the last step has sent, and the variables that it has changed."""
+        self.latest: float = 0
+        """The latest time that any clock has shown."""
+        self.next_request = 1
+        self.has_streams = False
+        self.on_change: Callable[[], None] = lambda: None
+        """Is called after each step that changes a state."""
+        self.needs = self.options.guarantees
+        self._cluster = cluster
+        self._watch = watch
+        self._is_timed = self.options.is_timed
+        self._is_ordered = NetworkGuarantee.ORDER in self.needs
+        is_prompt = NetworkGuarantee.BOUNDED_DELAY in self.needs
+        self._longest_delay = longest_delay if is_prompt else math.inf
+        self._serial = 0
+        self._highest_serial = 0
+        for name in setup.nodes:
+            self._happen(NodeEvent(EventKind.START, name, 0))
+
+    @property
+    def next_serial(self) -> int:
+        """A serial that no step has had."""
+        return self._highest_serial + 1
+
+    def in_flight(self) -> Iterator[Envelope]:
+        """All messages that have not arrived."""
+        for link in self.links.values():
+            yield from link.values()
+
+    def holds(self, envelope: Envelope) -> bool:
+        """True if a message can still arrive."""
+        return envelope.origin in self.links[envelope.sender, envelope.to]
+
+    def next_in_line(self, envelope: Envelope) -> Envelope:
+        """The oldest message that has to arrive before this one can, or else this one."""
+        is_fifo = self._is_ordered and NetworkGuarantee.NO_LOSS in self.needs
+        if envelope.stream is None and not is_fifo:
+            return envelope
+        waiting = self.links[envelope.sender, envelope.to].values()
+        return next(other for other in waiting if other.stream == envelope.stream)
+
+    def take(self, step: NodeStep) -> bool:
+        """Take a step if it is possible. One without a serial gets the next."""
+        self.sent = []
+        self.changed = []
+        if self.violated is not None or not self._is_possible(step):
+            return False
+        if (now := self._time_of(step)) is None:
+            return False
+        if not step.serial:
+            step = step._replace(serial=self.next_serial)
+        self._serial = step.serial
+        self._highest_serial = max(self._highest_serial, step.serial)
+        self.steps.append(step)
+        match step.kind:
+            case EventKind.TIMEOUT:
+                self._fire(step.node, step.cut)
+            case EventKind.DELIVER:
+                self._deliver(step, now)
+            case EventKind.DISCONNECT:
+                self._disconnect(step.node, step.peer)
+            case EventKind.CRASH:
+                self._happen(NodeEvent(step.kind, step.node, now, cut=step.cut or CrashPoint(0)))
+            case _:
+                event = NodeEvent(step.kind, step.node, now, request=step.request, cut=step.cut)
+                self._happen(event)
+        if step.request is not None:
+            self.next_request = step.request.id + 1
+        if self.changed:
+            self.on_change()
+        return True
+
+    def _is_possible(self, step: NodeStep) -> bool:
+        if (status := self.nodes.get(step.node)) is None:
+            return False
+        match step.kind:
+            case EventKind.TIMEOUT:
+                return bool(status.timers)
+            case EventKind.DELIVER:
+                envelope = self._envelope(step)
+                return envelope is not None and (status.is_up or envelope.stream is None)
+            case EventKind.START:
+                return not status.is_up
+            case EventKind.DISCONNECT:
+                return step.peer in self.nodes and NetworkGuarantee.NO_LOSS not in self.needs
+            case EventKind.REQUEST:
+                return status.has_reported
+            case EventKind.CRASH:
+                return status.is_up
+
+    def _time_of(self, step: NodeStep) -> float | None:
+        """The time of a step on its node's clock; None if something else must come first."""
+        status = self.nodes[step.node]
+        if not self._is_timed:
+            return min(max(step.at, status.clock), status.due)
+        limit = min(other.due for other in self.nodes.values())
+        if self._longest_delay < math.inf:
+            for envelope in self.in_flight():
+                if envelope.stream is None or self.nodes[envelope.to].is_up:
+                    limit = min(limit, envelope.sent_at + self._longest_delay)
+        if step.kind is EventKind.TIMEOUT and status.due > limit:
+            return None
+        return max(min(step.at, limit), self.latest)
+
+    def _envelope(self, step: NodeStep) -> Envelope | None:
+        """The message that a step delivers. If it was not sent in this run, the newest does."""
+        if not (link := self.links.get((step.peer, step.node))):
+            return None
+        origin = step.origin if step.origin in link else next(reversed(link))
+        return self.next_in_line(link[origin])
+
+    def _deliver(self, step: NodeStep, now: float) -> None:
+        envelope = self._envelope(step)
+        assert envelope is not None
+        if envelope.origin != step.origin:
+            self.steps[-1] = step._replace(origin=envelope.origin)
+        link = self.links[step.peer, step.node]
+        is_datagram = envelope.stream is None
+        if is_datagram and self._is_ordered:
+            for overtaken in list(link)[: list(link).index(envelope.origin)]:
+                if link[overtaken].stream is None:
+                    del link[overtaken]
+        if not (step.again and is_datagram and NetworkGuarantee.NO_COPIES not in self.needs):
+            del link[envelope.origin]
+        if self.nodes[step.node].is_up:
+            event = NodeEvent(step.kind, step.node, now, step.peer, envelope.message, cut=step.cut)
+            self._happen(event, envelope.sent_by)
+
+    def _fire(self, node: str, cut: CrashPoint | None) -> None:
+        timers = self.nodes[node].timers
+        timer = min(timers, key=timers.__getitem__)
+        self._happen(NodeEvent(EventKind.TIMEOUT, node, timers.pop(timer), timer=timer, cut=cut))
+
+    def _disconnect(self, node: str, peer: str) -> None:
+        ends = (node, peer), (peer, node)
+        for end in ends:
+            self.links[end] = {key: x for key, x in self.links[end].items() if x.stream is None}
+        for told, other in ends:
+            if (status := self.nodes[told]).is_up:
+                now = self.latest if self._is_timed else status.clock
+                self._happen(NodeEvent(EventKind.DISCONNECT, told, now, other))
+
+    # Events and reactions
+
+    def _happen(self, event: NodeEvent, sent_by: int | None = None) -> None:
+        if self.violated is not None:
+            return
+        reaction = self._cluster.handle(event)
+        recorded = RecordedEvent(event, reaction, sent_by)
+        self.violated = RAISES if reaction.panic else self._watch(recorded)
+        status = self.nodes[event.node]
+        status.clock = event.now
+        status.is_up = event.cut is None
+        self.latest = max(self.latest, event.now)
+        self._note_state(status, reaction)
+        self._note_timers(status, event, reaction)
+        if reaction.sent:
+            self._post(event, reaction)
+        self.history.append(recorded)
+        if not status.is_up:
+            self._after_crash(event)
+
+    def _note_state(self, status: NodeStatus, reaction: Reaction) -> None:
+        if not status.is_up:
+            status.has_reported = False
+        elif reaction.state is not None:
+            status.has_reported = True
+            if reaction.state != status.state:
+                for name, value in reaction.state.items():
+                    if status.state.get(name, _UNREPORTED) != value:
+                        status.state[name] = value
+                        self.changed.append(name)
+
+    def _note_timers(self, status: NodeStatus, event: NodeEvent, reaction: Reaction) -> None:
+        timers = status.timers
+        for timer, delay in reaction.timers.items():
+            if delay is None:
+                timers.pop(timer, None)
+            else:
+                timers[timer] = event.now + max(delay, 0)
+        if not status.is_up:
+            timers.clear()
+        elif self.options.tick and TICK not in timers:
+            timers[TICK] = event.now + self.options.tick
+        status.due = min(timers.values()) if timers else math.inf
+
+    def _post(self, event: NodeEvent, reaction: Reaction) -> None:
+        for to, message, stream in reaction.sent:
+            if to not in self.nodes:
+                raise unknown(f"receiver of a message from {event.node}", str(to), self.setup.nodes)
+            link = self.links[event.node, to]
+            serial, position = next(reversed(link), (-1, 0))
+            envelope = Envelope(
+                sender=event.node,
+                to=to,
+                message=message,
+                stream="connection" if stream is None and self.options.connections else stream,
+                origin=(self._serial, position + 1 if serial == self._serial else 0),
+                sent_by=len(self.history),
+                sent_at=event.now,
+                is_news=bool(self.changed),
+            )
+            link[envelope.origin] = envelope
+            self.sent.append(envelope)
+            self.has_streams |= envelope.stream is not None
+
+    def _after_crash(self, event: NodeEvent) -> None:
+        """Tell the peers. After a crash inside an event, only a restart shows what was stored."""
+        node = event.node
+        if self.options.connections:
+            for peer in self.nodes:
+                self._disconnect(node, peer)
+        if event.kind is EventKind.CRASH:
+            return
+        self._happen(NodeEvent(EventKind.START, node, event.now))
+        status = self.nodes[node]
+        for _ in range(_STARTING):
+            if status.has_reported or not status.timers or self._is_timed:
+                return
+            self._fire(node, None)
+
+
+def delivery(envelope: Envelope, *, again: bool = False) -> NodeStep:
+    """The step in which a message arrives, while no time passes."""
+    return NodeStep(
+        EventKind.DELIVER, envelope.to, peer=envelope.sender, origin=envelope.origin, again=again
+    )
