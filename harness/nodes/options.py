@@ -26,6 +26,8 @@ class NodeOptions:
     """True if one host runs the first member of each set in `hosts`, the next one the second."""
     requests: tuple[str, ...] | None = None
     """The actions that clients ask for. By default, those that the spec marks as requests."""
+    once: tuple[str, ...] = ()
+    """The requests that a run has only once, such as the start of the one transaction."""
     fresh: tuple[str, ...] = ()
     """The node sets that only name payloads, so that each request can have a new member."""
     answers: str | None = None
@@ -67,7 +69,7 @@ OPTION_NAMES = tuple(option.name for option in fields(NodeOptions))
 
 def _checked(name: str, value: Any) -> Any:
     match name:
-        case "hosts" | "others" | "requests" | "fresh" | "skip":
+        case "hosts" | "others" | "requests" | "once" | "fresh" | "skip":
             return _names(name, value)
         case "needs":
             for need in _names(name, value):

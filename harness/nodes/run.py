@@ -89,6 +89,7 @@ class NodeRun:
         self._is_ordered = NetworkGuarantee.ORDER in self.needs
         is_prompt = NetworkGuarantee.BOUNDED_DELAY in self.needs
         self._longest_delay = longest_delay if is_prompt else math.inf
+        self._used_up: set[str] = set()
         self._serial = 0
         self._highest_serial = 0
         for name in setup.nodes:
@@ -143,6 +144,8 @@ class NodeRun:
                 self._happen(event)
         if step.request is not None:
             self.next_request = step.request.id + 1
+            if step.request.action in self.options.once:
+                self._used_up.add(step.request.action)
         if self.changed:
             self.on_change()
         return True
@@ -161,7 +164,8 @@ class NodeRun:
             case EventKind.DISCONNECT:
                 return step.peer in self.nodes and NetworkGuarantee.NO_LOSS not in self.needs
             case EventKind.REQUEST:
-                return status.has_reported
+                assert step.request is not None
+                return status.has_reported and step.request.action not in self._used_up
             case EventKind.CRASH:
                 return status.is_up
 

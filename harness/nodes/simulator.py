@@ -117,7 +117,7 @@ class NodeSimulator:
             self._next(check)
 
     def settle(self, is_done: Callable[[], bool], check: Callable[[], object]) -> bool | None:
-        """Go on without faults until the work is done. None if the steps ran out before the time."""
+        """Go on without faults until the work is done. None if the steps ran out first."""
         run = self._run
         self._is_settling = True
         self._adopt_messages(datagrams=0)

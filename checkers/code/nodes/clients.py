@@ -60,7 +60,7 @@ class Workload:
         return self.step(run, host, action, values)
 
     def step(self, run: NodeRun, host: str, action: str, values: Mapping[str, Value]) -> NodeStep:
-        """A certain request. A member of a `fresh` set is replaced by one that is new in the run."""
+        """A certain request. A member of a `fresh` set is replaced by a new one."""
         number = run.next_request
         arguments = {}
         for name in self._domains[action]:

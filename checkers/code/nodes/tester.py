@@ -19,6 +19,7 @@ from ....harness.simulation.session import LINEARIZABLE, RAISES, SETTLES
 from ....language.base.kinds import Kind
 from ....language.instance import Instance
 from ....language.observable import observable
+from ....support.errors import UsageError
 from ....support.limits import Deadline
 from ....traces.trace import stored
 from .claims import ClaimMonitor
@@ -85,14 +86,14 @@ class NodeTester:
 
     def _measured_timeout(self) -> float:
         def validate(recorded: RecordedEvent) -> None:
-            self.monitor.see(recorded)
+            self._see(recorded)
 
         with self._opened(0, validate, math.inf) as run:
             return typical_timeout(run, self.workload.drawn(run, Random(0), ""))
 
     def running(self, seed: int) -> AbstractContextManager[NodeRun]:
         """A run whose nodes have just started."""
-        return self._opened(seed, self.monitor.see, self.world.timeout / _DELAYS_IN_A_TIMEOUT)
+        return self._opened(seed, self._see, self.world.timeout / _DELAYS_IN_A_TIMEOUT)
 
     @contextmanager
     def _opened(self, seed: int, watch: Watch, longest_delay: float) -> Iterator[NodeRun]:
@@ -106,6 +107,12 @@ class NodeTester:
         self.monitor.begin()
         with closing(self.system.open(setup)) as cluster:
             yield NodeRun(cluster, setup, watch, longest_delay)
+
+    def _see(self, recorded: RecordedEvent) -> str | None:
+        try:
+            return self.monitor.see(recorded)
+        except UsageError as error:
+            raise self.system.explained(error) from None
 
     def violation(self, run: NodeRun) -> Violation | None:
         """The claim or the panic that has ended a run."""
