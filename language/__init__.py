@@ -5,6 +5,7 @@ from typing import TYPE_CHECKING
 from .. import moved  # noqa: F401 - keeps old import paths working
 from ..support.errors import UsageError
 from .base.diagnostics import SpecErrors
+from .declare.code_rules import derives, for_nodes, recovers
 from .declare.declarations import (
     action,
     always_possible,
@@ -54,6 +55,7 @@ from .process.declaration import point, process
 from .runtime.collections import Bag
 from .spec import Spec
 from .values.core import Node
+from .values.reported import from_client
 
 if TYPE_CHECKING:
     from .instance import Instance, instantiate
@@ -92,12 +94,15 @@ __all__ = [
     "constraint",
     "crash",
     "deliver",
+    "derives",
     "drop",
     "duplicate",
     "durable",
     "each",
     "empty",
     "flaw",
+    "for_nodes",
+    "from_client",
     "heal",
     "instantiate",
     "invariant",
@@ -109,6 +114,7 @@ __all__ = [
     "point",
     "process",
     "record",
+    "recovers",
     "refines",
     "request",
     "require",

@@ -1,0 +1,99 @@
+"""The rules by which a spec's claims apply to running code. No engine for specs sees them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from types import FunctionType
+from typing import Any, TypeVar
+
+from ...support.errors import UsageError
+from ..base.kinds import Kind
+from .declarations import mark_given_by, mark_of
+
+F = TypeVar("F", bound=Callable[..., Any])
+Trigger = str | Callable[..., Any]
+"""The name of an action, or a kind of step such as `crash`."""
+
+
+@dataclass(frozen=True)
+class DerivesMark:
+    """The arguments of `derives`."""
+
+    variables: tuple[str, ...]
+    on: frozenset[str | Kind]
+    adds: Mapping[str, Any]
+
+
+@dataclass(frozen=True)
+class RecoversMark:
+    """The mark that `recovers` leaves."""
+
+
+@dataclass(frozen=True)
+class ForNodesMark:
+    """The arguments of `for_nodes`."""
+
+    always: bool = False
+    lags: bool = False
+    unless: Callable[..., object] | None = None
+
+
+RuleMark = DerivesMark | RecoversMark | ForNodesMark
+
+
+def derives(
+    *variables: str,
+    on: Trigger | tuple[Trigger, ...] = (),
+    adds: Mapping[str, Any] | None = None,
+) -> Callable[[F], F]:
+    """A rule that keeps variables which code does not have, by changing them in place.
+
+    It takes `(spec)` or `(before, spec)`, and runs when something that it reads has changed. With
+    `on`, it runs at those actions or kinds of step, and takes the spec and any of the action's
+    parameters. `adds` gives the types of variables that the rule needs and the spec lacks.
+    """
+    if not variables or not all(isinstance(name, str) for name in variables):
+        raise UsageError('write @derives("elected"), with the name of a variable')
+    triggers = on if isinstance(on, tuple) else (on,)
+    mark = DerivesMark(variables, frozenset(map(_trigger, triggers)), adds or {})
+    return lambda function: _marked(function, mark)
+
+
+def recovers(function: F) -> F:
+    """A rule `(before, spec)` that is true once a cluster has made progress after its faults."""
+    return _marked(function, RecoversMark())
+
+
+def for_nodes(
+    *, always: bool = False, lags: bool = False, unless: Callable[..., object] | None = None
+) -> Callable[[F], F]:
+    """Adjust a claim for free nodes, whose design may differ from the spec's.
+
+    With `always`, it counts even if the manifest leaves it out. An invariant that `lags` may be
+    false for a while. `unless` takes the claim's arguments, and is true of a harmless violation.
+    """
+    return lambda function: _marked(function, ForNodesMark(always, lags, unless))
+
+
+def rule_mark(function: object) -> RuleMark | None:
+    """The mark that one of these decorators has left on a function."""
+    return vars(function).get("__quorate_rule__") if type(function) is FunctionType else None
+
+
+def _marked(function: F, mark: RuleMark) -> F:
+    if not isinstance(function, FunctionType) or rule_mark(function):
+        raise UsageError("a `def` takes one of @derives(...), @recovers and @for_nodes(...)")
+    if mark_of(function) and not isinstance(mark, ForNodesMark):
+        raise UsageError(f"{function.__name__} is a step or a claim: write the rule separately")
+    vars(function)["__quorate_rule__"] = mark
+    return function
+
+
+def _trigger(given: Trigger) -> str | Kind:
+    if isinstance(given, str):
+        return given
+    mark = mark_given_by(given)
+    if mark is None or not isinstance(mark.kind, Kind):
+        raise UsageError('`on` is the name of an action or a kind of step: on="propose", on=crash')
+    return mark.kind
