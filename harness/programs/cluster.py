@@ -158,9 +158,7 @@ class ProgramCluster:
         if self._messages > MOST_MESSAGES:
             raise self.channel.fault(f"has sent more than {MOST_MESSAGES:,} messages in one run")
         count = len(effects)
-        # A disk of the program's own has all writes of the event, and one of them may say that a
-        # message was sent. Holding that message back is only fair if the network could lose it.
-        if event.cut is not None and (self._may_lose or self._stored or reaction.points):
+        if event.cut is not None and (reaction.points or self._can_hold_back(effects)):
             effects = effects[: max(0, event.cut.effects - reaction.points)]
         reaction.points += count
         for effect in effects:
@@ -171,6 +169,15 @@ class ProgramCluster:
             except (TypeError, KeyError):
                 pass
             self._take_rare_effect(event.node, effect, reaction)
+
+    def _can_hold_back(self, effects: list[Any]) -> bool:
+        """True if a crash may fall before one of these sends.
+
+        A disk of the program's own has all writes of the event, and one of them may say that a
+        message was sent. Holding that message back is only fair if the network could lose it.
+        """
+        stores = any(type(effect) is dict and effect.get("store") is not None for effect in effects)
+        return self._may_lose or stores or bool(self._stored)
 
     def _take_rare_effect(self, node: str, effect: Any, reaction: Reaction) -> None:
         place = 'an entry of "send"'
