@@ -15,6 +15,7 @@ import os
 import queue
 import random
 import select
+import selectors
 import signal
 import socket
 import subprocess
@@ -40,7 +41,7 @@ from .files import file_functions
 from .program_loops import make_loop, run_loop
 from .scheduler import Scheduler, here, unscheduled
 from .set_order import hash_by_number
-from .sockets import FIRST_FD, SimulatedSocket, SocketEndpoint, is_local
+from .sockets import FIRST_FD, SimulatedSocket, is_local
 from .sqlite_commits import sqlite_methods
 from .sqlite_locks import reporting_commits, sleeping_virtually
 
@@ -126,6 +127,7 @@ def _install() -> None:
         (subprocess.Popen, "__init__", program),
         (asyncio.BaseEventLoop, "__init__", _escapes("it makes an event loop of another kind")),
         (asyncio.SelectorEventLoop, "__init__", make_loop),
+        (selectors.DefaultSelector, "__init__", _make_selector),
         (
             asyncio.BaseEventLoop,
             "run_forever",
@@ -473,7 +475,7 @@ def _new_socket(cls: Any, family: int = -1, type: int = -1, *args: Any, **option
         scheduler.escape("it uses a real socket")
     family = socket.AF_INET if family == -1 else family
     kind = socket.SOCK_STREAM if type == -1 else type
-    return SocketEndpoint(scheduler.network, family, kind).socket()
+    return scheduler.network.endpoint(family, kind).socket()
 
 
 def _resolved(scheduler: Scheduler, host: Any, port: Any, *args: Any, **options: Any) -> Any:
@@ -486,6 +488,12 @@ def _resolved(scheduler: Scheduler, host: Any, port: Any, *args: Any, **options:
         host = "::1" if given.get("family") == socket.AF_INET6 else "127.0.0.1"
     given["flags"] = (given.get("flags", 0) | socket.AI_NUMERICHOST) & ~socket.AI_ADDRCONFIG
     return _getaddrinfo(host, port, **given)
+
+
+def _make_selector(_: Scheduler, selector: Any) -> None:
+    """`DefaultSelector.__init__`. The system's epoll or kqueue knows no socket in memory."""
+    selector.__class__ = selectors.SelectSelector
+    selector.__init__()
 
 
 class _SimulatedPoll:

@@ -142,9 +142,13 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
     _asyncgens: Any
     _task_factory: Any
 
-    def __init__(self, chooser: DelayChooser) -> None:
+    def __init__(
+        self,
+        chooser: DelayChooser,
+        network: Callable[[Scheduler], SimulatedNetwork] = SimulatedNetwork,
+    ) -> None:
         self.scheduler = Scheduler(chooser)
-        self.network = self.scheduler.network = SimulatedNetwork(self.scheduler)
+        self.network = self.scheduler.network = network(self.scheduler)
         self.threads = threads.ThreadScheduler(self.scheduler, self.raised)
         self.hosts = Hosts(self)
         self.faults = self.scheduler.faults = FaultTargets(self.network, self)
@@ -172,6 +176,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         """If it is a list, exceptions that nobody retrieves go there and do not end the run."""
         self.usual: set[str] | None = None
         """If it is a set, that holds only for exceptions with these signatures."""
+        self.on_error: Callable[[BaseException], None] | None = None
+        """If it is set, it gets the exceptions that nobody handles, and the run goes on."""
         self.on_timer: Callable[[float], None] | None = None
         self.loops = weakref.WeakSet[SimulatedLoop]()
         """The loops that the program has made. They use this one's `shared` attributes."""
@@ -412,6 +418,9 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             text = f"it needs a socket's real descriptor ({line})"
             self.scheduler.end(AbortReason(AbortKind.ESCAPED, text))
         elif not isinstance(error, RunAborted) and not _follows_a_death(error):
+            if self.on_error is not None:
+                self.on_error(error)
+                return
             found = _described(who, error, handled=handled)
             is_usual = self.usual is None or found.signature in self.usual
             if self.unread is None or handled or isinstance(error, AssertionError) or not is_usual:
@@ -426,13 +435,16 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         waiting = self.threads.deadlock or (*first, *self.waiting())
         self.scheduler.end(AbortReason(AbortKind.STUCK, "it waits for ever", "waits", waiting))
 
-    def find_unretrieved(self) -> None:
+    def find_unretrieved(self, kinds: tuple[type[BaseException], ...] = (BaseException,)) -> None:
         """End the run for a task whose exception nobody read, or whose assertion was dropped.
 
         A function that has read an exception and then logged it does not count as a reader.
+        An exception that is neither logged nor of one of the `kinds` may still be read later.
         """
         for task in list[Any]((*(self._failed or ()), *filter(_has_raised, self.tasks))):
             if task.group is not None and task.group.held:  # its parent has had no chance to ask
+                continue
+            if not (task in self._logged or isinstance(task._exception, kinds)):
                 continue
             unread = task._log_traceback
             task._log_traceback = False

@@ -11,6 +11,9 @@ import gc
 import weakref
 from collections.abc import Callable, Iterator
 from functools import partial, partialmethod
+from inspect import getattr_static
+from logging import Logger
+from types import FunctionType, ModuleType
 from typing import Any
 
 from ...language.base.sources import module_file
@@ -38,7 +41,43 @@ class NumberedFuture(asyncio.Future[Any]):
 def hash_by_number(assign: Callable[[type, str, Any], None] = setattr) -> None:
     """Change the classes of asyncio and of the program. An object keeps its number for life."""
     classes = set(filter(_is_plain, _subclasses(object)))
-    for instance in _instances(classes):
+    _number(classes, _instances(classes), assign)
+
+
+def number_module(module: ModuleType) -> None:
+    """Change the classes of a module that has just been imported, for good."""
+    defined = (value for value in vars(module).values() if issubclass(type(value), type))
+    own = (cls for cls in defined if cls.__module__ == module.__name__)
+    classes = {cls for cls in own if _is_changeable(cls) and _has_no_own_hash(cls)}
+    if classes:
+        _number(classes, _reachable_instances(module, classes), setattr)
+
+
+def _has_no_own_hash(cls: Any) -> bool:
+    return cls.__hash__ is object.__hash__ or isinstance(
+        getattr_static(cls, "__hash__"), partialmethod
+    )
+
+
+def _reachable_instances(module: ModuleType, classes: set[type]) -> Iterator[object]:
+    """The objects of these classes among the data of a module and of its own classes."""
+    found = [value for name, value in vars(module).items() if not name.startswith("__")]
+    seen: set[int] = set()
+    for value in found:  # It grows on the way.
+        kind = type(value)
+        is_imported = issubclass(kind, type) and value.__module__ != module.__name__
+        if id(value) in seen or is_imported or kind in (ModuleType, FunctionType, Logger):
+            continue
+        seen.add(id(value))
+        found += gc.get_referents(value)
+        if kind in classes:
+            yield value
+
+
+def _number(
+    classes: set[type], instances: Iterator[object], assign: Callable[[type, str, Any], None]
+) -> None:
+    for instance in instances:
         if id(instance) not in _hashes:  # it may be in a set already
             _keep(instance, object.__hash__(instance))
     for cls in classes:
@@ -83,6 +122,10 @@ def _may_change(cls: Any) -> bool:
         return False
     if issubclass(cls, asyncio.AbstractEventLoop):  # it is hashed for every step of a task
         return False
+    return _is_changeable(cls)
+
+
+def _is_changeable(cls: Any) -> bool:
     changeable = cls.__flags__ & (_HEAP_TYPE | _IMMUTABLE) == _HEAP_TYPE
     return bool(changeable and cls.__weakrefoffset__)
 

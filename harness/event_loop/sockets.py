@@ -76,6 +76,10 @@ class SimulatedNetwork:
         self.fds = FIRST_FD
         self.ports = 40_000
 
+    def endpoint(self, family: int, kind: int, name: str = "") -> SocketEndpoint:
+        """Open a socket."""
+        return SocketEndpoint(self, family, kind, name)
+
     def at(self, kind: int, address: Any) -> SocketEndpoint | None:
         """The socket that gets what is sent to an address."""
         if not isinstance(address, tuple):
@@ -206,10 +210,13 @@ class SocketEndpoint:
     def _stir(self) -> None:
         self.network.stirred[self._fd] = self
 
-    def _transfer(self, text: str, to: SocketEndpoint | None, action: Callable[[], object]) -> None:
+    def _transfer(
+        self, what: str | bytes, to: SocketEndpoint | None, action: Callable[[], object]
+    ) -> None:
         if self.is_pair:  # it wakes a loop or a thread, and stands for no network
             action()
             return
+        text = what if isinstance(what, str) else repr(what[:24])
         self._sent += 1
         key = f"{self.name} #{self._sent}"
         stream = self.kind == socket.SOCK_STREAM
@@ -344,7 +351,7 @@ class SocketEndpoint:
             is_missing = target[:1] != "\0" and not os.path.exists(target)
             raise _error(errno.ENOENT if is_missing else errno.ECONNREFUSED)
         self._connecting = True
-        self._transfer("a connection", listener, lambda: self._dialled(target))
+        self._dial(target, listener)
         if self._timeout == 0:
             raise _error(errno.EINPROGRESS)
         self._wait(POLLOUT)
@@ -358,24 +365,31 @@ class SocketEndpoint:
             return error.errno or errno.EAGAIN
         return 0
 
+    def _dial(self, target: Any, listener: SocketEndpoint | None) -> None:
+        self._transfer("a connection", listener, lambda: self._dialled(target))
+
     def _dialled(self, target: Any) -> None:
         listener = self.network.at(self.kind, target)
         self._connecting = False
         if listener is None or not listener._listens:
             self._error = errno.ECONNREFUSED
         elif self._fd >= 0:
-            other = SocketEndpoint(self.network, self.family, self.kind, f"{self.name} peer")
-            other.local = target
-            other.remote = self._source()
-            other.peer = self
-            other.group = listener.group
-            other.home = listener.home
-            other._is_accepted = True
             self.remote = target
-            self.peer = other
-            listener._queue.append(other)
-            listener._stir()
+            self.peer = listener._admit(self, target)
         self._stir()
+
+    def _admit(self, client: SocketEndpoint, target: Any) -> SocketEndpoint:
+        """Queue a connection at this listener, and return its accepting end."""
+        accepted = self.network.endpoint(client.family, client.kind, f"{client.name} peer")
+        accepted.local = target
+        accepted.remote = client._source()
+        accepted.peer = client
+        accepted.group = self.group
+        accepted.home = self.home
+        accepted._is_accepted = True
+        self._queue.append(accepted)
+        self._stir()
+        return accepted
 
     def shutdown(self, how: int, /) -> None:
         """End one direction, or both."""
@@ -430,7 +444,7 @@ class SocketEndpoint:
         self.network.replies += self._is_accepted
         for at in range(0, len(fits), _SEGMENT):
             part = bytes(fits[at : at + _SEGMENT])
-            self._transfer(repr(part[:24]), peer, partial(peer._arrived, part, self))
+            self._transfer(part, peer, partial(peer._arrived, part, self))
         return len(fits)
 
     def sendall(self, data: Any, flags: int = 0, /) -> None:
@@ -451,21 +465,28 @@ class SocketEndpoint:
             raise _error(errno.EMSGSIZE)
         self._wait(POLLOUT)
         self._raise_pending()
+        self._send_datagram(data, self._source(), more[-1] and self._address(more[-1]))
+        return len(data)
+
+    def _take_datagram(self, data: bytes, source: Any) -> bool:
+        """Queue a datagram. False if this socket is connected to another source."""
+        if self.remote not in (None, source):
+            return False
+        self._queue.append((data, source))
+        self._stir()
+        return True
+
+    def _send_datagram(self, data: bytes, source: Any, target: Any) -> None:
         network = self.network
-        source = self._source()
-        target = more[-1] and self._address(more[-1])
 
         def arrive() -> None:
             to = self.peer or network.at(self.kind, target)
-            if to is not None and to.remote in (None, source):
-                to._queue.append((data, source))
-                to._stir()
-            elif self.remote is not None:
+            is_taken = to is not None and to._take_datagram(data, source)
+            if not is_taken and self.remote is not None:
                 self._error = errno.ECONNREFUSED
                 self._stir()
 
-        self._transfer(repr(data[:24]), network.at(self.kind, target), arrive)
-        return len(data)
+        self._transfer(data, network.at(self.kind, target), arrive)
 
     def recvfrom(self, size: int, flags: int = 0, /) -> tuple[bytes, Any]:
         """Receive what has arrived, with its source."""
@@ -543,10 +564,10 @@ class SocketEndpoint:
         """Do nothing: no program is started."""
 
 
-def _forwarded(method: Callable[..., Any]) -> Callable[..., Any]:
-    return lambda handle, *args, **options: method(handle._end, *args, **options)
+def _forwarded(method: str) -> Callable[..., Any]:
+    return lambda handle, *args, **options: getattr(handle._end, method)(*args, **options)
 
 
 for _name in (vars(SocketEndpoint).keys() & dir(socket.socket)) - {"close"}:
     if not _name.startswith("_"):
-        setattr(SimulatedSocket, _name, _forwarded(getattr(SocketEndpoint, _name)))
+        setattr(SimulatedSocket, _name, _forwarded(_name))

@@ -22,7 +22,7 @@ from functools import partial
 from traceback import walk_tb
 from typing import Any, TypeVar
 
-from ..user_errors import is_own
+from ..user_errors import is_foreign, is_own
 from .frames import (
     IN_PYTHON,
     Line,
@@ -58,6 +58,7 @@ _BLOCKED = 0.9  # seconds
 _UNWINDING = 1.0  # seconds for each thread to end, once one has blocked
 _SLICE = 10_000  # points after which a thread gives way by itself, since it may spin for another
 _LAST_POINTS = 200  # after the end of a run; until then a thread may still release its locks
+_SWALLOWED_EXITS = 50  # after which a thread is taken to loop around a bare `except`
 _GENEROUS = 0.99  # seconds of a time-out that only guards against a hang
 _IMPORTS = vars(sys.modules["_frozen_importlib"])["_module_locks"]
 
@@ -110,6 +111,8 @@ class ThreadScheduler:
         """The number of threads that stand at a point. They may hold locks of other systems."""
         self.left_behind: list[ScheduledThread] = []
         """The threads that have not given control back."""
+        self.patience = -1.0
+        """The real seconds after which a thread that runs is left behind; -1 for no limit."""
         self.around: Callable[[ScheduledThread, Callable[[], None]], None] = lambda _, run: run()
         """Wraps each stretch that a thread runs."""
         self.on_pass: Callable[[], None] = lambda: None
@@ -258,6 +261,9 @@ class ScheduledThread(Contender):
         """True if it stands still until the run ends."""
         self.task: object = None
         """The task for which it calls a session."""
+        self.errand: Callable[[], None] | None = None
+        """Is called in this thread by the next `resume`, in place of going on. It cannot wait."""
+        self._exits = 0
         self._is_unwound = False
         self._is_away = False
         """True from its turn until it has given control back."""
@@ -314,7 +320,7 @@ class ScheduledThread(Contender):
         used = time.process_time()
         self._is_away = True
         self._go.release()
-        patience = _UNWINDING if self.threads.left_behind else -1
+        patience = _UNWINDING if self.threads.left_behind else self.threads.patience
         self._is_away = not self._back.acquire(timeout=patience)
         if _clock() - began > _BLOCKED and time.process_time() - used < _BLOCKED / 50:
             self.threads.blocked = name
@@ -334,8 +340,16 @@ class ScheduledThread(Contender):
         if not (self.threads.ended or self._is_unwound):
             self._back.release()
             self._go.acquire()
+            while self.errand is not None:
+                self.errand()
+                self.errand = None
+                self._back.release()
+                self._go.acquire()
             self._profile()
         if self.threads.ended or self._is_unwound:
+            self._exits += 1
+            if self._exits > _SWALLOWED_EXITS:
+                _exit_from_handler()
             raise SystemExit
 
     def stack(self) -> list[Line]:
@@ -373,7 +387,7 @@ class ScheduledThread(Contender):
         """Let others run first."""
         if self.threads.stepwise is not None:
             self.threads.point()
-        elif self.name:
+        elif self.name and self.errand is None:
             self.later(doing, acts=acts)
             self.stop()
 
@@ -399,6 +413,20 @@ class ScheduledThread(Contender):
             return scheduler.now
 
         scheduler.watches[poll] = None
+
+
+def _exit_from_handler() -> None:
+    """Raise SystemExit again at the program's next line, which is in the handler that caught it."""
+
+    def trace(_: object, event: str, __: object) -> Any:
+        if event == "line":
+            raise SystemExit
+        return trace
+
+    for frame, _ in thread_stack(sys._getframe(1)):
+        if is_foreign(frame.f_code.co_filename):
+            frame.f_trace = trace
+    sys.settrace(lambda *_: None)
 
 
 def standing_line(real: threading.Thread) -> str:
@@ -427,6 +455,8 @@ def wait(scheduler: Scheduler, until: Callable[[], object], timeout: float | Non
         if threads.service is not None and threads.service.is_peeking:
             raise BlockingIOError
         if thread is not None:
+            if thread.errand is not None:
+                raise BlockingIOError
             thread.watch(until, deadline)
             thread.stop()
             continue

@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+import inspect
 from collections.abc import Callable, Mapping
 from typing import Any, ClassVar
 
+from ...support.errors import UsageError
+from ...support.suggestions import brief
 from ...traces.trace import Setting
+from ..user_errors import error_line
+from .copies import copied
 from .events import ClientAnswer, ClusterSetup, NodeSystem, Request
 
 
@@ -15,12 +20,12 @@ class ClientRequest:
     def __init__(self, request: Request, on_answer: Callable[[ClientAnswer], None]) -> None:
         self.id = request.id
         self.action = request.action
-        self.arguments = request.arguments
+        self.arguments = copied(request.arguments)
         self._on_answer = on_answer
 
     def answer(self, value: object = None) -> None:
         """Tell the client that the request has succeeded, now or during a later event."""
-        self._on_answer(ClientAnswer(self.id, value))
+        self._on_answer(ClientAnswer(self.id, copied(value)))
 
     def refuse(self) -> None:
         """Tell the client that the request will never take effect. In doubt, do not answer."""
@@ -47,20 +52,53 @@ class FreeNode:
 
     def start(self) -> Any:
         """Start the node, or restart it from what it has stored."""
-        raise NotImplementedError
+        raise missing_method(self, "start(self)")
 
     def request(self, request: ClientRequest) -> Any:
         """Hand a request to the node. It may come at any time, and the node may ignore it."""
-        raise NotImplementedError
+        raise missing_method(self, "request(self, request)")
 
     def state(self) -> Mapping[str, Any] | None:
         """Return the node's share of the spec's variables, or None while it is still starting."""
-        raise NotImplementedError
+        raise missing_method(self, "state(self)")
 
     @classmethod
     def system(cls) -> NodeSystem:
         """The system that runs nodes of this class. Quorate calls this."""
-        raise NotImplementedError
+        raise UsageError(f"{cls.__name__} must be a subclass of PlainNode or of SocketNode")
+
+
+def missing_method(node: FreeNode, signature: str) -> UsageError:
+    """The error for a method that the user has not written."""
+    return UsageError(f"{type(node).__name__} needs the method `{signature}`")
+
+
+def options_of(node_class: type[FreeNode]) -> Mapping[str, object]:
+    """The options that a class sets. Raises UsageError."""
+    options: object = node_class.options
+    if not isinstance(options, Mapping):
+        raise UsageError(f"{node_class.__name__}.options is {brief(repr(options))}: give a dict")
+    return options
+
+
+def require_plain_methods(node_class: type[FreeNode], *names: str) -> None:
+    """Raise UsageError if one of these methods is async."""
+    for name in names:
+        if inspect.iscoroutinefunction(getattr(node_class, name)):
+            raise UsageError(f"`{name}` of {node_class.__name__} must not be async")
+
+
+def reported_state(node: FreeNode) -> Mapping[str, Any] | None:
+    """A copy of what a node reports. Raises UsageError, whose cause is the node's exception."""
+    try:
+        state: object = copied(type(node).state(node))  # It may have an attribute of that name.
+    except UsageError:
+        raise
+    except (Exception, SystemExit) as error:
+        raise UsageError(f"`state` of {node.name} fails: {error_line(error)}") from error
+    if state is None or isinstance(state, dict | Mapping):
+        return state
+    raise UsageError(f"`state` of {node.name} returns {brief(repr(state))}: give a dict or None")
 
 
 def introduce(node: FreeNode, name: str, setup: ClusterSetup) -> None:

@@ -40,6 +40,14 @@ class NodeOptions:
     """True if safety depends on clocks that run at the same rate."""
     restarts: bool | None = None
     """True to crash and restart all hosts, and False for none. By default, as the spec does."""
+    power_loss: bool = False
+    """True if a crash of a `SocketNode` also loses unsynced writes. Otherwise it is `kill -9`."""
+    reimport: tuple[str, ...] = ()
+    """The packages that each life of a `SocketNode` imports anew, to have its own globals."""
+    survives: tuple[str, ...] = ()
+    """The names of further exceptions that may end a task or thread of a `SocketNode`."""
+    prints: bool = False
+    """True to let through what nodes in Python print and log."""
     tick: float | None = None
     """The milliseconds between two ticks, for nodes that count ticks."""
     timeout: float | None = None
@@ -69,14 +77,14 @@ OPTION_NAMES = tuple(option.name for option in fields(NodeOptions))
 
 def _checked(name: str, value: Any) -> Any:
     match name:
-        case "hosts" | "others" | "requests" | "once" | "fresh" | "skip":
+        case "hosts" | "others" | "requests" | "once" | "fresh" | "skip" | "reimport" | "survives":
             return _names(name, value)
         case "needs":
             for need in _names(name, value):
                 if need not in _NEEDS:
                     raise unknown("guarantee in `needs`", need, list(_NEEDS))
             return tuple(value)
-        case "colocated" | "connections" | "leases" | "restarts":
+        case "colocated" | "connections" | "leases" | "restarts" | "power_loss" | "prints":
             fits = isinstance(value, bool)
             wanted = "true or false"
         case "answers":

@@ -4,13 +4,34 @@ from __future__ import annotations
 
 import random
 from collections.abc import Mapping
-from copy import deepcopy
+from traceback import walk_tb
 from typing import Any
 
 from ...support.errors import UsageError
-from ..user_errors import error_line
-from .base import ClientRequest, FreeNode, introduce
-from .events import TICK, ClusterSetup, EventKind, NodeEvent, NodeSystem, Outgoing, Reaction
+from ...support.suggestions import brief, unknown
+from .base import (
+    ClientRequest,
+    FreeNode,
+    introduce,
+    missing_method,
+    options_of,
+    reported_state,
+    require_plain_methods,
+)
+from .copies import copied
+from .events import (
+    TICK,
+    ClientAnswer,
+    ClusterSetup,
+    EventKind,
+    NodeEvent,
+    NodeSystem,
+    Outgoing,
+    Reaction,
+)
+from .hangs import CallOverdue, Watchdog, overdue
+from .output import NodeOutput
+from .panics import glue_error, is_glue_mistake, panic_text
 
 
 class PlainNode(FreeNode):
@@ -24,32 +45,36 @@ class PlainNode(FreeNode):
 
     def receive(self, sender: str, message: Any) -> None:
         """Hand a message to the node."""
-        raise NotImplementedError
+        raise missing_method(self, "receive(self, sender, message)")
 
     def tick(self) -> None:
         """Let one tick pass, with the option `tick`."""
-        raise NotImplementedError
+        raise missing_method(self, "tick(self)")
 
     def timeout(self, timer: str) -> None:
         """Tell the node that a timer has fired."""
-        raise NotImplementedError
+        raise missing_method(self, "timeout(self, timer)")
 
     def disconnected(self, peer: str) -> None:
         """Tell the node that its connection to a peer has broken, with the option `connections`."""
 
     def send(self, to: str, message: object) -> None:
         """Send any object to the node with a name."""
+        if to not in self._cluster.setup.nodes:
+            raise unknown("node in `send`", str(to), self._cluster.setup.nodes)
         if self._cluster.passes_point():
-            self._cluster.reaction.sent.append(Outgoing(to, deepcopy(message)))
+            self._cluster.reaction.sent.append(Outgoing(to, copied(message)))
 
     def set_timer(self, timer: str, milliseconds: float | None) -> None:
         """Start or restart a timer. None cancels it."""
+        if not (milliseconds is None or isinstance(milliseconds, int | float)):
+            raise UsageError(f"`set_timer` takes milliseconds, not {brief(repr(milliseconds))}")
         self._cluster.reaction.timers[timer] = milliseconds
 
     def store(self, value: object) -> None:
         """Replace the node's durable state. A crash can come between a `send` and this call."""
         if self._cluster.passes_point():
-            self._cluster.disks[self.name] = deepcopy(value)
+            self._cluster.disks[self.name] = copied(value)
 
     @classmethod
     def system(cls) -> NodeSystem:
@@ -61,11 +86,14 @@ class PlainSystem(NodeSystem):
     """The system of a subclass of `PlainNode`."""
 
     def __init__(self, node_class: type[PlainNode]) -> None:
+        require_plain_methods(
+            node_class, "start", "request", "state", "receive", "tick", "timeout", "disconnected"
+        )
         self._node_class = node_class
 
     def options(self) -> Mapping[str, object]:
         """See `NodeSystem`."""
-        return self._node_class.options
+        return options_of(self._node_class)
 
     def open(self, setup: ClusterSetup) -> PlainCluster:
         """See `NodeSystem`."""
@@ -79,15 +107,20 @@ class PlainCluster:
         self.reaction = Reaction()
         self.disks: dict[str, object] = {}
         self._node_class = node_class
-        self._setup = setup
+        self.setup = setup
         self._nodes: dict[str, PlainNode] = {}
         self._last_point: int | None = None
+        self._outputs = {name: NodeOutput(is_shown=setup.options.prints) for name in setup.nodes}
+        self._watchdog = Watchdog()
         self._callers_random = random.getstate()
         random.seed(setup.seed)
 
     def passes_point(self) -> bool:
         """Count a write or a send. False if the node has crashed before it."""
         self.reaction.points += 1
+        return self._is_up()
+
+    def _is_up(self) -> bool:
         return self._last_point is None or self.reaction.points <= self._last_point
 
     def handle(self, event: NodeEvent) -> Reaction:
@@ -95,24 +128,38 @@ class PlainCluster:
         reaction = self.reaction = Reaction()
         self._last_point = None if event.cut is None else event.cut.effects
         try:
-            self._call(event)
-        except (Exception, SystemExit) as error:  # noqa: BLE001 - the user's code raises anything
-            reaction.panic = error_line(error)
-            return reaction
-        if event.cut is not None:
-            reaction.answers.clear()
-            return reaction
-        try:
-            reaction.state = deepcopy(self._nodes[event.node].state())
-        except Exception as error:
-            raise UsageError(f"`state` of {event.node} fails: {error_line(error)}") from error
+            with self._outputs[event.node]:
+                self._watchdog.call = reaction
+                self._react(event)
+        except CallOverdue as error:
+            lines = list(walk_tb(error.__traceback__))
+            raise overdue(event.node, lines) from None
+        finally:
+            self._watchdog.call = None
         return reaction
+
+    def _react(self, event: NodeEvent) -> None:
+        is_first_start = event.node not in self._nodes
+        try:
+            self._call(event)
+        except (Exception, SystemExit) as error:
+            if is_first_start or is_glue_mistake(error, self._node_class):
+                raise glue_error(event.node, error) from error
+            if self._is_up():
+                self.reaction.panic = panic_text(error, self._outputs[event.node].last_lines())
+            return
+        if event.cut is None and event.kind is not EventKind.CRASH:
+            self.reaction.state = reported_state(self._nodes[event.node])
+
+    def _answer(self, answer: ClientAnswer) -> None:
+        if self._is_up():
+            self.reaction.answers.append(answer)
 
     def _call(self, event: NodeEvent) -> None:
         if event.kind is EventKind.START:
             node = self._nodes[event.node] = self._node_class()
-            introduce(node, event.node, self._setup)
-            node.stored = deepcopy(self.disks.get(event.node))
+            introduce(node, event.node, self.setup)
+            node.stored = copied(self.disks.get(event.node))
             node._cluster = self
         node = self._nodes[event.node]
         node.now = event.now
@@ -120,18 +167,17 @@ class PlainCluster:
             case EventKind.START:
                 node.start()
             case EventKind.DELIVER:
-                node.receive(event.peer, deepcopy(event.message))
-            case EventKind.TIMEOUT if event.timer == TICK:
+                node.receive(event.peer, copied(event.message))
+            case EventKind.TIMEOUT if event.timer == TICK and self.setup.options.tick:
                 node.tick()
             case EventKind.TIMEOUT:
                 node.timeout(event.timer)
             case EventKind.REQUEST if event.request is not None:
-                node.request(
-                    ClientRequest(event.request, lambda x: self.reaction.answers.append(x))
-                )
+                node.request(ClientRequest(event.request, self._answer))
             case EventKind.DISCONNECT:
                 node.disconnected(event.peer)
 
     def close(self) -> None:
         """See `Cluster`."""
+        self._watchdog.close()
         random.setstate(self._callers_random)

@@ -1,0 +1,306 @@
+"""One life of a node: it runs until it rests after each event, and ends in a crash."""
+
+from __future__ import annotations
+
+import atexit
+import errno
+import os
+import pickle
+import random
+import shutil
+import struct
+import sys
+import threading
+import warnings
+from asyncio import IncompleteReadError
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from ....support.errors import UsageError
+from ....support.stalls import abandon_thread
+from ...event_loop import threads
+from ...event_loop.frames import caller
+from ...event_loop.loop import SimulatedLoop
+from ...event_loop.schedule import FORGET, Schedule, ScheduleDecision
+from ...event_loop.scheduler import (
+    NEVER,
+    SLACK,
+    AbortKind,
+    AbortReason,
+    DelayChooser,
+    HostDied,
+    RunAborted,
+    TaskGroup,
+    unscheduled,
+)
+from .. import hangs
+from ..base import ClientRequest, FreeNode, introduce
+from ..events import ClientAnswer, ClusterSetup, EventKind, NodeEvent, Outgoing, Reaction
+from ..output import NodeOutput
+from ..panics import glue_error, is_glue_mistake, panic_text
+from .calls import BUGS, NodeCalls
+from .imports import PrivateModules
+from .network import ClusterNetwork, HostNetwork
+
+TIMER = "timer"
+"""The name of a node's earliest timer, sleep or time-out."""
+MOST_TURNS = 100_000
+"""The turns of loops and threads, and the sends and writes, that one event may take."""
+_WALL = 1_800_000_000
+_MONOTONIC = 100_000
+_NETWORK_ERRORS = (ConnectionError, TimeoutError)
+_PARSING_ERRORS = (EOFError, ValueError, struct.error, pickle.UnpicklingError)
+
+
+@contextmanager
+def replaced(owner: object, name: str, value: object) -> Iterator[None]:
+    """Replace an attribute within a block."""
+    before = getattr(owner, name)
+    setattr(owner, name, value)
+    try:
+        yield
+    finally:
+        setattr(owner, name, before)
+
+
+class NodeLife:
+    """A node from a start to its crash, on a run of the event loop of its own."""
+
+    def __init__(
+        self,
+        *,
+        node_class: type[FreeNode],
+        name: str,
+        restarts: int,
+        setup: ClusterSetup,
+        network: ClusterNetwork,
+        folder: Path,
+        modules: PrivateModules,
+    ) -> None:
+        self._node_class = node_class
+        self._name = name
+        self._restarts = restarts
+        self._setup = setup
+        self._network = network
+        self._folder = folder
+        self._remains = folder.with_name(f"{name}.remains")
+        self._modules = modules
+        self._output = NodeOutput(is_shown=setup.options.prints)
+        self._event = NodeEvent(EventKind.START, name, 0)
+        self._reaction = Reaction()
+        self._mistake: UsageError | None = None
+        self._is_over = False
+        """True once nothing counts that its code still does."""
+        chance = random.Random(f"{setup.seed} {name} {restarts}")
+        schedule = Schedule(seed=chance.getrandbits(62), wall=_WALL, monotonic=_MONOTONIC)
+        self._random = chance.getstate()
+        self._host = TaskGroup(name)
+        run = SimulatedLoop(DelayChooser(schedule), partial(HostNetwork, network, name, self._send))
+        run.scheduler.fault_free = True
+        run.threads.patience = hangs.PATIENCE
+        run.threads.hook = threading.__excepthook__
+        run.on_error = self._raised
+        run.hosts.owner = lambda _: self._host
+        run.hosts.on_point = lambda *_: self._pass_point()
+        run.databases.watch(is_on=True)
+        run.files.is_on = True
+        folder.mkdir(exist_ok=True)
+        run.files.disk.load(str(folder), run.files.disk.root(str(folder.parent)))
+        self._run = run
+        self._calls = NodeCalls(run, self._host, self._fail)
+
+    def _make_node(self) -> Any:
+        node = self._modules.own_class(self._node_class)()
+        introduce(node, self._name, self._setup)
+        node.addresses = dict(self._network.addresses)
+        node.address = node.addresses[self._name]
+        node.peer_addresses = [node.addresses[peer] for peer in node.peers]
+        node.folder = self._folder
+        return node
+
+    @contextmanager
+    def _as_process(self) -> Iterator[None]:
+        """Give the node what a process has for itself."""
+        callers_random = random.getstate()
+        random.setstate(self._random)
+        try:
+            with (
+                self._output,
+                self._modules.installed(),
+                replaced(sys.modules["_signal"], "signal", lambda *_: 0),
+                replaced(atexit, "register", lambda function, *_, **__: function),
+                replaced(threading, "excepthook", threading.__excepthook__),
+                replaced(os, "_exit", self._exit),
+            ):
+                yield
+        finally:
+            self._random = random.getstate()
+            random.setstate(callers_random)
+
+    # -- an event ----------------------------------------------------------------------------------
+
+    def handle(self, event: NodeEvent) -> Reaction:
+        """Let the node react. Raises UsageError."""
+        self._event = event
+        reaction = self._reaction = Reaction()
+        crashes = event.cut is not None or event.kind is EventKind.CRASH
+        with self._as_process(), self._run.entered(), suppress(RunAborted):
+            if event.kind is not EventKind.CRASH:
+                self._begin(event)
+                self._run_until_rest()
+            if not (crashes or self._is_over):
+                self._report()
+        self._raise_mistake()
+        if crashes and not self._is_over:
+            self._crash()
+        if self._host.dead:
+            self.close()
+            shutil.rmtree(self._folder)
+            self._remains.rename(self._folder)
+        return reaction
+
+    def _begin(self, event: NodeEvent) -> None:
+        scheduler = self._run.scheduler
+        scheduler.now = max(scheduler.now, scheduler.began + event.now / 1000)
+        match event.kind:
+            case EventKind.START:
+                self._calls.start(self._make_node)
+            case EventKind.DELIVER:
+                self._network.deliver(event.message)
+            case EventKind.TIMEOUT if event.timer == TIMER:
+                scheduler.now = max(scheduler.now, scheduler.wake_at + SLACK)
+            case EventKind.REQUEST if event.request is not None:
+                self._calls.request(ClientRequest(event.request, self._answer))
+            case EventKind.DISCONNECT:
+                self._network.hosts[self._name].disconnect(event.peer)
+
+    def _run_until_rest(self) -> None:
+        run = self._run
+        last_turn = run.turns + MOST_TURNS
+        passes = 0
+        while run.turns + passes < last_turn:
+            passes += 1
+            run.scheduler.complete()
+            if run.threads.running is not None:  # It hangs.
+                raise RunAborted
+            if run.scheduler.wake_at > run.scheduler.now:
+                run.find_unretrieved(BUGS)
+                return
+        busy = ", ".join(run.waiting())
+        raise UsageError(f"{self._name} never rests: it must wait for a socket or a timer: {busy}")
+
+    def _report(self) -> None:
+        scheduler = self._run.scheduler
+        self._reaction.state = self._calls.state()
+        seconds = scheduler.wake_at - scheduler.began - self._event.now / 1000
+        self._reaction.timers[TIMER] = round(seconds * 1000, 3) if seconds < NEVER else None
+
+    def _send(self, outgoing: Outgoing) -> None:
+        is_by_code = threads.local.thread is not None and not self._host.dead
+        if is_by_code and isinstance(outgoing.message.content, bytes):
+            self._pass_point()
+        if not self._is_over:
+            self._reaction.sent.append(outgoing)
+
+    def _answer(self, answer: ClientAnswer) -> None:
+        if not self._is_over:
+            self._reaction.answers.append(answer)
+
+    def _pass_point(self) -> None:
+        """Count a write or a send. Raises HostDied if the node crashes before it."""
+        cut = self._event.cut
+        if self._reaction.points >= MOST_TURNS:
+            self._fail(UsageError(f"{self._name} sends or writes without end ({caller()})"))
+        if not self._is_over and cut is not None and self._reaction.points >= cut.effects:
+            self._crash()
+        if self._is_over:
+            raise HostDied
+        self._reaction.points += 1
+
+    # -- exceptions --------------------------------------------------------------------------------
+
+    def _raised(self, error: BaseException) -> None:
+        """Judge an exception that has ended a callback, a task or a thread."""
+        if not self._survives(error):
+            self._fail(error)
+
+    def _survives(self, error: BaseException) -> bool:
+        """True for the ways in which the handler of a broken connection usually ends."""
+        if any(kind.__name__ in self._setup.options.survives for kind in type(error).__mro__):
+            return True
+        if isinstance(error, _PARSING_ERRORS):
+            packet = self._event.message
+            is_without_data = packet is not None and isinstance(packet.content, str)
+            is_cut_short = is_without_data or self._event.kind is EventKind.DISCONNECT
+            return is_cut_short or isinstance(error, IncompleteReadError)
+        is_closed = isinstance(error, OSError) and error.errno in (errno.ENOTCONN, errno.EBADF)
+        return is_closed or isinstance(error, _NETWORK_ERRORS)
+
+    def _exit(self, status: int) -> None:
+        self._fail(SystemExit(f"os._exit({status}) ({caller()})"))
+        raise HostDied
+
+    def _fail(self, error: BaseException) -> None:
+        if self._is_over or self._run.scheduler.ending is not None:
+            return
+        is_first_start = self._event.kind is EventKind.START and not self._restarts
+        with unscheduled():
+            if is_first_start or is_glue_mistake(error, self._node_class):
+                self._mistake = glue_error(self._name, error)
+            else:
+                self._reaction.panic = panic_text(error, self._output.last_lines())
+        self._stop()
+
+    def _raise_mistake(self) -> None:
+        run = self._run
+        if self._mistake is not None:
+            raise self._mistake
+        if run.scheduler.ending is not None and not self._is_over:
+            raise UsageError(f"{self._name} cannot be scheduled: {run.scheduler.ending.text}")
+        if run.threads.running is not None:
+            raise hangs.overdue(self._name, run.threads.running.stack())
+        for line in run.files.outside:
+            raise UsageError(
+                f"{self._name} writes a file that other nodes and runs would see ({line}): "
+                "keep its files in `self.folder`"
+            )
+
+    # -- the end -----------------------------------------------------------------------------------
+
+    def _stop(self) -> None:
+        self._is_over = True
+        self._run.scheduler.end(AbortReason(AbortKind.STUCK, "the node is down"))
+
+    def _crash(self) -> None:
+        """Kill the node, and set its files aside: while it is unwound, mmap could change them."""
+        files = self._run.files
+        with unscheduled():
+            self._run.hosts.crash(self._host)
+            self._stop()
+            if self._setup.options.power_loss:
+                kept = self._event.cut.kept if self._event.cut else 0
+                exposed = files.exposed(lambda _: True)
+                losses = tuple(ScheduleDecision(change.key, FORGET) for change in exposed[kept:])
+                files.forget(exposed, DelayChooser(Schedule(losses)))
+            self._run.network.remove_files()
+            shutil.copytree(self._folder, self._remains, symlinks=True)
+
+    def close(self) -> None:
+        """End the threads and tasks, and close the files."""
+        run = self._run
+        if run.is_closed():
+            return
+        self._stop()
+        with self._as_process(), warnings.catch_warnings(action="ignore"):
+            if run.threads.running is not None:
+                hangs.interrupt(run.threads.running.real)
+            elif not self._host.dead:
+                run.hosts.crash(self._host)
+            for loop in run.loops:
+                loop.set_exception_handler(lambda *_: None)
+            run.close()
+        if run.threads.alive:
+            abandon_thread()
