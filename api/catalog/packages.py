@@ -19,7 +19,7 @@ _PIP = ("pip", "--disable-pip-version-check", "--no-input")
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._+!-]*")
 
 
-def installed(package: str, version: str) -> Path:
+def installed(package: str, version: str, *, dependencies: bool = True) -> Path:
     """Return the folder of a package version and its dependencies, installing it on first use.
 
     The folder appears atomically, so concurrent calls are safe. Raises UsageError if pip fails.
@@ -30,7 +30,8 @@ def installed(package: str, version: str) -> Path:
     if not _NAME.fullmatch(version):
         raise UsageError(f"{version!r} is not a version of {package}")
     python = f"{sys.implementation.cache_tag}-{sys.platform}"
-    place = cache_directory() / "packages" / python / f"{package}-{version}"
+    flags = [] if dependencies else ["--no-deps"]
+    place = cache_directory() / "packages" / python / f"{package}-{version}{''.join(flags)}"
     if place.is_dir():
         return place
     try:
@@ -44,6 +45,7 @@ def installed(package: str, version: str) -> Path:
             "install",
             "--quiet",
             "--no-warn-conflicts",
+            *flags,
             "--target",
             str(making),
             f"{package}=={version}",

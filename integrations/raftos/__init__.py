@@ -1,0 +1,1 @@
+"""The raftos library, run freely with its own UDP sockets and files."""
