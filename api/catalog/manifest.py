@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from ...harness.nodes.options import OPTION_NAMES, NodeOptions
 from ...language.declare.flaws import MANIFEST as MANIFEST
 from ...support import toml
 from ...support.errors import FileError
@@ -57,7 +58,7 @@ class ImplementationEntry:
     name: str
     """The name for `--against`."""
     adapter: str = _ADAPTER
-    """`module:name` of its adapter."""
+    """`module:name` of its adapter, or of its class of free nodes."""
     package: str = ""
     """The code's name on PyPI, which enables `--against NAME@VERSION`."""
     instance: str = ""
@@ -74,9 +75,17 @@ class ImplementationEntry:
     """Known bugs, as `{ instance = "reason" }`: the code follows that instance's counterexample."""
     fast: bool = True
     """If false, it is tested only with `--slow`."""
+    command: tuple[str, ...] = ()
+    """A program that speaks JSON lines, in place of `adapter`. It runs in the manifest's folder."""
+    build: tuple[str, ...] = ()
+    """A command that runs once before `command`, in the same folder."""
 
     def validate(self) -> None:
         """Raise ManifestError unless the invariants hold."""
+        if self.command and (self.adapter != _ADAPTER or self.package):
+            raise ManifestError("`command` goes with neither `adapter` nor `package`")
+        if self.build and not self.command:
+            raise ManifestError("`build` needs the `command` that runs the program")
         if self.expected not in CODE_EXPECTED:
             allowed = ", ".join(CODE_EXPECTED)
             raise ManifestError(f"expected = {self.expected!r} (allowed: {allowed})")
@@ -334,6 +343,18 @@ class MeasureEntry:
     """A method or a variable. Asks for its mean in the long run."""
 
 
+@dataclass(frozen=True)
+class NodesEntry:
+    """The cluster in which free nodes are tested. Its other keys are the options of the nodes."""
+
+    parameters: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
+    """Values that replace those of the first instance, such as the number of servers."""
+    model: str = ""
+    """Another model that judges the nodes, if this one is too abstract to have any."""
+    traces: tuple[str, ...] = ()
+    """Files or folders of further traces that steer runs, from the manifest's folder."""
+
+
 FAMILIES: dict[str, type] = {
     "properties": PropertyEntry,
     "instances": InstanceEntry,
@@ -385,6 +406,9 @@ class Manifest:
     no_code: Mapping[str, str] = dataclasses.field(default_factory=dict)
     measures: tuple[MeasureEntry, ...] = ()
     limits: tuple[LimitEntry, ...] = ()
+    extends: str = ""
+    nodes: NodesEntry = dataclasses.field(default_factory=NodesEntry)
+    node_options: Mapping[str, object] = dataclasses.field(default_factory=dict)
 
     def lift(self, name: str | None) -> RefiningCodeEntry | None:
         """The lift of that name, if there is one."""
@@ -455,18 +479,21 @@ def load(path: Path) -> Manifest:
 def _manifest(path: Path, text: str) -> Manifest:
     """Parse a manifest. Cached, because each replayed trace looks manifests up."""
     whole = toml.parse(path, text, ManifestError)
-    table = whole.table(("model", "flaws", "no_code", *FAMILIES, *RATE_TABLES))
+    table = whole.table(("model", "flaws", "no_code", "nodes", *FAMILIES, *RATE_TABLES))
     if not isinstance(whole.value.get("model"), dict):
         raise whole.error("no [model] table")
     about = table["model"].decoded(ManifestSpecEntry)
     entries: dict[str, Any] = {key: _entries(table, key, kind) for key, kind in FAMILIES.items()}
     entries["implementations"] = _with_adapters(entries["implementations"], about.name, path)
+    nodes, node_options = _nodes(table)
     manifest = Manifest(
         path=path,
         **dataclasses.asdict(about),
         **entries,
         flaws=_by_flaw(table, "flaws", "source"),
         no_code=_by_flaw(table, "no_code", "reason"),
+        nodes=nodes,
+        node_options=node_options,
     )
     _require_targets(table)
     _require_references(manifest, table)
@@ -482,10 +509,10 @@ class ManifestSpecEntry:
 
     name: str
     """The name in commands."""
-    spec: str
-    """`module:Class`."""
-    title: str
-    """One line about the model."""
+    spec: str = ""
+    """`module:Class`. Required without `extends`."""
+    title: str = ""
+    """One line about the model. Required without `extends`."""
     source: str = ""
     """The paper that describes the protocol."""
     asked_for: tuple[str, ...] = ()
@@ -508,6 +535,26 @@ class ManifestSpecEntry:
     instance that has the flaw, and looks in the other spec's manifest too. If true, it does not
     look there.
     """
+    extends: str = ""
+    """A built-in model, in place of `spec`. This model gets its spec, claims, `[nodes]` and
+    counterexamples, and `quorate ci` does not check its instances again."""
+
+    def validate(self) -> None:
+        """Raise ManifestError unless the invariant holds."""
+        if self.extends and (self.spec or self.flawed):
+            raise ManifestError("`extends` goes with neither `spec` nor `flawed`")
+
+
+def _nodes(table: toml.TomlTable) -> tuple[NodesEntry, dict[str, object]]:
+    """Split `[nodes]` into its own keys and the options of the nodes."""
+    own_keys = [field.name for field in dataclasses.fields(NodesEntry)]
+    nodes = table.entry("nodes", {}).table([*own_keys, *OPTION_NAMES])
+    options = {key: entry.value for key, entry in nodes.items() if key not in own_keys}
+    for key, value in options.items():
+        with nodes[key].blamed():
+            NodeOptions().updated({key: value})
+    own = {key: entry.value for key, entry in nodes.items() if key in own_keys}
+    return table.whole.child("nodes", own).decoded(NodesEntry), options
 
 
 def _with_adapters(
@@ -526,7 +573,10 @@ def _with_adapters(
 def _require_targets(table: toml.TomlTable) -> None:
     """Validate the names of code."""
     model = table["model"].table()
-    targets = [model["spec"]]
+    targets = []
+    if not model.take("extends", str, ""):
+        targets.append(model["spec"])
+        model.take("title", str)
     if model.take("flawed", str, ""):
         targets.append(model["flawed"])
     for family, key in (("properties", "target"), ("implementations", "adapter"), ("logs", "map")):

@@ -22,6 +22,7 @@ from typing import Any
 
 from ...harness.adapter import Adapter, Control
 from ...harness.log_map import LogMap
+from ...harness.nodes.options import NodeOptions
 from ...harness.user_errors import error_line
 from ...language.base.diagnostics import SpecErrors
 from ...language.base.sources import class_file, own_names
@@ -220,6 +221,36 @@ class Model:
             fast=entry.fast,
             implementation=entry.implementation,
         )
+
+    @functools.cached_property
+    def lineage(self) -> tuple[Manifest, ...]:
+        """The model's manifest, and then those of the specs that it extends, the nearest first."""
+        found = [self.manifest] if self.manifest else []
+        is_attached = self.manifest is not None and bool(self.manifest.extends)
+        for base in self.spec.__mro__[0 if is_attached else 1 :]:
+            module = sys.modules.get(base.__module__)
+            if module and issubclass(base, Spec) and (manifest := _manifest_of(base, module)):
+                found.append(manifest)
+        return tuple(found)
+
+    @property
+    def node_options(self) -> NodeOptions:
+        """The options under `[nodes]`, on top of those of the specs that this one extends."""
+        options = NodeOptions()
+        for manifest in reversed(self.lineage):
+            options = options.updated(manifest.node_options)
+        return options
+
+    @property
+    def node_parameters(self) -> dict[str, Setting]:
+        """The parameters in which nodes run: the first instance's, and then those of `[nodes]`."""
+        instances = self.nearest.instances if self.nearest else ()
+        found = dict(instances[0].parameters) if instances else {}
+        for manifest in reversed(self.lineage):
+            for name, value in manifest.nodes.parameters.items():
+                if manifest is self.manifest or name in self.parameters:
+                    found[name] = value
+        return found
 
     def adapter_module(self, name: str) -> ModuleType:
         """The module that has an implementation's adapter."""

@@ -13,6 +13,8 @@ import typing
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from ...harness.nodes.options import ANSWERS, NodeOptions
+from ...harness.sessions.guarantees import NetworkGuarantee
 from ...traces.trace import Outcome
 from . import manifest
 
@@ -26,6 +28,7 @@ _PLAIN: dict[type, Schema] = {
     str: _TEXT,
     bool: {"type": "boolean"},
     int: {"type": "integer", "minimum": 0},
+    float: {"type": "number", "exclusiveMinimum": 0},
 }
 _NARROWED: dict[tuple[type, str], Schema] = {
     (manifest.InstanceEntry, "expected"): {"enum": list(manifest.EXPECTED)},
@@ -33,6 +36,8 @@ _NARROWED: dict[tuple[type, str], Schema] = {
     (manifest.InstanceEntry, "empty"): _REASONS,
     (manifest.ImplementationEntry, "expected"): {"enum": list(manifest.CODE_EXPECTED)},
     (manifest.ImplementationEntry, "mistakes"): _REASONS,
+    (NodeOptions, "answers"): {"enum": list(ANSWERS)},
+    (NodeOptions, "needs"): {"items": {"enum": [need.name.lower() for need in NetworkGuarantee]}},
 }
 """Keys whose entry's `validate` allows less than their type."""
 _BY_FLAW = {
@@ -92,7 +97,9 @@ _RATES = {
 
 def schema() -> Schema:
     """The schema. Rules that relate two keys, or a key and the spec, are left to the parser."""
-    keys = {"model": _entry(manifest.ManifestSpecEntry)}
+    keys = {"model": _entry(manifest.ManifestSpecEntry), "nodes": _entry(manifest.NodesEntry)}
+    keys["model"]["anyOf"] = [{"required": ["spec", "title"]}, {"required": ["extends"]}]
+    keys["nodes"]["properties"] |= _entry(NodeOptions)["properties"]
     for name, kind in manifest.FAMILIES.items():
         entry = _entry(kind)
         keys[name] = _told(entry["description"], {"type": "array", "items": entry})
