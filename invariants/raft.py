@@ -19,9 +19,13 @@ from ..language import (
     Seq,
     Set,
     always_possible,
+    derives,
+    for_nodes,
+    from_client,
     invariant,
     is_quorum,
     named,
+    recovers,
     step_property,
     step_witness,
     witness,
@@ -48,6 +52,7 @@ class LogAndLeadersSpec(ReplicatedLogSpec, Protocol):
 
     elected: Map[int, Set[Node]]
     up: Map[Node, bool]
+    crashes: int
 
     def has_next_term(self) -> bool:
         """The instance's bounds leave room for one more election."""
@@ -152,11 +157,13 @@ def committed_on_majority(spec: ReplicatedLogSpec) -> bool:
 
 
 @named("CommitsWhatItMay")
+@for_nodes(lags=True)
 @invariant
 def commits_what_it_may(spec: ReplicatedLogSpec) -> bool:
     """A leader commits, once it knows that a majority has an entry of its term (5.3, 5.4.2).
 
-    This applies to specs that commit in the step that handles the acknowledgement.
+    This applies to specs that commit in the step that handles the acknowledgement. Code may commit
+    at its next tick, or after its own write.
     """
     return all(
         not is_quorum(
@@ -170,7 +177,18 @@ def commits_what_it_may(spec: ReplicatedLogSpec) -> bool:
     )
 
 
+def _commits_what_all_store(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bool:
+    """An entry of any term is safe to commit once every server stores it (5.4.2)."""
+    return all(
+        has_prefix(after, server, leader, after.commit_index[leader])
+        for leader in spec.servers
+        if after.commit_index[leader] != spec.commit_index[leader]
+        for server in spec.servers
+    )
+
+
 @named("CommitsByOwnTerm")
+@for_nodes(always=True, unless=_commits_what_all_store)
 @step_property
 def commits_by_own_term(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bool:
     """A leader advances commitIndex only to an entry of its own term (5.4.2)."""
@@ -197,7 +215,17 @@ def next_above_match(spec: ReplicatedLogSpec) -> bool:
     )
 
 
+def _votes_for_the_winner(spec: LogAndLeadersSpec, after: LogAndLeadersSpec) -> bool:
+    """A server may note the leader in votedFor, since that vote cannot elect a second one."""
+    return all(
+        after.voted_for[s] in spec.elected[after.current_term[s]]
+        for s in spec.servers
+        if after.voted_for[s] != spec.voted_for[s]
+    )
+
+
 @named("OneVotePerTerm")
+@for_nodes(unless=_votes_for_the_winner)
 @step_property
 def one_vote_per_term(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bool:
     """A server votes for at most one candidate in a given term (5.2): votedFor stays."""
@@ -209,7 +237,13 @@ def one_vote_per_term(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> bool
     )
 
 
+def _has_crashed(spec: LogAndLeadersSpec) -> bool:
+    """A candidate may ask for votes while it saves its term, and lose that term in a crash."""
+    return spec.crashes > 0
+
+
 @named("VotesForCandidates")
+@for_nodes(unless=_has_crashed)
 @invariant
 def votes_for_candidates(spec: ReplicatedLogSpec) -> bool:
     """A server's vote is for a candidate that has reached the server's term (5.2).
@@ -316,3 +350,30 @@ def leaders_have_committed(spec: ReplicatedLogSpec) -> bool:
         for server in spec.servers
         if spec.current_term[server] <= spec.current_term[leader]
     )
+
+
+@derives("elected")
+def leaders_so_far(spec: LogAndLeadersSpec) -> None:
+    """A server that leads has been elected in its current term."""
+    for server in spec.servers:
+        if spec.leads(server):
+            spec.elected[spec.current_term[server]].add(server)
+
+
+@recovers
+def commits_again(before: LogAndLeadersSpec, spec: LogAndLeadersSpec) -> bool:
+    """All running servers commit a new entry whose `value` is that of a client's request."""
+    running = [server for server in spec.servers if spec.up[server]]
+    committed = min((known_committed(spec, server) for server in running), default=0)
+    settled = max(known_committed(before, server) for server in spec.servers)
+    return any(
+        _is_new_command(before, spec.log[running[0]][position], position)
+        for position in reversed(range(settled, committed))
+    )
+
+
+def _is_new_command(before: ReplicatedLogSpec, entry: Any, position: int) -> bool:
+    """An entry is a client's by its `value` or, in a spec without values, by a flag."""
+    if any(position < len(log) and log[position] == entry for log in before.log.values()):
+        return False
+    return from_client(entry.value) if hasattr(entry, "value") else bool(entry.command)

@@ -9,8 +9,20 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import Map, Node, Nodes, Set, invariant, is_quorum, named, witness
+from ..language import (
+    Map,
+    Node,
+    Nodes,
+    Set,
+    derives,
+    invariant,
+    is_quorum,
+    named,
+    recovers,
+    witness,
+)
 from ..models.raft.election import Leader, Vote
+from ..models.raft.spec import Role
 
 
 class ElectionSpec(Protocol):
@@ -115,3 +127,37 @@ def split_vote(spec: ElectionSpec) -> bool:
         for vote in spec.votes
         for other in spec.votes
     )
+
+
+class ReportedElection(ElectionSpec, Protocol):
+    """An election with two variables that the spec leaves out, and real servers report."""
+
+    voted_for: Map[Node, Node | None]
+    role: Map[Node, Role]
+
+
+_REPORTED = {"voted_for": Map[Node, Node | None], "role": Map[Node, Role]}
+
+
+@derives("votes", "has_voted", adds=_REPORTED)
+def votes_so_far(spec: ReportedElection) -> None:
+    """A server's votedFor is its vote in its current term."""
+    for server in spec.servers:
+        candidate = spec.voted_for[server]
+        spec.has_voted[server] = candidate is not None
+        if candidate is not None:
+            spec.votes.add(Vote(spec.current_term[server], server, candidate))
+
+
+@derives("leaders", adds=_REPORTED)
+def leaders_so_far(spec: ReportedElection) -> None:
+    """A server that leads has been elected in its current term."""
+    for server in spec.servers:
+        if spec.role[server] is Role.LEADER:
+            spec.leaders.add(Leader(spec.current_term[server], server))
+
+
+@recovers
+def has_leader(before: ElectionSpec, spec: ElectionSpec) -> bool:
+    """The latest term has a leader."""
+    return any(leader.term >= max(before.current_term.values()) for leader in spec.leaders)

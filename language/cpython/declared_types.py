@@ -52,6 +52,8 @@ class DeclaredType:
     """The number of its values."""
     is_library = False
     """True for a `Set`, `Seq`, `Map` or `Bag`."""
+    written_bound: int | str | None = None
+    """The upper bound of an int or of a size, as the annotation gives it."""
 
     def parts(self) -> Iterable[DeclaredType]:
         """Its variants, and the types of the places in it that can change."""

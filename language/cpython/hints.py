@@ -143,11 +143,13 @@ class AnnotationReader:
         for one in extras:
             if isinstance(one, IntBounds) and isinstance(base, DeclaredInt):
                 base = DeclaredInt(self._integer(one.low), self._integer(one.high))
+                base.written_bound = one.high
                 if not base.count:
                     raise ValueError(f"between({base.low}, {base.high}) is empty")
             elif isinstance(one, SizeBound) and isinstance(base, DeclaredCollection | DeclaredMap):
                 most = None if one.count is None else self._integer(one.count)
                 base = dataclasses.replace(base, most=most)
+                base.written_bound = one.count
                 if isinstance(base, DeclaredCollection):
                     base.copies = self._integer(one.copies)
             elif isinstance(one, IntBounds | SizeBound):

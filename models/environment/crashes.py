@@ -2,9 +2,21 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Generic
+from typing import Annotated, Any, Generic
 
-from ...language import Map, Spec, between, crash, each, parameter, require, restart, within
+from ...language import (
+    Map,
+    Node,
+    Spec,
+    between,
+    crash,
+    derives,
+    each,
+    parameter,
+    require,
+    restart,
+    within,
+)
 from .nodes import N
 
 
@@ -44,3 +56,16 @@ class CrashRestart(Spec, Generic[N]):
         require(not self.up[node])
         self.up[node] = True
         self.recover(node)
+
+
+@derives("up", "crashes", on="crash_node")
+def node_goes_down(spec: CrashRestart[Any], node: Node) -> None:
+    """A node of the code under test has crashed."""
+    spec.crashes += 1
+    spec.up[node] = False
+
+
+@derives("up", on="restart_node")
+def node_comes_up(spec: CrashRestart[Any], node: Node) -> None:
+    """A node of the code under test is running again."""
+    spec.up[node] = True

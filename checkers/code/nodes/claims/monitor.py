@@ -1,0 +1,266 @@
+"""Follows the recorded events of a campaign, and tells which claims they break."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from .....harness.nodes.events import EventKind, NodeEvent, RecordedEvent
+from .....harness.nodes.options import NodeOptions
+from .....language.base.kinds import Kind
+from .....language.instance import Instance
+from .....language.observable import observable
+from .....language.observable.reported import ClaimTracker, ReportStyle, reported_semantics
+from .....language.observable.reported.history import (
+    Observation,
+    ObservedState,
+    Occurrence,
+    cause_of,
+)
+from .....language.semantics import SAFETY
+from .....support.suggestions import unknown
+from .....traces.partial_states import IGNORE, AnyOf, Named
+from ..layout import ClusterLayout
+from ..results import ClaimCoverage
+from .shares import ClusterShares
+
+_STEP_KINDS = {
+    EventKind.DELIVER: Kind.DELIVER,
+    EventKind.TIMEOUT: Kind.TIMEOUT,
+    EventKind.DISCONNECT: Kind.DROP,
+}
+_PATIENCE = 100
+"""The timeouts, at least, for which a claim may lag if it has held since the faults ended."""
+
+
+class _Moment(NamedTuple):
+    """A state of the run, with the values in memory and on disk of the hosts where they differ."""
+
+    state: ObservedState
+    unsynced: dict[str, tuple[Named, Named]]
+
+
+class ClaimMonitor:
+    """The judge of a whole campaign. It sees only recorded data. Raises UsageError."""
+
+    def __init__(self, instance: Instance, layout: ClusterLayout, options: NodeOptions) -> None:
+        style = ReportStyle(
+            hosts=layout.hosts,
+            first_number=options.first_number,
+            triggers=_observable_steps(instance, options),
+            hidden=(type(IGNORE), AnyOf),
+        )
+        self._semantics = semantics = reported_semantics(instance, style)
+        known = [*semantics.claims, *semantics.goals, *semantics.design_claims]
+        for name in options.skip:
+            if name not in known:
+                raise unknown("claim in the nodes' option `skip`", name, known)
+        self._layout = layout
+        self._skipped = options.skip
+        self._goals = [name for name in semantics.goals if name not in options.skip]
+        self._tracker = ClaimTracker(semantics, options.skip)
+        self._history = self._tracker.history
+        self._cluster = ClusterShares(semantics, layout.hosts, self._history.derivable)
+        self._lagging = [name for name, claim in semantics.claims.items() if claim.lags]
+        self._crashes = {host: list(self._steps_of(host, Kind.CRASH)) for host in layout.hosts}
+        self._restarts = {host: list(self._steps_of(host, Kind.RESTART)) for host in layout.hosts}
+        self._host_parameters = {
+            action: layout.host_parameter(action)
+            for action in semantics.actions
+            if action in self._history.triggers
+        }
+        self._watched = [event for event, k in _STEP_KINDS.items() if k in self._history.triggers]
+        self.muted: set[str] = set()
+        """The claims not to evaluate."""
+        self.wanted: set[str] = set()
+        """The witnesses to look for in each run, even if an earlier run has reached them."""
+        self.begin()
+
+    def _steps_of(self, host: str, kind: Kind) -> Iterator[Occurrence]:
+        """The crash or restart of a host: once as a kind, and as each action that it stands for."""
+        yield Occurrence(kind)
+        for action, own in self._semantics.actions.items():
+            if own is kind and host in self._layout.hosts_taking(action):
+                parameter = self._layout.host_parameter(action)
+                yield Occurrence(None, action, {parameter: host} if parameter else {})
+
+    def begin(self) -> None:
+        """Start a run, in which all hosts are down."""
+        self._tracker.begin()
+        self._cluster.begin()
+        self._now = self._history.start(self._observation(()))
+        self._past = [_Moment(self._now, {})]
+        self._crashed: set[str] = set()
+        self.broken: list[str] = []
+        """All claims that the last event has left broken."""
+        self.faults_end()
+
+    @property
+    def state(self) -> Named:
+        """The reported and derived variables. Parts that no node has reported are `Unknown`."""
+        if not self._cluster.silent:
+            return self._now.values
+        reported = (share.values for share in self._cluster.shares.values())
+        known = self._history.derivable.union(*reported)
+        return {name: value for name, value in self._now.values.items() if name in known}
+
+    def share(self, host: str) -> Named:
+        """The values that a host has reported. It is the same object while they stay the same."""
+        return self._cluster.shares[host].values
+
+    @property
+    def reached_now(self) -> set[str]:
+        """The witnesses that this run has reached, among the `wanted` and the new ones."""
+        return self._tracker.reached_now
+
+    def see(self, recorded: RecordedEvent) -> str | None:
+        """A claim that is broken after an event. Raises UsageError for a wrong report."""
+        event = recorded.event
+        host = event.node
+        cluster = self._cluster
+        occurrences = self._occurrences(event)
+        is_step = host not in cluster.silent
+        durable = cluster.shares[host].durable
+        if event.kind is EventKind.CRASH or event.cut is not None:
+            self._roll_back(host)
+            cluster.crash(host, is_cut=event.kind is not EventKind.CRASH)
+            if host not in self._crashed:
+                self._crashed.add(host)
+                occurrences += self._crashes[host]
+        elif recorded.reaction.state is not None:
+            cluster.report(host, recorded.reaction.state)
+            if host in self._crashed:
+                self._crashed.remove(host)
+                occurrences += self._restarts[host]
+        is_same = cluster.reported is self._now.observation.reported
+        if occurrences or self.broken or not is_same or durable is not cluster.shares[host].durable:
+            self._advance(occurrences, is_step=is_step)
+        return self.broken[0] if self.broken else None
+
+    def _occurrences(self, event: NodeEvent) -> list[Occurrence]:
+        occurrences = []
+        if event.kind is EventKind.TIMEOUT:
+            self._timeouts += 1
+        if event.kind in self._watched:
+            occurrences.append(Occurrence(_STEP_KINDS[event.kind]))
+        request = event.request
+        if request and not self._history.triggers.isdisjoint((request.action, Kind.REQUEST)):
+            arguments = dict(request.arguments)
+            if parameter := self._host_parameters.get(request.action):
+                arguments[parameter] = event.node
+            occurrences.append(Occurrence(Kind.REQUEST, request.action, arguments))
+        return occurrences
+
+    def _observation(self, occurrences: Sequence[Occurrence]) -> Observation:
+        return Observation(self._cluster.reported, occurrences, self._cluster.awaited)
+
+    def _advance(self, occurrences: Sequence[Occurrence], *, is_step: bool) -> None:
+        before = self._now
+        self._now = self._history.after(before, self._observation(occurrences))
+        shares = self._cluster.shares.items()
+        unsynced = {host: (share.values, share.durable) for host, share in shares if share.durable}
+        if not unsynced:
+            self._past.clear()
+        self._past.append(_Moment(self._now, unsynced))
+        tracker = self._tracker
+        tracker.muted = self.muted
+        tracker.wanted = self.wanted
+        tracker.judge(before if is_step else None, self._now)
+        self._false_since = {
+            name: self._false_since.get(name, self._timeouts)
+            for name in self._lagging
+            if name in tracker.false
+        }
+        false = tracker.false.difference(self._lagging, self.muted)
+        self.broken = [name for name in self._semantics.claims if name in false] if false else []
+
+    def _roll_back(self, host: str) -> None:
+        """Derive the history again, as if the host had never made the changes that it now loses.
+
+        A step property then sees the crash start from the durable values.
+        """
+        lost = dict(self._cluster.shares[host].durable)
+        undone: list[tuple[_Moment, Named]] = []
+        while host in self._past[-1].unsynced:
+            values, durable = self._past[-1].unsynced[host]
+            lost = {n: kept for n, kept in lost.items() if n in durable and values[n] != kept}
+            if not lost:
+                break
+            undone.append((self._past.pop(), {name: durable[name] for name in lost}))
+        for moment, durable in reversed(undone):
+            seen = moment.state.observation
+            reported = self._cluster.with_share(seen.reported, host, durable)
+            self._now = self._history.after(self._past[-1].state, seen._replace(reported=reported))
+            self._past.append(_Moment(self._now, moment.unsynced))
+            self._tracker.forget_results()
+
+    def faults_end(self) -> None:
+        """Measure progress from the present state."""
+        self._calm = self._now
+        self._unmet = list(self._goals)
+        self._asked: ObservedState | None = None
+        self._timeouts = 0
+        self._false_since = {name: -1 for name in self._lagging if name in self._tracker.false}
+
+    def unsettled(self) -> str:
+        """A sentence on the progress that is missing since `faults_end`; empty if none is."""
+        if self._asked is not self._now:
+            self._asked = self._now
+            self._unmet = [goal for goal in self._unmet if self._is_unmet(goal)]
+        if not self._unmet:
+            return ""
+        goal = self._unmet[0]
+        demand = self._semantics.goals[goal].rstrip(".")
+        text = f"{goal} is still false" + (f' ("{demand}")' if demand else "")
+        silent = ", ".join(sorted(self._cluster.silent))
+        return f"{text}, and no state has come from {silent}" if silent else text
+
+    def _is_unmet(self, goal: str) -> bool:
+        """False also for a goal that cannot be judged, which the coverage names."""
+        holds, read, gap = self._semantics.truth(goal, (self._calm.values, self._now.values))
+        if gap:
+            self._tracker.note(goal, cause_of(gap, self._now))
+            return False
+        return not holds or not read.isdisjoint(self._now.observation.awaited)
+
+    def overdue(self) -> str | None:
+        """A claim that may lag, but has been false for all or most of the time without faults."""
+        for name, since in self._false_since.items():
+            is_late = since < 0 or self._timeouts - since >= max(since, _PATIENCE)
+            if is_late and name not in self.muted:
+                return name
+        return None
+
+    def coverage(self) -> ClaimCoverage:
+        """The part of the spec that the runs so far have judged."""
+        tracker = self._tracker
+        reads = tracker.reads()
+        safety = [name for name in reads if self._semantics.claims[name].kind in SAFETY]
+        unreached = [name for name in reads if name not in safety and name not in tracker.reached]
+        lacking = {}
+        undefined = {}
+        for name in (*safety, *unreached, *self._goals):
+            if variables := tracker.needs(name):
+                lacking[name] = tuple(sorted(variables))
+            elif reason := tracker.doubt(name):
+                undefined[name] = reason
+        claimed = {variable for name in safety for variable in reads[name]}
+        constant = self._cluster.ever_reported - self._cluster.ever_changed
+        return ClaimCoverage(
+            judged=tuple(n for n in safety if n not in lacking and n not in undefined),
+            lacking=lacking,
+            undefined=undefined,
+            skipped=self._skipped,
+            of_the_design=tuple(self._semantics.design_claims),
+            reached=tuple(name for name in reads if name in tracker.reached),
+            unreached=tuple(n for n in unreached if n not in lacking and n not in undefined),
+            constant=tuple(sorted(constant & claimed)),
+            has_progress_rule=bool(self._goals),
+        )
+
+
+def _observable_steps(instance: Instance, options: NodeOptions) -> frozenset[str | Kind]:
+    """The actions and kinds of step that some event stands for."""
+    exact = Kind.REQUEST, Kind.CRASH, Kind.RESTART
+    actions = [name for name, kind in observable(instance).actions.items() if kind in exact]
+    return frozenset([*actions, *(options.requests or ()), *exact, *_STEP_KINDS.values()])

@@ -1,0 +1,243 @@
+"""Puts the reports of the hosts together into one state of the spec."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from .....harness.nodes.reports import Compacted, NotDurable
+from .....language.observable.reported.protocol import ReportedSemantics, WrongReport
+from .....language.runtime.frozen import FrozenSeq
+from .....language.values.core import FrozenMap, Node, Value
+from .....language.values.reported import UNKNOWN
+from .....support.errors import UsageError
+from .....support.suggestions import brief, unknown
+from .....traces.partial_states import Named
+from .compaction import SequenceArchive
+
+_ABSENT: Any = object()
+"""No report, or the entry of a dict that lacks the key."""
+_MOST_DROPPED = 100_000
+
+
+@dataclass(slots=True)
+class HostShare:
+    """A host's part of the state. `values` and `durable` are replaced, and never changed."""
+
+    values: Named = field(default_factory=dict)
+    durable: Named = field(default_factory=dict)
+    """The values on disk of the variables that are different in memory."""
+    reports: dict[str, Any] = field(default_factory=dict)
+
+
+class ClusterShares:
+    """The `shares` of the hosts in one run, and the `reported` state that they make up.
+
+    A host that is `silent` has never reported, and is taken to be in the initial state for now.
+    """
+
+    def __init__(
+        self,
+        semantics: ReportedSemantics,
+        hosts: Mapping[str, tuple[Node, ...]],
+        derivable: Collection[str],
+    ) -> None:
+        self._semantics = semantics
+        self._hosts = hosts
+        self._derivable = derivable
+        self._keys = {
+            name: {
+                host: key
+                for host, nodes in hosts.items()
+                for key in variable.keys
+                if key in nodes or key == host
+            }
+            for name, variable in semantics.variables.items()
+        }
+        self.ever_reported: set[str] = set()
+        self.ever_changed: set[str] = set()
+        self.begin()
+
+    def begin(self) -> None:
+        """Start a run."""
+        self.shares = {host: HostShare() for host in self._hosts}
+        self.silent = set(self._hosts)
+        self.reported: Named = {}
+        self.awaited: frozenset[str] = frozenset()
+        self._outdated: set[str] = set()
+        self._owners: dict[str, str] = {}
+        self._archives: defaultdict[str, SequenceArchive] = defaultdict(SequenceArchive)
+        self._assemble_all()
+
+    def report(self, host: str, state: Mapping[str, Any]) -> None:
+        """Take a report. Raises UsageError."""
+        share = self.shares[host]
+        if state != share.reports:
+            if not isinstance(state, Mapping):
+                raise UsageError(f"{host} reports {brief(repr(state))}: give a map from variables")
+            for name, report in state.items():
+                if share.reports.get(name, _ABSENT) != report:
+                    self._take(host, name, report)
+        if host in self.silent or host in self._outdated:
+            self.silent.discard(host)
+            self._outdated.discard(host)
+            self._assemble_all()
+
+    def crash(self, host: str, *, is_cut: bool) -> None:
+        """Lose what is volatile or not durable. A cut event may have changed the rest unseen."""
+        share = self.shares[host]
+        for name, value in share.values.items():
+            if self._semantics.variables[name].is_volatile and value is not UNKNOWN:
+                self._store(host, name, self._initial(host, name))
+            elif name in share.durable:
+                self._store(host, name, share.durable[name])
+        share.durable = {}
+        share.reports = {}
+        if is_cut:
+            self._outdated.add(host)
+            self._assemble_all()
+
+    def with_share(self, reported: Named, host: str, values: Named) -> Named:
+        """A state in which a host has other values."""
+        state = dict(reported)
+        for name, value in values.items():
+            key = self._keys[name].get(host)
+            if key is None:
+                state[name] = value
+            elif value is _ABSENT:
+                state[name] = FrozenMap(pair for pair in state[name].items() if pair[0] != key)
+            else:
+                state[name] = state[name].with_item(key, value)
+        return state
+
+    def _initial(self, host: str, name: str) -> Value:
+        initial = self._semantics.variables[name].initial
+        key = self._keys[name].get(host)
+        return initial if key is None or initial is UNKNOWN else initial.get(key, _ABSENT)
+
+    def _take(self, host: str, name: str, report: Any) -> None:
+        if name not in self._keys:
+            raise unknown(f"variable in the report of {host}", str(name), self._keys)
+        share = self.shares[host]
+        try:
+            value, durable = self._value_and_durable(host, name, report)
+        except WrongReport as error:
+            raise UsageError(f"{host} reports a wrong `{name}{error.path}`: {error}") from None
+        except RecursionError:
+            raise UsageError(f"{host} reports a `{name}` that is nested too deeply") from None
+        share.reports[name] = report
+        if durable is not value and durable != value:
+            share.durable = {**share.durable, name: durable}
+        elif name in share.durable:
+            share.durable = {other: old for other, old in share.durable.items() if other != name}
+        if name in share.values:
+            if name not in self.ever_changed and value != share.values[name]:
+                self.ever_changed.add(name)
+        elif value is UNKNOWN:
+            return
+        else:
+            self._introduce(host, name)
+        self._store(host, name, value)
+
+    def _introduce(self, host: str, name: str) -> None:
+        """Prepare for a host's first value of a variable."""
+        others = [other for other, share in self.shares.items() if name in share.values]
+        if others and (host not in self._keys[name] or name in self._owners):
+            raise UsageError(
+                f"{others[0]} and {host} both report `{name}`, which has no entry for each of "
+                "them: only the host that owns it reports it"
+            )
+        self.ever_reported.add(name)
+        if host not in self._keys[name]:
+            self._owners[name] = host
+        elif name not in self.reported:
+            keys = self._semantics.variables[name].keys
+            self.reported = {**self.reported, name: FrozenMap(dict.fromkeys(keys, UNKNOWN))}
+
+    def _store(self, host: str, name: str, value: Value) -> None:
+        share = self.shares[host]
+        shown = None if value is _ABSENT else value
+        if share.values.get(name, _ABSENT) != shown or value is _ABSENT:
+            share.values = {**share.values, name: shown}
+            self.reported = self.with_share(self.reported, host, {name: value})
+
+    def _value_and_durable(self, host: str, name: str, report: Any) -> tuple[Value, Value]:
+        report = _from_json(report, "#not_durable", NotDurable)
+        if not isinstance(report, NotDurable):
+            value = self._decoded(host, name, report)
+            return value, value
+        return self._decoded(host, name, report.value), self._decoded(host, name, report.durable)
+
+    def _decoded(self, host: str, name: str, report: Any) -> Value:
+        report = _from_json(report, "#compacted", Compacted)
+        if isinstance(report, Compacted):
+            value = self._expanded(host, name, report)
+        elif report is None and self._initial(host, name) is _ABSENT:
+            return _ABSENT
+        else:
+            value = self._plain(host, name, report)
+        if type(value) is FrozenSeq:
+            self._archives[name].add(value)
+        return value
+
+    def _plain(self, host: str, name: str, report: Any) -> Value:
+        if host in self._keys[name]:
+            return self._semantics.decoded_entry(name, report)
+        return self._semantics.decoded(name, report)
+
+    def _expanded(self, host: str, name: str, report: Compacted) -> Value:
+        dropped = report.dropped
+        if type(dropped) is not int or not 0 <= dropped <= _MOST_DROPPED:
+            problem = f"expected a number from 0 to {_MOST_DROPPED}, found {brief(repr(dropped))}"
+            raise WrongReport(problem).inside(".dropped")
+        rest = self._plain(host, name, report.rest)
+        last = self._semantics.decoded_element(
+            name,
+            UNKNOWN if report.last is None or not dropped else report.last,
+            of_entry=host in self._keys[name],
+            length=dropped + len(rest) if isinstance(rest, tuple) else 0,
+        )
+        if rest is UNKNOWN:
+            return rest
+        return FrozenSeq((*self._archives[name].prefix(host, dropped, last), *rest))
+
+    def _assemble_all(self) -> None:
+        """Give provisional values to what the silent hosts may report, and to nothing else."""
+        reported = dict(self.reported)
+        awaited = {name for host in self._outdated for name in self.shares[host].values}
+        for name, variable in self._semantics.variables.items():
+            if any(name in share.values for share in self.shares.values()):
+                if name not in self._owners:
+                    reported[name] = self._with_provisional_entries(name)
+                    if not self.silent.isdisjoint(self._keys[name]):
+                        awaited.add(name)
+            elif self.silent and name not in self._derivable:
+                reported[name] = variable.initial
+                awaited.add(name)
+            else:
+                reported.pop(name, None)
+        self.reported = reported
+        self.awaited = frozenset(awaited)
+
+    def _with_provisional_entries(self, name: str) -> Value:
+        old = self.reported[name]
+        entries: dict[Value, Value] = dict.fromkeys(self._semantics.variables[name].keys, UNKNOWN)
+        for host, key in self._keys[name].items():
+            if host in self.silent:
+                entries[key] = self._initial(host, name)
+            elif name in self.shares[host].values:
+                entries[key] = old.get(key, _ABSENT)
+        new = FrozenMap(pair for pair in entries.items() if pair[1] is not _ABSENT)
+        return old if new == old else new
+
+
+def _from_json(report: Any, tag: str, cls: Any) -> Any:
+    if type(report) is not dict or tag not in report:
+        return report
+    try:
+        return cls(**report[tag])
+    except TypeError:
+        keys = ", ".join(cls.__match_args__)
+        raise WrongReport(f"expected {tag} with {keys}, found {brief(repr(report))}") from None

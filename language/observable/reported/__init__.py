@@ -1,0 +1,11 @@
+"""Evaluates a spec's claims on the states that code reports, with history derived by rules.
+
+`history` and `tracker` see only `protocol`. The other modules implement it for a Python class.
+"""
+
+from .arguments import as_argument
+from .of_class import reported_semantics
+from .protocol import ReportStyle
+from .tracker import ClaimTracker
+
+__all__ = ["ClaimTracker", "ReportStyle", "as_argument", "reported_semantics"]

@@ -1,0 +1,431 @@
+"""The decoders of collections, records and unions."""
+
+from __future__ import annotations
+
+import contextlib
+import marshal
+from collections import Counter, OrderedDict, deque
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import cached_property, lru_cache, partial
+from typing import Any
+
+from ....support.suggestions import suggestion
+from ...cpython.declared_types import DeclaredCollection, DeclaredMap
+from ...cpython.library import is_frozen
+from ...cpython.views import object_view
+from ...runtime.collections import Bag, Map, Seq, Set
+from ...runtime.frozen import EmptyCollection, FrozenSeq, FrozenSet, UniformMap
+from ...values.core import FrozenBag, FrozenMap, Node, Text, Value, order_key
+from ...values.frozen_dicts import OrderedItems
+from ...values.reported import UNKNOWN, Unknown, has_unknown
+from ...values.tuples import Row, assembled
+from .live import Hidden, LiveMap, LiveSeq, LiveSet, PartialMap, PartialRecord, PartialSeq
+from .protocol import WrongReport
+from .scalars import (
+    Decoder,
+    MemberDecoder,
+    NodeDecoder,
+    PayloadDecoder,
+    UpperBound,
+    VariableContext,
+    tagged,
+)
+
+ORDERED = list, tuple, Seq, deque, EmptyCollection
+UNORDERED = set, frozenset, Set
+_MOST_REMEMBERED = 4096
+
+
+def _is_partial(objects: Iterable[object]) -> bool:
+    return Hidden in map(type, objects)
+
+
+class CachingDecoder(Decoder):
+    """Remembers its results, so equal reports give one object, which is quick to compare."""
+
+    is_own_object = False
+
+    def __init__(self, context: VariableContext) -> None:
+        super().__init__(context)
+        self._values: dict[bytes, Value] = {}
+        self._objects: dict[int, tuple[Value, Any]] = {}
+
+    def begin(self) -> None:
+        """See `Decoder`."""
+        self._values.clear()
+        self._objects.clear()
+
+    def decode(self, report: Any) -> Value:
+        """See `Decoder`."""
+        try:
+            key = marshal.dumps(report, 2)  # Later versions also write which objects are shared.
+        except ValueError:
+            return super().decode(report)
+        value = self._values.get(key)
+        if value is None:
+            if len(self._values) > _MOST_REMEMBERED:
+                self._values.clear()
+            value = self._values[key] = super().decode(report)
+        return value
+
+    def live(self, value: Value, *, private: bool) -> Any:
+        """See `Decoder`."""
+        if private:
+            return super().live(value, private=True)
+        known = self._objects.get(id(value))
+        if known is None:
+            if len(self._objects) > _MOST_REMEMBERED:
+                self._objects.clear()
+            known = self._objects[id(value)] = value, super().live(value, private=False)
+        return known[1]
+
+
+class _CollectionDecoder(CachingDecoder):
+    """Null is an empty collection, since that is how Go writes one."""
+
+    def __init__(
+        self, context: VariableContext, declared: DeclaredCollection, element: Decoder
+    ) -> None:
+        super().__init__(context)
+        self.element = element
+        self._cls = declared.cls
+        self._bound = UpperBound(context, declared.most, declared.written_bound)
+
+    def _elements(self, report: Any, classes: tuple[type, ...]) -> list[Value]:
+        if report is not None and not isinstance(report, classes):
+            raise self.wrong(report)
+        items: Any = report or ()
+        values: list[Value] = []
+        try:
+            values.extend(map(self.element.decode, items))
+        except WrongReport as error:
+            raise error.inside(f"[{len(values)}]") from None
+        self._bound.cover(len(values))
+        return values
+
+    def _has_unknown(self, values: Iterable[Value]) -> bool:
+        return self.context.may_have_unknown and any(map(has_unknown, values))
+
+    def blank(self) -> Value:
+        return self.decode(None)
+
+
+class SequenceDecoder(_CollectionDecoder):
+    """Sequences."""
+
+    expected = "a list"
+
+    def _decode(self, report: Any) -> Value:
+        return FrozenSeq(self._elements(tagged(report, "#tup"), ORDERED))
+
+    def _live(self, value: Value, *, private: bool) -> Any:
+        if self.context.may_have_unknown or not self.element.is_own_object:
+            value = [self.element.live(item, private=private) for item in value]
+            if _is_partial(value):
+                return PartialSeq(value)
+        return LiveSeq(value) if self._cls is Seq else self._cls(value)
+
+    def cover(self, length: int) -> None:
+        """Widen the ranges for a sequence of which only a part was decoded."""
+        self._bound.cover(length)
+
+
+class SetDecoder(_CollectionDecoder):
+    """Sets. One with an unknown element is unknown as a whole."""
+
+    expected = "a set or a list"
+
+    def __init__(
+        self, context: VariableContext, declared: DeclaredCollection, element: Decoder
+    ) -> None:
+        super().__init__(context, declared, element)
+        self._in_order = lru_cache(maxsize=64)(partial(sorted, key=order_key))
+        self._decoded: set[Value] = set()
+
+    def begin(self) -> None:
+        """See `Decoder`."""
+        super().begin()
+        self._decoded.clear()
+
+    def _decode(self, report: Any) -> Value:
+        known: set[Value] = set()
+        if isinstance(report, Set):  # A rule has added a few elements to a long history.
+            known = report._items & self._decoded
+            report = report._items - known
+        values = self._elements(tagged(report, "#set"), ORDERED + UNORDERED)
+        if self._has_unknown(values):
+            return UNKNOWN
+        self._decoded.update(values)
+        self._bound.cover(len(known) + len(values))
+        return FrozenSet(known.union(values))
+
+    def _live(self, value: Value, *, private: bool) -> Any:
+        return LiveSet(value, self._in_order) if self._cls is Set else self._cls(value)
+
+
+class BagDecoder(_CollectionDecoder):
+    """Bags, from a list with repeats or from a map to the numbers of copies."""
+
+    expected = "a list, or a map to numbers of copies"
+
+    def _decode(self, report: Any) -> Value:
+        pairs = pairs_of(report.frozen() if isinstance(report, Bag) else report)
+        if pairs is None:
+            counts = dict(Counter(self._elements(report, ORDERED)))
+        elif all(str(tagged(copies, "#bigint")).isdecimal() for _, copies in pairs):
+            counts = {self.element.decode_key(x): int(tagged(n, "#bigint")) for x, n in pairs}
+        else:
+            raise self.wrong(report)
+        return UNKNOWN if self._has_unknown(counts) else FrozenBag(+Counter(counts))
+
+    def _live(self, value: Value, *, private: bool) -> Any:
+        bag: Bag[Any] = Bag()
+        bag._items = dict(value.items())
+        return bag
+
+
+def pairs_of(report: Any) -> list[Any] | None:
+    """The items of a mapping or of ITF's `#map`; None for anything else."""
+    pairs = tagged(report, "#map")
+    if pairs is report:
+        return list(report.items()) if isinstance(report, dict | Map | Mapping) else None
+    is_valid = type(pairs) is list and all(type(pair) is list and len(pair) == 2 for pair in pairs)
+    return pairs if is_valid else None
+
+
+class MapDecoder(CachingDecoder):
+    """Maps and dicts. In a `Map`, a key that is left out has its initial value."""
+
+    expected = "a map"
+
+    def __init__(
+        self,
+        context: VariableContext,
+        declared: DeclaredMap,
+        key: Decoder,
+        value: Decoder,
+        initial: Any,
+    ) -> None:
+        """`initial` is the object that the place holds at first, if the spec gives one."""
+        super().__init__(context)
+        self.value = value
+        self._key = key
+        self._declared = declared
+        self._initial = initial
+        self._bound = UpperBound(context, declared.most, declared.written_bound)
+
+    @cached_property
+    def keys(self) -> list[Value]:
+        """The keys that the type or the initial value names."""
+        if self._declared.is_library or isinstance(self._key, NodeDecoder):
+            return self._declared.keys
+        return [self._key.decode(key) for key in self._initial or ()]
+
+    @cached_property
+    def _defaults(self) -> dict[Value, Value]:
+        if not self._declared.is_library:
+            return {}
+        if not self._initial:
+            return dict.fromkeys(self.keys, self.value.blank())
+        return {key: self.value.decode(self._initial[key]) for key in self.keys}
+
+    @cached_property
+    def _default(self) -> Value:
+        """The value of the keys beyond the instance."""
+        values = set(self._defaults.values())
+        return values.pop() if len(values) == 1 else UNKNOWN
+
+    def _decode(self, report: Any) -> Value:
+        items = dict(self._defaults)
+        for name, item in self._pairs(report):
+            try:
+                key = self._key.decode_key(name)
+                value = self.value.decode(item)
+            except WrongReport as error:
+                raise error.inside(f"[{name}]") from None
+            if key in items or self._default is UNKNOWN or value != self._default:
+                items[key] = value
+        self._bound.cover(len(items))
+        if self._declared.is_library and len(items) > len(self._defaults):
+            items = {key: items[key] for key in sorted(items, key=order_key)}
+        return OrderedItems.of(items) if self._declared.cls is OrderedDict else FrozenMap(items)
+
+    def _pairs(self, report: Any) -> Iterable[Any]:
+        if (pairs := pairs_of(report)) is not None:
+            return pairs
+        if report is None or (isinstance(report, ORDERED) and not report):
+            return ()
+        if isinstance(report, UniformMap):
+            return [(key, report.value) for key in self.keys]
+        is_by_node = isinstance(self._key, NodeDecoder)
+        if is_by_node and isinstance(report, list | tuple) and len(report) == len(self.keys):
+            return zip(self.keys, report, strict=True)
+        raise self.wrong(report)
+
+    def _live(self, value: Value, *, private: bool) -> Any:
+        items = value.copy()
+        may_be_partial = self.context.may_have_unknown or Unknown in map(type, items.values())
+        if may_be_partial or not self.value.is_own_object:
+            items = {key: self.value.live(item, private=private) for key, item in value.items()}
+        is_partial = _is_partial(items.values())
+        if self._declared.is_library:
+            items = LiveMap(items)
+            items.default = partial(self.value.live, self._default, private=private)
+            items.keeps = private
+        else:
+            items = self._declared._dict(items, self._initial)
+        return PartialMap(items) if is_partial else items
+
+    def blank(self) -> Value:
+        """The map without any reported key."""
+        return self.decode(None)
+
+
+class RecordDecoder(CachingDecoder):
+    """Records and tuples: from a mapping, a list of all fields, or an object with the fields."""
+
+    def __init__(
+        self, context: VariableContext, cls: Any, fields: Callable[[], dict[Any, Decoder]]
+    ) -> None:
+        super().__init__(context)
+        self.cls = cls
+        self._fields = fields
+        self.is_own_object = hasattr(cls, "__quorate_record__")
+
+    @cached_property
+    def fields(self) -> dict[Any, Decoder]:
+        """The decoders by name or position. They are made late, since a class may recur."""
+        return self._fields()
+
+    @cached_property
+    def expected(self) -> str:  # type: ignore[override]
+        """See `Decoder`."""
+        if self.cls is tuple:
+            return f"a list of {len(self.fields)}"
+        return f"{self.cls.__name__}({', '.join(self.fields)})"
+
+    def _decode(self, report: Any) -> Value:
+        given = self._given(report)
+        values = {}
+        for name, decoder in self.fields.items():
+            try:
+                values[name] = decoder.decode(given.get(name))
+            except WrongReport as error:
+                if name not in given:
+                    raise self.wrong(report, f"it lacks the field {name!r}") from None
+                raise error.inside(f"[{name}]" if self.cls is tuple else f".{name}") from None
+        if issubclass(self.cls, dict):
+            return FrozenMap({Text(name): value for name, value in values.items()})
+        if issubclass(self.cls, tuple) or is_frozen(self.cls):
+            return assembled(Row if self.cls is tuple else self.cls, values.values())
+        return object_view(self.cls.__name__, values)
+
+    def _given(self, report: Any) -> Mapping[Any, Any]:
+        report = tagged(report, "#tup")
+        if type(report) is dict and report.get("tag") == self.cls.__name__:
+            report = report.get("value") or {}
+        if isinstance(report, Mapping) and self.cls is not tuple:
+            for name in report:
+                if name not in self.fields:
+                    advice = suggestion(str(name), self.fields)
+                    raise self.wrong(report, advice or f"there is no field {name!r}")
+            return report
+        has_attributes = all(hasattr(report, str(name)) for name in self.fields)
+        if has_attributes and type(report).__module__ != "builtins":
+            return {name: getattr(report, name) for name in self.fields}
+        if isinstance(report, ORDERED) and len(report) == len(self.fields):
+            return dict(zip(self.fields, report, strict=True))
+        raise self.wrong(report)
+
+    def _live(self, value: Value, *, private: bool) -> Any:
+        is_partial = self.context.may_have_unknown and has_unknown(value)
+        if self.is_own_object and not is_partial:
+            return value
+        given = self._given(value)
+        fields = {n: decoder.live(given[n], private=private) for n, decoder in self.fields.items()}
+        if is_partial:
+            return PartialRecord(self.context.name, self.cls, fields)
+        if issubclass(self.cls, dict):
+            return fields
+        if issubclass(self.cls, tuple):
+            return assembled(self.cls, fields.values())
+        made = object.__new__(self.cls)
+        for name, item in fields.items():
+            object.__setattr__(made, name, item)
+        return made
+
+    def _live_unknown(self, value: Unknown) -> Any:
+        if value == UNKNOWN:
+            return Hidden(self.context.name)
+        fields = {
+            name: decoder.live(Unknown(f"{value}.{name}"), private=True)
+            for name, decoder in self.fields.items()
+        }
+        return PartialRecord(self.context.name, self.cls, fields)
+
+
+class UnionDecoder(Decoder):
+    """Unions and options. A variant is told by ITF's tag, by its class, or by its form."""
+
+    def __init__(
+        self, context: VariableContext, variants: Sequence[Decoder], *, is_optional: bool
+    ) -> None:
+        super().__init__(context)
+        self.variants = variants
+        self._is_optional = is_optional
+        self._records = {v.cls.__name__: v for v in variants if isinstance(v, RecordDecoder)}
+        self._records.pop("tuple", None)
+        self.is_own_object = all(variant.is_own_object for variant in variants)
+
+    @cached_property
+    def expected(self) -> str:  # type: ignore[override]
+        """See `Decoder`."""
+        return " or ".join(variant.expected for variant in self.variants)
+
+    def _decode(self, report: Any) -> Value:
+        if self._is_optional:
+            match report:
+                case None | {"tag": "Nothing" | "None"}:
+                    return None
+                case "" if type(self.variants[0]) in (NodeDecoder, MemberDecoder):
+                    return None
+                case {"tag": "Some", "value": [inner]} | {"tag": "Some", "value": inner}:
+                    report = inner
+        return self._variant(report).decode(report)
+
+    def _variant(self, report: Any) -> Decoder:
+        if len(self.variants) == 1:
+            return self.variants[0]
+        tag = str(report.get("tag")) if type(report) is dict else type(report).__name__
+        if tag in self._records:
+            return self._records[tag]
+        fitting = [variant for variant in self.variants if _fits(variant, report)]
+        records = [variant for variant in fitting if isinstance(variant, RecordDecoder)]
+        if len(records) > 1:
+            keys = report.keys() if isinstance(report, Mapping) else None
+            fitting = [record for record in records if record.fields.keys() == keys]
+            if len(fitting) != 1:
+                name = records[0].cls.__name__
+                raise self.wrong(report, f'name the variant: {{"tag": "{name}", "value": ...}}')
+        fitting += [variant for variant in self.variants if isinstance(variant, PayloadDecoder)]
+        if not fitting:
+            raise self.wrong(report)
+        return fitting[0]
+
+    def _live(self, value: Value, *, private: bool) -> Any:
+        if isinstance(value, int | str | Node | None):
+            return value
+        return self._variant(value).live(value, private=private)
+
+    def blank(self) -> Value:
+        """None for an option."""
+        return None if self._is_optional else UNKNOWN
+
+
+def _fits(variant: Decoder, report: Any) -> bool:
+    if isinstance(variant, MemberDecoder | NodeDecoder):
+        return type(report) is not int and variant.member(report) is not UNKNOWN
+    with contextlib.suppress(WrongReport):
+        variant.decode(report)
+        return True
+    return False

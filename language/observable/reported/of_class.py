@@ -1,0 +1,341 @@
+"""A spec class as a `ReportedSemantics`: CPython runs its claims and rules on reported values."""
+
+from __future__ import annotations
+
+import contextlib
+import inspect
+from collections.abc import Callable, Collection, Mapping, Sequence
+from typing import Any
+
+from ....support.errors import UsageError
+from ....support.suggestions import brief, unknown
+from ...base.diagnostics import SpecErrors
+from ...base.failures import ActionDisabled
+from ...base.kinds import Durability, PropertyKind
+from ...cpython.declared_types import ANYTHING, DeclaredType
+from ...cpython.machine import SpecMachine
+from ...cpython.rules import only_asserts
+from ...declare.code_rules import DerivesMark, ForNodesMark, RecoversMark, rule_mark
+from ...declare.declarations import given_name, mark_of
+from ...declare.members import DeclarationError, DeclarationErrors
+from ...instance import Instance
+from ...values.core import Value
+from ...values.labels import Trap
+from ...values.reported import UNKNOWN
+from .. import observable
+from .containers import MapDecoder, RecordDecoder, SequenceDecoder
+from .decoders import DecoderFactory
+from .live import NotReported, shown
+from .protocol import (
+    DerivationRule,
+    Evaluation,
+    Gap,
+    ReportedClaim,
+    ReportedSemantics,
+    ReportedVariable,
+    ReportStyle,
+    Values,
+    WrongReport,
+)
+from .ranges import Ranges, RangeTooWide, calls_range
+from .rules import Function, is_protocol, marked_functions, subject_of
+from .scalars import Decoder, VariableContext
+
+
+def reported_semantics(instance: Instance, style: ReportStyle) -> ReportedSemantics:
+    """The semantics of an instance for reported states. Raises UsageError, SpecErrors."""
+    machine = getattr(observable(instance), "machine", None)
+    if machine is None:
+        raise UsageError(f"{instance.name} is no Python class, so code cannot report its state")
+    return ReportedClass(machine, style)
+
+
+class _StateView:
+    """The first base of the object that a claim takes for the spec."""
+
+    def __init_subclass__(cls) -> None:
+        """Keep `Spec` from preparing the class a second time."""
+
+    def __init__(self, values: Values, read: set[str], private: bool) -> None:
+        self._view_values = values
+        self._view_read = read
+        self._view_private = private
+
+    __setattr__ = object.__setattr__
+
+
+class _LazyAttribute:
+    """Notes the first read of a variable or parameter. Later reads find it in the object."""
+
+    def __init__(self, name: str, decoder: Decoder | None, ranges: Ranges) -> None:
+        self._name = name
+        self._decoder = decoder
+        self._ranges = ranges
+
+    def __get__(self, view: _StateView, owner: type) -> Any:
+        name = self._name
+        view._view_read.add(name)
+        if self._decoder is None:
+            value = self._ranges.parameters[name]
+        else:
+            frozen = view._view_values.get(name, UNKNOWN)
+            value = shown(self._decoder.live(frozen, private=view._view_private))
+        view.__dict__[name] = value
+        return value
+
+
+class ReportedClass:
+    """See `ReportedSemantics`. `for_nodes` takes effect only if the style has hosts."""
+
+    def __init__(self, machine: SpecMachine, style: ReportStyle) -> None:
+        self._machine = machine
+        self._program = program = machine.program
+        self._style = style
+        self._ranges = Ranges(program.parameters)
+        self._decoders: dict[str, Decoder] = {}
+        self._argument_decoders: dict[tuple[str, str], Decoder] = {}
+        self._functions: dict[str, Function] = {}
+        self._tests: dict[str, Callable[..., bool]] = {}
+        self._wanted: dict[str, list[str]] = {}
+        self.actions = {name: rule.kind for name, rule in machine.rules.actions.items()}
+        self.variables: dict[str, ReportedVariable] = {}
+        self.claims: dict[str, ReportedClaim] = {}
+        self.design_claims = list(machine.rules.refinements)
+        self.rules: dict[str, DerivationRule] = {}
+        self.goals: dict[str, str] = {}
+        initial = self._initial_objects()
+        for name in program.names:
+            self._add_variable(name, initial.pop(name, None))
+        self._add_functions()
+        constants = {name: initial[name] for name in program.variables if name in initial}
+        lazy = {
+            name: _LazyAttribute(name, self._decoders.get(name), self._ranges)
+            for name in (*self.variables, *program.parameters)
+        }
+        self._view = type(program.spec)(program.spec.__name__, (_StateView, program.spec), {})
+        for name, attribute in (constants | lazy).items():
+            setattr(self._view, name, attribute)
+
+    def _initial_objects(self) -> dict[str, Any]:
+        with self._machine.entered():
+            starts = [x for x in self._machine.initial_states() if not isinstance(x, Trap)]
+            if not starts:
+                raise UsageError("the spec has no initial state")
+            live, _ = self._machine.objects.live(starts[0])
+            return dict(self._machine.objects.complete(live))
+
+    def _decoder(self, name: str, declared: DeclaredType, initial: Any = None) -> Decoder:
+        context = VariableContext(name, self._style, self._ranges)
+        return DecoderFactory(context, self._program.hints).of(declared, initial)
+
+    def _add_variable(self, name: str, initial: Any) -> None:
+        variable = self._program.variables[name]
+        declared = variable.declared
+        if declared is ANYTHING:
+            with contextlib.suppress(SpecErrors, DeclarationError, DeclarationErrors):
+                hint = self._program.inferred(self._program.spec, name)
+                declared = self._program.hints.read(hint or Any, variable.owner)
+        decoder = self._decoder(name, declared, initial)
+        try:
+            value = decoder.decode(initial)
+        except (WrongReport, RecursionError):  # Python does not hold a spec to its annotations.
+            value = UNKNOWN
+        self._declare(name, decoder, value, variable.durability)
+
+    def _declare(self, name: str, decoder: Decoder, value: Value, durability: Durability) -> None:
+        self._decoders[name] = decoder
+        keys = tuple(decoder.keys) if isinstance(decoder, MapDecoder) else ()
+        self.variables[name] = ReportedVariable(value, durability is Durability.VOLATILE, keys)
+
+    def _add_functions(self) -> None:
+        claims = {name: claim.function for name, claim in self._machine.rules.claims.items()}
+        for function in marked_functions(self._program, claims.values()):
+            name = given_name(function) or function.__name__
+            match rule_mark(function):
+                case DerivesMark() as mark:
+                    self._add_rule(function, mark)
+                case RecoversMark():
+                    _require_states(function, (2,))
+                    self.goals[name] = (inspect.getdoc(function) or "").partition("\n")[0]
+                    self._tests[name] = _test_of(function, None)
+                case _ if not isinstance(_kind_of(function), PropertyKind):
+                    raise UsageError(f"@for_nodes is for claims, and {name} is none")
+                case ForNodesMark(always=True) if self._style.hosts:
+                    if function not in claims.values():
+                        claims.setdefault(name, function)
+        for name, function in claims.items():
+            self._add_claim(name, function)
+
+    def _add_claim(self, name: str, function: Function) -> None:
+        kind = _kind_of(function)
+        if kind.of_runs or kind is PropertyKind.ALWAYS_POSSIBLE:
+            self.design_claims.append(name)
+            return
+        mark = rule_mark(function)
+        if not self._style.hosts or not isinstance(mark, ForNodesMark):
+            mark = ForNodesMark()
+        if mark.lags and kind is not PropertyKind.ALWAYS:
+            raise UsageError(f"{name} cannot lag, since it is no invariant")
+        self.claims[name] = ReportedClaim(kind, mark.lags)
+        self._functions[name] = function
+        self._tests[name] = _test_of(function, mark.unless)
+
+    def _add_rule(self, function: Function, mark: DerivesMark) -> None:
+        if mistake := self._unknown_name(function, mark):
+            if is_protocol(subject_of(function)):  # It is meant for other specs of that kind.
+                return
+            raise mistake
+        if self._style.triggers is not None and mark.on and not mark.on & self._style.triggers:
+            return  # It would never run, and claims would be judged on an initial value.
+        for name, hint in mark.adds.items():
+            if name not in self.variables:
+                decoder = self._decoder(name, self._program.hints.read(hint))
+                self._declare(name, decoder, decoder.blank(), Durability.PLAIN)
+        others = list(inspect.signature(function).parameters)[1:]
+        if not mark.on:
+            _require_states(function, (1, 2))
+        key = f"{function.__module__}.{function.__qualname__}"
+        self.rules[key] = DerivationRule(mark.variables, mark.on, bool(others) and not mark.on)
+        self._functions[key] = function
+        self._wanted[key] = others if mark.on else []
+
+    def _unknown_name(self, function: Function, mark: DerivesMark) -> UsageError | None:
+        place = f"in the rule {function.__name__}"
+        for name in mark.variables:
+            if name not in self.variables and name not in mark.adds:
+                return unknown(f"variable {place}", name, self.variables)
+        actions = self._machine.rules.actions
+        for trigger in sorted(mark.on, key=str):
+            if isinstance(trigger, str) and trigger not in actions:
+                return unknown(f"action {place}", trigger, actions)
+            offered = actions[trigger].parameters if isinstance(trigger, str) else {}
+            for name in list(inspect.signature(function).parameters)[1:]:
+                if name not in offered:
+                    return unknown(f"parameter {place}", name, offered)
+        return None
+
+    def begin(self) -> None:
+        """See `ReportedSemantics`."""
+        self._ranges.begin()
+        for whole in (*self._decoders.values(), *self._argument_decoders.values()):
+            for decoder in whole.context.decoders:
+                decoder.begin()
+
+    def decoded(self, variable: str, report: object) -> Value:
+        """See `ReportedSemantics`."""
+        return self._decoders[variable].decode(report)
+
+    def decoded_entry(self, variable: str, report: object) -> Value:
+        """See `ReportedSemantics`."""
+        return self._entry_decoder(variable).decode(report)
+
+    def _entry_decoder(self, variable: str) -> Decoder:
+        decoder = self._decoders[variable]
+        assert isinstance(decoder, MapDecoder)
+        return decoder.value
+
+    def decoded_element(
+        self, variable: str, report: object, *, of_entry: bool, length: int
+    ) -> Value:
+        """See `ReportedSemantics`."""
+        sequence = self._entry_decoder(variable) if of_entry else self._decoders[variable]
+        if not isinstance(sequence, SequenceDecoder):
+            raise WrongReport(f"expected {sequence.expected}, found a compacted sequence")
+        sequence.context.may_have_unknown = True
+        sequence.cover(length)
+        is_fields = isinstance(report, dict) and not {"#ignore", "#tup", "tag"} & report.keys()
+        if isinstance(sequence.element, RecordDecoder) and isinstance(report, dict) and is_fields:
+            report = {name: {"#ignore": True} for name in sequence.element.fields} | report
+        try:
+            return sequence.element.decode(report)
+        except WrongReport as error:
+            raise error.inside(".last") from None
+
+    def take_widened(self) -> Collection[str]:
+        """See `ReportedSemantics`."""
+        widened = self._ranges.widened
+        self._ranges.widened = set()
+        return widened
+
+    def truth(self, name: str, states: Sequence[Values]) -> Evaluation:
+        """See `ReportedSemantics`."""
+        read: set[str] = set()
+        views = [self._view(values, read, False) for values in states]
+        try:
+            return Evaluation(self._tests[name](*views), read)
+        except _FAILURES as error:
+            return Evaluation(None, read, _gap_of(error, "it"))
+
+    def derived(
+        self, rule: str, states: Sequence[Values], action: str, arguments: Mapping[str, object]
+    ) -> Evaluation:
+        """See `ReportedSemantics`."""
+        read: set[str] = set()
+        views = [self._view(values, read, True) for values in states]
+        function = self._functions[rule]
+        kept = self.rules[rule].variables
+        try:
+            given = {n: self._argument(action, n, arguments[n]) for n in self._wanted[rule]}
+            function(*views, **given)
+            touched = vars(views[-1])
+            values = {name: self.decoded(name, touched[name]) for name in kept if name in touched}
+        except _FAILURES as error:
+            return Evaluation(None, read, _gap_of(error, f"the rule {function.__name__}"))
+        changes = {n: value for n, value in values.items() if value != states[-1].get(n, UNKNOWN)}
+        return Evaluation(changes, read)
+
+    def _argument(self, action: str, name: str, report: object) -> Any:
+        if (action, name) not in self._argument_decoders:
+            declared = self._machine.rules.actions[action].parameters[name]
+            self._argument_decoders[action, name] = self._decoder(f"{action}.{name}", declared)
+        decoder = self._argument_decoders[action, name]
+        return decoder.live(decoder.decode(report), private=True)
+
+    def doubt(self, claim: str, read: Collection[str]) -> str:
+        """See `ReportedSemantics`."""
+        for variable in sorted(self._decoders.keys() & read):
+            for decoder in self._decoders[variable].context.decoders:
+                if doubt := decoder.doubt():
+                    return doubt
+        doubt = self._ranges.doubt(read)
+        return doubt if doubt and calls_range(self._functions[claim], self._program.spec) else ""
+
+
+_FAILURES = Exception, ActionDisabled, NotReported, RangeTooWide
+
+
+def _gap_of(error: BaseException, subject: str) -> Gap:
+    match error:
+        case NotReported():
+            return Gap(lacking=frozenset(error.args))
+        case RangeTooWide():
+            return Gap(error=str(error))
+        case WrongReport():
+            return Gap(error=f"{subject} stores a value of the wrong type: {error}")
+    return Gap(error=f"{subject} raises {type(error).__name__}: {brief(str(error))}")
+
+
+def _kind_of(function: Function) -> Any:
+    return getattr(mark_of(function), "kind", None)
+
+
+def _require_states(function: Function, counts: Collection[int]) -> None:
+    if len(inspect.signature(function).parameters) not in counts:
+        forms = "(spec) or (before, spec)" if 1 in counts else "(before, spec)"
+        raise UsageError(f"the rule {function.__name__} has to take {forms}")
+
+
+def _test_of(function: Function, unless: Function | None) -> Callable[..., bool]:
+    """The truth of a claim, which may also be written with `assert`."""
+    is_asserting = only_asserts(function)
+
+    def test(*views: object) -> bool:
+        try:
+            result = function(*views) or is_asserting
+        except AssertionError:
+            result = False
+        if result is not True and (callable(result) or hasattr(result, "__next__")):
+            raise TypeError(f"its result is a {type(result).__name__}, which is always true")
+        return bool(result or (unless and unless(*views)))
+
+    return test
