@@ -7,7 +7,7 @@ spec's. The ways a replay can end are kept apart (`Outcome`); each names the ste
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from contextlib import suppress
+from contextlib import closing, suppress
 from copy import deepcopy
 from dataclasses import dataclass, field
 from dataclasses import replace as changed
@@ -357,8 +357,8 @@ class _CodeReplay:
                     with suppress(ReplayStopped):
                         result = changed(result, stopped_in=deepcopy(dict(run.project())))
             finally:
-                problem = run.close()
-                run.calls.close()
+                with closing(run.calls):
+                    problem = run.close()
         if not problem:
             return result
         if result.outcome in _FOLLOWED:

@@ -11,8 +11,10 @@ from ...language.semantics import Semantics
 from ...language.values.core import Node, Value
 from ...language.values.labels import Label, Trap
 from ...traces.differences import FieldDiff, differences, state_differences
+from ...traces.formatting import show
 from ...traces.partial_states import Named
 from ..adapter import AnyAdapter, Control
+from .external import ExternalAdapter, ExternalResult
 
 if TYPE_CHECKING:
     from ...language.cpython.machine import MachineStep, SpecMachine
@@ -36,8 +38,8 @@ class SpecResults:
 
     @classmethod
     def of(cls, semantics: Semantics | None, adapter: AnyAdapter) -> SpecResults | None:
-        """None unless the adapter is scheduled, and some action of the spec returns a value."""
-        if adapter.control is not Control.SCHEDULED:
+        """None unless the adapter is scheduled or external, and some action returns a value."""
+        if adapter.control is not Control.SCHEDULED and not isinstance(adapter, ExternalAdapter):
             return None
         machine: SpecMachine | None = getattr(semantics, "machine", None)
         actions = machine.rules.actions.values() if machine else ()
@@ -69,6 +71,10 @@ class SpecResults:
 
 def result_differences(expected: Value, result: object) -> tuple[FieldDiff, ...]:
     """The differences between two results. A node or a member may go by its name."""
+    if isinstance(result, ExternalResult):
+        if result.stands_for(expected):
+            return ()
+        return (FieldDiff("result", (show(expected),), (repr(result),)),)
     if not any(differences(_by_name(expected), result, "")):
         return ()
     return tuple(differences(expected, result, "result"))

@@ -19,6 +19,7 @@ from ...language.ir.types import is_string
 from ...language.ir.walk import types_of
 from ...language.semantics import Semantics
 from ...language.values.labels import Label
+from ...support.errors import UsageError
 from ...support.limits import Deadline
 from ...support.plurals import counted
 from ...support.stalls import OVERTIME, abandon_thread, ending_within
@@ -50,6 +51,7 @@ from ..coroutines import AsyncCaller, lacks_loop, never_ran, with_loop
 from ..coroutines.background import BackgroundTasks, listed
 from ..user_errors import UnhandledTaskError, error_line, raised_by_code
 from .coverage import ComparedVariableCounts
+from .external import ExternalAdapter
 from .results import SpecResults
 from .torn_steps import described, is_covered
 
@@ -247,6 +249,7 @@ class SessionRun:
     threads; `has_raised` is set once one of them or the code has raised, which may be as late as
     `close`. `processes` are those of the spec, which a session on the scheduled loop has steered.
     With `results`, such a session must also return from each step what the spec's action does.
+    So must an `ExternalAdapter`, which gets the `semantics` of the spec.
     """
 
     def __init__(
@@ -259,8 +262,11 @@ class SessionRun:
         texts: frozenset[str] = frozenset(),
         processes: Sequence[ProcessTable] = (),
         results: SpecResults | None = None,
+        semantics: Semantics | None = None,
     ) -> None:
         self._results = results
+        self._semantics = semantics
+        self._returned: object = None
         self._snapshots: list[Any] = []
         self._texts = texts
         self._processes = processes
@@ -315,6 +321,8 @@ class SessionRun:
         return self._compare(initial, tuple)
 
     def _made(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Any:
+        if isinstance(self._adapter, ExternalAdapter):
+            return self._adapter.start(parameters, flaws, self._semantics, self._patience)
         if self._adapter.control is not Control.SCHEDULED:
             return with_loop(lambda: self._adapter.start(dict(parameters), flaws))
         from .scheduled import ScheduledSession
@@ -327,8 +335,8 @@ class SessionRun:
         """Take a step of the spec; the state, which agrees with the one after it."""
         self.take(label, before, after)
         shown = self._compare(after, self.effects)
-        if self._results is not None and self._scheduled is not None:
-            result = self._scheduled.result
+        if self._results is not None:
+            result = self._returned if self._scheduled is None else self._scheduled.result
             self._snapshots, found = self._results.step(self._snapshots, label, after, result)
             if found:
                 reason = f"it returns {show(result)}, which the spec's action does not"
@@ -343,7 +351,7 @@ class SessionRun:
             return
         session = self._given()
         self.background.enter()
-        self._work(label, lambda: session.apply(label, dict(before), dict(after)))
+        self._returned = self._work(label, lambda: session.apply(label, dict(before), dict(after)))
         self._settle(label)
 
     @_unless_unreached
@@ -560,18 +568,21 @@ class SessionRun:
             return self.calls(what, function)
         except ReplayStopped as stopped:
             error = stopped.error
+            if isinstance(error, UsageError) and isinstance(self._adapter, ExternalAdapter):
+                raise error from None
             if error is not None and not lacks_loop(error) and raised_by_code(error, self._adapter):
                 stopped.outcome = Outcome.RAISED
             self.has_raised |= stopped.outcome is Outcome.RAISED
             raise
 
-    def _work(self, what: Call, function: Callable[[], object]) -> None:
+    def _work(self, what: Call, function: Callable[[], object]) -> object:
         """Make a call that does work. If it fails, a task that has raised is the likelier cause."""
         try:
-            _done(what, self._call(what, function))
+            _done(what, result := self._call(what, function))
         except ReplayStopped:
             self._require_sound()
             raise
+        return result
 
     def _require_sound(self) -> None:
         """Raise ReplayStopped if a task or thread has raised, and nobody has handled it."""
@@ -699,6 +710,8 @@ def leave_behind(thread: threading.Thread) -> str:
 
 def call_limit(seconds: float, adapter: AnyAdapter, processes: Sequence[ProcessTable]) -> float:
     """The time for a call of a session. Steering its processes may take many runs in one."""
+    if isinstance(adapter, ExternalAdapter):
+        return adapter.longest_call(seconds)
     return 20 * seconds if processes and adapter.control is Control.SCHEDULED else seconds
 
 
@@ -723,6 +736,7 @@ def threaded_run(
         texts=with_strings(ir),
         processes=processes,
         results=SpecResults.of(semantics, adapter),
+        semantics=semantics,
     )
 
 

@@ -25,6 +25,7 @@ BUILD_SECONDS = 900.0
 HELLO_SECONDS = 30.0
 ANSWER_SECONDS = 10.0
 
+_MOST_SECONDS = 86_400.0
 _HELLO = encode({"type": "hello", "version": VERSION})
 _GREETING = {"version": int, "mode": str, "options": dict, "seconds": object}
 _STEP_OPTIONS = {"trusted": list}
@@ -94,6 +95,10 @@ class Launcher:
         assert self._greeting is not None
         return self._greeting
 
+    def answer_seconds(self, default: float | None = None) -> float:
+        """The time for one answer, which the program may choose itself."""
+        return min(self.greeting().get("seconds") or default or ANSWER_SECONDS, _MOST_SECONDS)
+
     def take(self) -> Channel:
         """A process for one run. Raises ProgramError."""
         self._leave_parent()
@@ -106,6 +111,7 @@ class Launcher:
         channel = Channel(str(self.command), process, HELLO_SECONDS)
         self._channels = [channel, *(other for other in self._channels if other.is_open)]
         self._greeting = _greet(channel)
+        channel.seconds = self.answer_seconds()
         return channel
 
     def give_back(self, channel: Channel) -> None:
@@ -164,9 +170,8 @@ def _greet(channel: Channel) -> dict[str, Any]:
     channel.check(greeting, _GREETING, "an answer")
     _check_options(channel, greeting.get("mode"), greeting.get("options") or {})
     seconds = greeting.get("seconds")
-    if seconds is not None and not (type(seconds) in (int, float) and 0 < seconds <= 86400):
-        raise channel.wrong_type('"seconds"', seconds, "a number above 0, and at most 86400")
-    channel.seconds = seconds or ANSWER_SECONDS
+    if seconds is not None and not (type(seconds) in (int, float) and seconds > 0):
+        raise channel.wrong_type('"seconds"', seconds, "a number above 0")
     return greeting
 
 

@@ -6,21 +6,29 @@ import os
 import shlex
 import weakref
 from collections.abc import Mapping, Sequence
+from functools import lru_cache
 from pathlib import Path
-from typing import Self
+from typing import Self, cast
 
+from ...language.semantics import Semantics
 from ...support.errors import UsageError
 from ...support.suggestions import brief
+from ...traces.trace import Setting
+from ..lockstep.external import ExternalAdapter
 from ..nodes.events import ClusterSetup, NodeSystem
 from .channel import ProgramError
 from .cluster import ProgramCluster
 from .error_output import quoted_lines
-from .launcher import Command, Launcher, without_nulls
+from .launcher import HELLO_SECONDS, Command, Launcher, without_nulls
+from .session import ProgramSession
+from .values import JsonValues
 
 CommandLine = str | Sequence[str | os.PathLike[str]]
 
+_values_of = lru_cache(maxsize=8)(JsonValues)
 
-class Program(NodeSystem):
+
+class Program(NodeSystem, ExternalAdapter):
     """A program in any language that speaks Quorate's protocol of JSON lines.
 
     Its first answer says if it has nodes or is a step-by-step adapter. `build` runs once before the
@@ -81,6 +89,30 @@ class Program(NodeSystem):
         if self._cluster is None or isinstance(error, ProgramError):
             return error
         return self._cluster.channel.fault(f"has given a wrong answer: {quoted_lines(str(error))}")
+
+    @property
+    def trusted(self) -> Sequence[str]:
+        """See `TrustingAdapter`."""
+        return cast(Sequence[str], self.options().get("trusted", ()))
+
+    def start(
+        self,
+        parameters: Mapping[str, Setting],
+        flaws: tuple[str, ...],
+        semantics: Semantics | None = None,
+        seconds: float | None = None,
+    ) -> ProgramSession:
+        """See `ExternalAdapter`."""
+        if self.has_nodes():
+            raise UsageError(f"`{self._launcher.command}` has nodes, and takes no steps of a spec")
+        values = _values_of(getattr(semantics, "machine", None))
+        session = ProgramSession(self._launcher, values, seconds)
+        session.start(parameters, flaws)
+        return session
+
+    def longest_call(self, seconds: float) -> float:
+        """See `ExternalAdapter`. A call may start a process, and waits for up to two answers."""
+        return HELLO_SECONDS + 2 * self._launcher.answer_seconds(seconds)
 
     def close(self) -> None:
         """End the program's processes. The next use starts it again."""

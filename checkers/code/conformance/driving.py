@@ -151,7 +151,8 @@ class CodeWalkDriver:
         self._run: SessionRun | None = None
         self._unclosed = False
         self._processes = self.spec.graph.instance.processes
-        self._results = SpecResults.of(self.spec.graph.instance.reference(), self.adapter)
+        self._semantics = self.spec.graph.instance.reference()
+        self._results = SpecResults.of(self._semantics, self.adapter)
         self._passive = is_passive(self.spec.graph.instance.ir)
 
     def __call__(self, walks: Iterable[PlannedWalk]) -> None:
@@ -268,6 +269,7 @@ class CodeWalkDriver:
             texts=spec.texts,
             processes=self._processes,
             results=self._results,
+            semantics=self._semantics,
         )
         try:
             run.start(self.parameters, self.flaws, spec.at(position))

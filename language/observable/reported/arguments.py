@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import math
+from collections.abc import Callable, Mapping
 from enum import Enum
+from functools import partial
 from typing import Any
 
 from ...values.core import Node, Value, order_key
@@ -11,22 +13,30 @@ from ...values.enums import name_of
 from ...values.tuples import Row, field_names, has_fields, is_row
 
 
-def as_argument(value: Value) -> Any:
-    """A frozen value as JSON: plain numbers, names and null, and ITF's forms for collections."""
+def as_argument(value: Value, needs_tag: Callable[[str], bool] = lambda _: False) -> Any:
+    """A frozen value as JSON: plain numbers, names and null, and ITF's forms for collections.
+
+    A record is written as a variant if the name of its class `needs_tag`.
+    """
+    written = partial(as_argument, needs_tag=needs_tag)
     match value:
         case Node() | Enum():
             return name_of(value)
         case str():
             return str(value)
+        case float():
+            return value if math.isfinite(value) else str(float(value))
         case frozenset():
-            return {"#set": [as_argument(item) for item in sorted(value, key=order_key)]}
+            return {"#set": [written(item) for item in sorted(value, key=order_key)]}
         case Mapping():
             keys = sorted(value, key=order_key)
-            return {"#map": [[as_argument(key), as_argument(value[key])] for key in keys]}
+            return {"#map": [[written(key), written(value[key])] for key in keys]}
         case Row():
-            return {"#tup": [as_argument(item) for item in value]}
+            return {"#tup": [written(item) for item in value]}
         case _ if is_row(value) or has_fields(value):
-            return {name: as_argument(getattr(value, name)) for name in field_names(value)}
+            fields = {name: written(getattr(value, name)) for name in field_names(value)}
+            tag = type(value).__name__
+            return {"tag": tag, "value": fields} if needs_tag(tag) else fields
         case tuple():
-            return [as_argument(item) for item in value]
+            return [written(item) for item in value]
     return value

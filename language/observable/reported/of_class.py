@@ -23,7 +23,7 @@ from ...values.core import Value
 from ...values.labels import Trap
 from ...values.reported import UNKNOWN
 from .. import observable
-from .containers import MapDecoder, RecordDecoder, SequenceDecoder
+from .containers import MapDecoder, RecordDecoder, SequenceDecoder, UnionDecoder
 from .decoders import DecoderFactory
 from .live import NotReported, shown
 from .protocol import (
@@ -213,6 +213,24 @@ class ReportedClass:
                 if name not in offered:
                     return unknown(f"parameter {place}", name, offered)
         return None
+
+    def declared_records(self) -> dict[str, bool]:
+        """The record classes of variables and arguments by name, with True for those in a union."""
+        wholes = list(self._decoders.values())
+        for action in self._machine.rules.actions.values():
+            wholes += [self._decoder(name, hint) for name, hint in action.parameters.items()]
+        fields = {}
+        variants: list[Decoder] = []
+        for whole in wholes:
+            for decoder in whole.context.decoders:  # Reading `fields` adds their decoders.
+                if isinstance(decoder, UnionDecoder) and len(decoder.variants) > 1:
+                    variants += decoder.variants
+                elif isinstance(decoder, RecordDecoder) and (
+                    decoder.cls is tuple or decoder.cls not in fields
+                ):
+                    fields[decoder.cls] = decoder.fields
+        in_unions = {variant.cls for variant in variants if isinstance(variant, RecordDecoder)}
+        return {cls.__name__: cls in in_unions for cls in fields}
 
     def begin(self) -> None:
         """See `ReportedSemantics`."""

@@ -151,6 +151,7 @@ class _RunDriver:
             texts=with_strings(instance.ir),
             processes=instance.processes,
             results=results,
+            semantics=instance.reference(),
         )
         self._session = self._new()
         self._run = SpecRun(())

@@ -1,0 +1,39 @@
+"""Adapters outside Python, whose values can only be read with the help of the spec."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Mapping
+
+from ...language.semantics import Semantics
+from ...language.values.core import Value
+from ...traces.trace import Setting
+from ..adapter import Control, Session
+
+
+class ExternalAdapter(ABC):
+    """An adapter that keeps its own time limits. A UsageError from it ends the whole test."""
+
+    control = Control.PROCESS_NETWORK
+
+    @abstractmethod
+    def start(
+        self,
+        parameters: Mapping[str, Setting],
+        flaws: tuple[str, ...],
+        semantics: Semantics | None = None,
+        seconds: float | None = None,
+    ) -> Session:
+        """Start a session for a spec. Each of its steps may take `seconds`."""
+
+    @abstractmethod
+    def longest_call(self, seconds: float) -> float:
+        """The time within which each call of such a session returns or raises."""
+
+
+class ExternalResult(ABC):
+    """The result of a step. It has no declared type, so it is compared without being decoded."""
+
+    @abstractmethod
+    def stands_for(self, value: Value) -> bool:
+        """True if this is a way to write a value of the spec."""
