@@ -13,6 +13,7 @@ from ..language.values.labels import Label, Trap
 from ..traces.trace import Outcome, Setting, Trace, TraceMeta
 from .adapter import AnyAdapter
 from .lockstep.torn_steps import steps_from
+from .lockstep.external import semantics_for
 from .replay import NOTHING_SHOWN, ReplayResult, follow, omitting, reference_doubts
 
 
@@ -58,8 +59,9 @@ def check_adapter(
     Return the first run that the code does not follow or that leaves a doubt, or else None.
     """
     meta = TraceMeta(model=ir.name, parameters=dict(parameters or {}), flaws=flaws)
+    needed = semantics_for(adapter, semantics)
     for trace in _walks(semantics, ir, meta, steps, range(seed, seed + walks)):
-        result = follow(trace, adapter, ir=ir, step_limit=step_limit)
+        result = follow(trace, adapter, ir=ir, step_limit=step_limit, semantics=needed)
         result = omitting(result, reference_doubts(semantics))
         if result.outcome is not Outcome.REPRODUCED or result.notes:
             return trace, result

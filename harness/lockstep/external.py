@@ -31,6 +31,11 @@ class ExternalAdapter(ABC):
         """The time within which each call of such a session returns or raises."""
 
 
+def semantics_for(adapter: object, semantics: Semantics) -> Semantics | None:
+    """The semantics if an adapter cannot do without them, for a caller that only compares states."""
+    return semantics if isinstance(adapter, ExternalAdapter) else None
+
+
 class ExternalResult(ABC):
     """The result of a step. It has no declared type, so it is compared without being decoded."""
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from ....harness.adapter import AnyAdapter
 from ....harness.lockstep.coverage import ComparedVariableCounts, pending_work
+from ....harness.lockstep.external import semantics_for
 from ....harness.replay import ReplayResult, follow
 from ....language.instance import Instance
 from ....language.ir.nodes import Property, SpecIR
@@ -95,7 +96,8 @@ class FailureShrinker:
         assert self._against is not None, "there is an implementation"
         adapter, flaws = self._against.adapter, self._against.flaws
         trace = self._confirmed.trace(self._run(walk, confirmed=False), "", "")
-        result = follow(trace, adapter, ir=self._instance.ir, flaws=flaws)
+        semantics = semantics_for(adapter, self._instance.reference())
+        result = follow(trace, adapter, ir=self._instance.ir, flaws=flaws, semantics=semantics)
         if result.outcome is Outcome.ADAPTER_ERROR:
             raise UsageError(f"the adapter fails at step {result.step}: {result.reason}")
         self._compared = self._compared or ComparedVariableCounts()
