@@ -22,6 +22,7 @@ from ..support.limits import Limit, LimitReached
 from .arguments import refusal
 from .catalog.imports import fresh_imports
 from .catalog.objects import holding_objects
+from .catalog.programs import ending_programs
 from .observer import Observer, is_observed, notify, observed_by
 from .progress import CallbackObserver
 
@@ -68,6 +69,7 @@ def library_call(progress: object = None) -> Iterator[None]:
         _outside_event_loop(),
         watched_without_signals(),
         holding_objects(),
+        ending_programs(),
         fresh_imports(for_command=for_command),
     ):
         try:

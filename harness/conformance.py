@@ -12,8 +12,8 @@ from ..language.semantics import Semantics
 from ..language.values.labels import Label, Trap
 from ..traces.trace import Outcome, Setting, Trace, TraceMeta
 from .adapter import AnyAdapter
-from .lockstep.torn_steps import steps_from
 from .lockstep.external import semantics_for
+from .lockstep.torn_steps import steps_from
 from .replay import NOTHING_SHOWN, ReplayResult, follow, omitting, reference_doubts
 
 

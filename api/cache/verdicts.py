@@ -128,9 +128,18 @@ def code_key(model: Model, implementation: str, *asked: object) -> str | None:
     It covers the spec, the adapter with its imports, and the plain values in `asked`. Compute it
     before and after the work, and store the verdict only if both agree.
     """
+    if model.is_program(implementation):
+        return None
     module = model.adapter_module(implementation)
     source = identity((module, *_parts_of(model)), installed=True)
     return None if source is None else _key("code", source, implementation, model.adapters, asked)
+
+
+def guides_key(model: Model, settings: CheckSettings) -> str | None:
+    """The cache key for the traces of a search that steer free nodes."""
+    source = source_digest(model)
+    parameters = sorted(settings.parameters.items())
+    return source and _key("guides", source, parameters, settings.flaws, settings.properties)
 
 
 def cached_digests(question: VerdictCacheQuery, source: str | None) -> SpecDigests | None:

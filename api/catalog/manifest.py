@@ -353,6 +353,13 @@ class NodesEntry:
     """Another model that judges the nodes, if this one is too abstract to have any."""
     traces: tuple[str, ...] = ()
     """Files or folders of further traces that steer runs, from the manifest's folder."""
+    runs: int | None = None
+    """The number of runs in a campaign, unless `--runs` gives another."""
+
+    def validate(self) -> None:
+        """Raise ManifestError unless the invariant holds."""
+        if self.runs == 0:
+            raise ManifestError("runs = 0 (allowed: 1 or more)")
 
 
 FAMILIES: dict[str, type] = {

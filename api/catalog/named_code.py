@@ -15,7 +15,7 @@ from ...support.installation import ROOT
 from ...traces.trace import TraceError
 from .loading import is_file, project_root, source_folders
 from .projects import project_of
-from .registry import Model, find, from_manifest, manifest_of, spec_place
+from .registry import Model, find, from_manifest, manifest_of, model_place
 
 
 @dataclass(frozen=True)
@@ -46,7 +46,7 @@ def model_reference(model: str, trace: Path) -> TraceModelReference:
     """
     place, colon, spec = model.rpartition(":")
     file = place if colon else model
-    if is_file(file) if colon else model.endswith(".py"):
+    if is_file(file) if colon else model.endswith((".py", ".toml")):
         found = _file_of(file, trace)
         if found is None:
             where = "neither here nor beside the trace, nor one folder up from it"
@@ -61,7 +61,7 @@ def model_reference(model: str, trace: Path) -> TraceModelReference:
     theirs = project_of(trace.parent).manifests.get(model)
     if theirs is None or model in project_of(Path()).manifests:
         return TraceModelReference(model, (), partial(find, model))
-    place = spec_place(theirs)
+    place = model_place(theirs)
     places = (theirs.path, *model_reference(place, trace).places)
     return TraceModelReference(place, places, partial(find, model, trace.parent))
 

@@ -22,6 +22,8 @@ from typing import Any
 
 from ...harness.adapter import Adapter, Control
 from ...harness.log_map import LogMap
+from ...harness.nodes.base import FreeNode, node_system
+from ...harness.nodes.events import NodeSystem
 from ...harness.nodes.options import NodeOptions
 from ...harness.user_errors import error_line
 from ...language.base.diagnostics import SpecErrors
@@ -54,6 +56,7 @@ from .manifest import (
 from .notebooks import names_another_spec, require_present_classes
 from .objects import held, module_of, name_of
 from .packages import installed
+from .programs import kept_for_call, program_named
 from .projects import project_of
 from .remote import RemoteAdapter
 
@@ -188,6 +191,9 @@ class Model:
     @functools.cached_property
     def nearest(self) -> Manifest | None:
         """The model's manifest, or else that of the nearest spec that it extends."""
+        if self.manifest is not None and self.manifest.extends:
+            instances = (*self.manifest.instances, *_base_of(self.manifest).instances)
+            return dataclasses.replace(self.manifest, instances=instances)
         if self.manifest is not None:
             return self.manifest
         for base in self.spec.__mro__[1:]:
@@ -253,7 +259,9 @@ class Model:
         return found
 
     def adapter_module(self, name: str) -> ModuleType:
-        """The module that has an implementation's adapter."""
+        """The module that has an implementation's adapter; an empty one for a program."""
+        if self.is_program(name):
+            return ModuleType("program")
         if (adapter := held(name)) is not None:
             return module_of(adapter)
         return self._place("implementation", name, self.adapters, "adapter")[0]
@@ -277,6 +285,25 @@ class Model:
             f"or under [[implementations]] in a {MANIFEST}"
         )
 
+    def is_program(self, name: str) -> bool:
+        """True if an implementation is given by its command."""
+        return program_named(name, self.nearest) is not None
+
+    def nodes(self, name: str) -> NodeSystem | None:
+        """The free nodes that a name stands for. Raises UsageError for a program that fails.
+
+        None stands for everything else, of which `adapter` says if something is wrong with it.
+        """
+        if (program := program_named(name, self.nearest)) is not None:
+            return node_system(program)
+        try:
+            code = self._named("implementation", name, self.adapters, "adapter")
+            if not isinstance(code, type) or issubclass(code, NodeSystem):
+                code = _made(name, code)
+        except UsageError:
+            return None
+        return node_system(code)
+
     def adapter(self, name: str) -> Adapter:
         """The adapter for an implementation: a name of the manifest, or `module:name`.
 
@@ -288,16 +315,15 @@ class Model:
                 raise unknown(f"implementation of {self.name} with versions", name, self.packages)
             return _of_version(self.name, name, self.packages[name], version)
         try:
-            adapter = self._named("implementation", name, self.adapters, "adapter")
+            program = program_named(name, self.nearest)
+            adapter = program or self._named("implementation", name, self.adapters, "adapter")
         except UsageError as error:
             if name not in self.packages:
                 raise
             raise UsageError(f"{error}\n  `{name}@VERSION` installs one to replay on") from None
-        try:
-            is_factory = isinstance(adapter, type | FunctionType | MethodType | functools.partial)
-            made = adapter() if is_factory else adapter
-        except Exception as error:  # noqa: BLE001 - the user's code raises anything
-            raise UsageError(f"{name}: {error_line(error)}") from None
+        made = _made(name, adapter)
+        if node_system(made) is not None:
+            raise needs_adapter(name)
         if not callable(getattr(made, "start", None)) or not hasattr(made, "control"):
             raise UsageError(f"{name}: an adapter has `control` and `start(parameters, flaws)`")
         if not isinstance(made.control, Control):
@@ -349,6 +375,25 @@ class Model:
         return {entry.name: entry.package for entry in entries if entry.package}
 
 
+def needs_adapter(name: str) -> UsageError:
+    """The error of a command that cannot run free nodes."""
+    return UsageError(
+        f"{name} has free nodes, but this needs a step-by-step adapter: test the nodes with "
+        "`quorate conform`, or steer them along a trace with `quorate replay`"
+    )
+
+
+def _made(name: str, code: Any) -> Any:
+    """The object that a class or a function makes, or else `code` itself. Raises UsageError."""
+    is_factory = isinstance(code, type | FunctionType | MethodType | functools.partial)
+    if not is_factory or (isinstance(code, type) and issubclass(code, FreeNode)):
+        return code
+    try:
+        return kept_for_call((name, id(code)), code)
+    except Exception as error:  # noqa: BLE001 - the user's code raises anything
+        raise UsageError(f"{name}: {error_line(error)}") from None
+
+
 @functools.lru_cache(maxsize=2)
 def _of_version(model: str, implementation: str, package: str, version: str) -> Adapter:
     """Share one process among all replays on a version; it ends when evicted from the cache."""
@@ -385,7 +430,7 @@ def registered() -> tuple[dict[str, Manifest], list[str]]:
     own = {}
     for name, manifest in project.manifests.items():
         if not is_built_in(manifest.path):
-            listed_as = spec_place(manifest) if name in known else name
+            listed_as = model_place(manifest) if name in known else name
             own[listed_as] = manifest
     return own | known, project.problems
 
@@ -404,6 +449,8 @@ def find(text: str, folder: Path = Path()) -> Model:
             f"{text}: Quorate does not read TLA+, since its specs are Python classes\n"
             "  help: docs/from-tla.md shows how to write each idiom of TLA+ in Python"
         )
+    if text.endswith(".toml"):
+        return from_manifest(load(Path(text)))
     if ":" in text:
         return _from_code(text)
     if text.endswith(".py"):
@@ -418,7 +465,7 @@ def _from_name(text: str, folder: Path) -> Model:
     own = project.manifests.get(text)
     if known is not None:
         if own is not None and not is_built_in(own.path):
-            theirs = f"{own.path} is of {spec_place(own)}"
+            theirs = f"{own.path} is of {model_place(own)}"
             notify(f"note: {text} is the model that comes with Quorate; {theirs}")
         return from_manifest(known)
     if own is not None:
@@ -449,12 +496,31 @@ def from_manifest(manifest: Manifest) -> Model:
         return dataclasses.replace(find(manifest.spec), manifest=manifest)
     place, name = loading.split(spec_place(manifest))
     spec = _spec_class(loading.load_module(place), name)
-    known = manifest.name if is_built_in(manifest.path) else f"{place}:{name}"
+    if manifest.extends:
+        asked_for = (*_base_of(manifest).asked_for, *manifest.asked_for)
+        manifest = dataclasses.replace(manifest, asked_for=asked_for)
+    known = manifest.name if is_built_in(manifest.path) else model_place(manifest)
     return _described(known, spec, manifest)
+
+
+def _base_of(manifest: Manifest) -> Manifest:
+    """The manifest that another one `extends`. Raises ManifestError."""
+    base = manifest_of(manifest.extends)
+    if base is None:
+        error = unknown("built-in model", manifest.extends, manifests())
+        raise ManifestError(f"{manifest.path}: [model] extends: {error}")
+    return base
+
+
+def model_place(manifest: Manifest) -> str:
+    """The file by which `find` has a user's model: its spec, or its manifest if it has none."""
+    return str(manifest.path) if manifest.extends else spec_place(manifest)
 
 
 def spec_place(manifest: Manifest) -> str:
     """The spec of a manifest, as `file.py:Class` or `package.module:Class`."""
+    if manifest.extends:
+        return spec_place(_base_of(manifest))
     place, name = loading.split(manifest.spec)
     return f"{_beside(manifest, place, 'models')}:{name}"
 
@@ -503,6 +569,8 @@ def _described(name: str, spec: type[Spec], manifest: Manifest) -> Model:
     whole = [place for place in manifest.invariants if ":" not in place]
     lists = manifest.properties or whole or manifest.without
     inherited = {} if lists else _inherited(spec)
+    if manifest.extends:
+        inherited = dict(from_manifest(_base_of(manifest)).outside)
     model = Model(name, spec, manifest, inherited | _outside(manifest))
     for key, names in (("asked_for", manifest.asked_for), ("inductive", manifest.inductive)):
         for named in names:
@@ -557,6 +625,8 @@ def _manifest_of(spec: type[Spec], module: ModuleType) -> Manifest | None:
     if not (beside.is_file() and describes_a_model(beside)):
         return None
     manifest = load(beside)
+    if manifest.extends:
+        return None
     return manifest if loading.split(manifest.spec)[1] == spec.__name__ else None
 
 

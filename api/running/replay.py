@@ -66,7 +66,11 @@ class LoadedTrace:
 
 
 def load(
-    path: Path | ItfDocument, model: str | Model | None = None, *, anywhere: bool = False
+    path: Path | ItfDocument,
+    model: str | Model | None = None,
+    *,
+    anywhere: bool = False,
+    compiles: bool = True,
 ) -> LoadedTrace:
     """Read a trace and build its instance; `model` overrides the model that it names.
 
@@ -76,18 +80,17 @@ def load(
     document = path if isinstance(path, ItfDocument) else read_document(path)
     path = Path(document.path)
     header = document.required_header()
-    try:
-        known = find(model) if isinstance(model, str) else model
-        known = known or _own(header.model, path, anywhere)
-    except TraceError:
-        raise
-    except UsageError as error:
-        raise TraceError(f"{path}: {error}") from None
+    if document.is_of_nodes:
+        raise TraceError(
+            f"{path}: this is a run of free nodes, not of a spec: draw it with `quorate show`, "
+            "or repeat it with `quorate replay --against NODES`"
+        )
+    known = model_of(document, model, anywhere=anywhere)
     for flaw in header.flaws:
         if flaw not in known.flaws:
             raise TraceError(f"{path}: {known.name} has no flaw {flaw!r} (any more)")
-    make = under_python if itf.is_untyped(document) else runnable
-    known = model_of_trace(known, header) if make is under_python else known
+    make = runnable if compiles and not itf.is_untyped(document) else under_python
+    known = model_of_trace(known, header) if itf.is_untyped(document) else known
     try:
         instance = make(known, header.parameters, header.flaws)
     except UsageError as error:
@@ -95,6 +98,19 @@ def load(
     trace = decoded(document, instance)
     trace = replace(trace, meta=replace(trace.meta, roles=roles_of(known.spec)))
     return LoadedTrace(path, known, instance, trace)
+
+
+def model_of(document: ItfDocument, model: str | Model | None, *, anywhere: bool) -> Model:
+    """The model of a trace, with the arguments of `load`. Raises TraceError, SpecErrors."""
+    header = document.required_header()
+    path = Path(document.path)
+    try:
+        known = find(model) if isinstance(model, str) else model
+        return known or _own(header.model, path, anywhere)
+    except TraceError:
+        raise
+    except UsageError as error:
+        raise TraceError(f"{path}: {error}") from None
 
 
 def _own(model: str, path: Path, anywhere: bool) -> Model:

@@ -30,6 +30,8 @@ from .values import Json, fail
 
 FORMAT = "quorate"
 VERSION = 1
+OF_NODES = "nodes"
+"""The key under `#meta` for the schedule of free nodes."""
 
 _MOST_KEYS = 1000  # that a saved run may ask for
 
@@ -51,6 +53,11 @@ class ItfDocument:
     loop: int | None
     header: TraceMeta | None
     origin: str
+
+    @property
+    def is_of_nodes(self) -> bool:
+        """True for a run of free nodes, whose steps are not those of a spec."""
+        return self.header is not None and OF_NODES in self.meta
 
     def required_header(self) -> TraceMeta:
         """The header; raises TraceError for a file of another tool."""

@@ -27,7 +27,8 @@ class ClusterLayout:
         for name in (*options.hosts, *options.fresh):
             if name not in node_sets:
                 raise unknown("node set", name, list(node_sets))
-        running = [node_sets[name] for name in options.hosts or self._sets_with_shares()]
+        self.node_sets = options.hosts or tuple(self._sets_with_shares())
+        running = [node_sets[name] for name in self.node_sets]
         self.hosts: dict[str, tuple[Node, ...]] = dict.fromkeys(options.others, ())
         if options.colocated:
             for index in range(max(map(len, running), default=0)):
