@@ -28,7 +28,6 @@ from .timing import TIMEOUT
 FAULTS = Faults(stale=0.02, partition=0.5, one_way=0.4, crash=0.7, within=0.01)
 _DISTURBED_EVERY = 10
 _IDLE = 12 * TIMEOUT  # Faults end after so long without a change of state.
-_MOST_REQUESTS = 30  # Claims take longer on long logs, which show little more.
 _PATIENCE = 200 * TIMEOUT
 _PATIENCE_MILLISECONDS = 120_000
 _PATIENCE_STEPS = 40_000
@@ -55,6 +54,8 @@ class FaultMix:
     aimed: float = 0
     """The chance that a fault hits a node just after a kind of change that is new in this run."""
     asked_every: int = 50
+    requests: int = 0
+    """The most requests that change a state. Long logs take long to judge, and show little more."""
 
     @classmethod
     def drawn(cls, random: Random, run: NodeRun) -> FaultMix:
@@ -64,6 +65,7 @@ class FaultMix:
             jumps=0 if run.options.is_timed else random.choice((0, 3, 10, 40)),
             aimed=random.choice((0, 0.15, 0.5)),
             asked_every=random.choice((8, 30, 100)),
+            requests=random.choice((4, 8, 8, 20)),
         )
 
 
@@ -253,9 +255,9 @@ class NodeSimulator:
         """Hand over a request, most often to the node whose state the last one has changed."""
         pause = self._mix.asked_every
         if self._is_settling:  # Requests that interrupt each other get ever more time.
-            pause = USUAL + int(self._now / 8)
+            pause = 2 * USUAL + int(self._now / 8)
         self._plan(self._now + self._random.randint(1, 2 * pause), self._ask, None)
-        if self._requests >= _MOST_REQUESTS and not self._is_settling:
+        if self._requests >= self._mix.requests and not self._is_settling:
             return
         preferred = self._serving if self._random.random() < 0.7 else ""
         if (step := self._world.request(self._run, self._random, preferred)) is None:

@@ -17,7 +17,7 @@ from ....harness.nodes.run import Envelope, NodeRun, delivery
 from ....harness.nodes.schedule import NodeStep
 from ....harness.nodes.timing import undisturbed_steps
 from ....language.base.kinds import Kind
-from ....traces.formatting import show_briefly, step_text
+from ....traces.formatting import show_briefly
 from .tester import NodeTester
 from .waypoints import Likeness, Waypoint
 
@@ -27,10 +27,9 @@ _ROUNDS = 4
 
 
 class Progress(NamedTuple):
-    """The code was `led` through the first steps of a trace, and has `followed` so many in all."""
+    """The code was `led` through so many steps of a trace, up to an `obstacle`."""
 
     led: int
-    followed: int
     obstacle: str
 
 
@@ -63,9 +62,9 @@ class Steering:
             self._marks.append(len(self._run.history))
         for led, obstacle in enumerate(obstacles):
             if obstacle:
-                text = f"step {led + 1}, {step_text(waypoints[led].label)}: {obstacle}"
-                return Progress(led, obstacles.count(""), text)
-        return Progress(len(obstacles), len(obstacles), "")
+                text = f"step {led + 1}, {waypoints[led].label.action}: {obstacle}"
+                return Progress(led, text)
+        return Progress(len(obstacles), "")
 
     def _take(self, steps: Iterable[NodeStep], is_done: Callable[[], bool] = bool) -> int:
         """Take steps until a goal is reached, and return the number of possible ones."""
@@ -98,8 +97,9 @@ class Steering:
         taken = self._take(self._obvious_steps(waypoint), has_followed)
         if unmet() and self._random.random() < self._insists:
             taken += self._take(self._further_steps(waypoint), has_followed)
-        for name in unmet():
-            wanted = show_briefly(waypoint.changes[name][1])
+        self._likeness.learn(waypoint, before, share(host))
+        for name in unmet() or self._likeness.ahead(waypoint.state, share(host)):
+            wanted = show_briefly(waypoint.state[name])
             return f"{name} of {host} is {show_briefly(share(host)[name])}, not {wanted}"
         if kind is Kind.DELIVER and not (taken or is_visible):
             return f"the code has sent no such message to {host}"
@@ -148,6 +148,8 @@ class Steering:
         is_delivery = waypoint.label.kind is Kind.DELIVER and bool(waypoint.peer)
         peers = [waypoint.peer] if waypoint.peer else [x for x in self._run.nodes if x != host]
         self._random.shuffle(peers)
+        if not waypoint.peer and self._random.random() < 0.6:
+            peers = [peer for peer in peers if peer in waypoint.audience] or peers
         since = self._marks[-1]
         if self._run.has_streams:  # A polling node acts on what has arrived at its next timer.
             yield NodeStep(EventKind.TIMEOUT, host)
@@ -158,7 +160,7 @@ class Steering:
                 yield from self._arriving(self._messages(waypoint.peer, host)[-3:])
                 continue
             if attempt > 0 and not is_delivery and peers:  # A peer may have to give up its leader.
-                yield from self._waiting(self._random.choice(peers))
+                yield from self._waiting(peers[attempt % len(peers)], patience=attempt)
                 since = len(self._run.history)
             yield from self._waiting(waypoint.peer if is_delivery else host)
 
@@ -185,14 +187,18 @@ class Steering:
                 first = run.next_in_line(envelope)
                 yield delivery(first, again=again and first is envelope)
 
-    def _waiting(self, host: str) -> Iterator[NodeStep]:
-        """Let a node's time pass until it acts. Where clocks keep step, it passes for all."""
+    def _waiting(self, host: str, patience: int = 0) -> Iterator[NodeStep]:
+        """Let a node's time pass until it changes, or sends after `patience` typical time-outs.
+
+        Where clocks keep step, time passes for all nodes.
+        """
         run = self._run
         status = run.nodes[host]
         until = status.due + _LONGEST_WAIT * self._tester.world.timeout
+        earliest = status.clock + patience * self._tester.world.timeout
         own = NodeStep(EventKind.TIMEOUT, host)
         while status.timers and status.due <= until:
             step = next(undisturbed_steps(run), own) if run.options.is_timed else own
             yield step
-            if step[:2] == own[:2] and (run.changed or run.sent):
+            if step[:2] == own[:2] and (run.changed or (run.sent and status.clock >= earliest)):
                 return

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import Enum
 
 from ....language.values.core import Node, Value
@@ -25,9 +25,13 @@ class Waypoint:
     label: Label
     host: str
     changes: Mapping[str, tuple[Value, Value]]
+    state: Named
+    """The host's share of the state after the step."""
     peer: str = ""
     sent_in: int | None = None
     again: bool = False
+    audience: list[str] = field(default_factory=list)
+    """The hosts that later hear what this step sends."""
 
 
 def waypoints_of(trace: Trace, layout: ClusterLayout) -> list[Waypoint]:
@@ -51,26 +55,25 @@ def waypoints_of(trace: Trace, layout: ClusterLayout) -> list[Waypoint]:
         sending = sendings[at]
         others = (layout.host_of[node] for node in nodes if layout.host_of[node] != host)
         peer = named.get(event.source or "") or (found[sending - 1].host if sending else "")
+        before = _share(trace.named(at), layout.hosts[host])
+        after = _share(trace.named(at + 1), layout.hosts[host])
         waypoint = Waypoint(
             label=label,
             host=host,
-            changes=dict(_changes(trace.named(at), trace.named(at + 1), layout.hosts[host])),
+            changes={x: (before[x], new) for x, new in after.items() if before[x] != new},
+            state=after,
             peer=peer or next(others, ""),
             sent_in=sending,
             again=messages[at] is not None and messages[at] in messages[at + 1 :],
         )
         found.append(waypoint)
+        if sending:
+            found[sending - 1].audience.append(host)
     return found
 
 
-def _changes(
-    before: Named, after: Named, nodes: tuple[Node, ...]
-) -> Iterator[tuple[str, tuple[Value, Value]]]:
-    for name in before:
-        old = _entry(before[name], nodes)
-        new = _entry(after[name], nodes)
-        if old != new:
-            yield name, (old, new)
+def _share(state: Named, nodes: tuple[Node, ...]) -> Named:
+    return {name: _entry(value, nodes) for name, value in state.items()}
 
 
 def _entry(value: Value, nodes: tuple[Node, ...]) -> Value:
@@ -83,8 +86,8 @@ def _nodes_in(value: Value) -> Iterator[Node]:
     if isinstance(value, Node):
         yield value
     elif is_record(value):
-        for _, field in record_fields(value):
-            yield from _nodes_in(field)
+        for _, item in record_fields(value):
+            yield from _nodes_in(item)
     elif isinstance(value, tuple | frozenset):
         for item in value:
             yield from _nodes_in(item)
@@ -99,6 +102,35 @@ class Likeness:
 
     layout: ClusterLayout
     counts_own_entries: bool
+    _offsets: dict[str, int | None] = field(default_factory=dict)
+    """The distance of the code's numbers from the spec's, where they count in the same way."""
+
+    def learn(self, waypoint: Waypoint, before: Named, now: Named) -> None:
+        """Note which numbers and lengths have made the spec's step, at their first change."""
+        for name, (old, new) in waypoint.changes.items():
+            was = self._distance(old, before.get(name))
+            offset = self._distance(new, now.get(name))
+            self._offsets.setdefault(name, offset if offset == was else None)
+
+    def ahead(self, wanted: Named, now: Named) -> list[str]:
+        """The variables that have overtaken the spec's, as after an election too many."""
+        return [
+            name
+            for name, offset in self._offsets.items()
+            if offset is not None
+            and (distance := self._distance(wanted[name], now.get(name))) is not None
+            and distance > offset
+        ]
+
+    def _distance(self, wanted: Value, actual: Value) -> int | None:
+        """The amount by which a number or a collection of the code is larger than the spec's."""
+        if type(wanted) is type(actual) is int:
+            return actual - wanted
+        if not (isinstance(wanted, tuple | frozenset) and isinstance(actual, tuple | frozenset)):
+            return None
+        if self.counts_own_entries or (wanted and not any(_nodes_in(wanted))):
+            return len(actual) - len(wanted)
+        return sum(any(_nodes_in(item)) for item in actual) - len(wanted)
 
     def unmet(self, waypoint: Waypoint, before: Named, now: Named) -> list[str]:
         """The reported variables that have not followed. Maps count if nothing else changes."""
@@ -119,10 +151,7 @@ class Likeness:
         if all(isinstance(value, Mapping) for value in (old, new, was, now)):
             changed = [key for key in new if key in now and old.get(key) != new[key]]
             return all(self._follows(old.get(x), new[x], was.get(x), now[x]) for x in changed)
-        if all(isinstance(value, tuple | frozenset) for value in (old, new, now)):
-            if len(old) == len(new):
-                return bool(now != was)
-            has_payloads = any(_nodes_in(new)) and not self.counts_own_entries
-            size = sum(any(_nodes_in(item)) for item in now) if has_payloads else len(now)
-            return size >= len(new) if len(new) > len(old) else size <= len(new)
+        distance = self._distance(new, now)
+        if distance is not None and isinstance(old, tuple | frozenset) and len(old) != len(new):
+            return distance * (len(new) - len(old)) >= 0
         return bool(now == new or now != was)
