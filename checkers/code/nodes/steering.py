@@ -19,7 +19,7 @@ from ....harness.nodes.timing import undisturbed_steps
 from ....language.base.kinds import Kind
 from ....traces.formatting import show_briefly
 from .tester import NodeTester
-from .waypoints import Likeness, Waypoint
+from .waypoints import Likeness, Waypoint, timeouts_first
 
 _MOST_STEPS = 300  # for one step of the trace
 _LONGEST_WAIT = 6  # typical time-outs
@@ -46,25 +46,28 @@ class Steering:
         self._likeness = Likeness(tester.layout, counts_own_entries=random.random() < 0.4)
         self._insists = random.choice((1, 1, 0.7))
         """The chance that more is tried where the obvious event has not been enough."""
-        self._marks = [0]
-        """The length of the history after each step of the trace."""
+        self._spans: dict[int | None, range] = {}
+        """The positions in the history that each step of the trace has filled, by its number."""
 
     def follow(self, waypoints: Sequence[Waypoint]) -> Progress:
         """Try each step, even after one that has failed: the code may catch up."""
         warm_up = self._tester.world.timeout * self._random.choice((0, 0.3))
         if warm_up:  # Nodes connect.
             self._take(takewhile(lambda step: step.at <= warm_up, undisturbed_steps(self._run)))
-        obstacles = []
-        for waypoint in waypoints:
+        obstacles: dict[int, str] = {}
+        history = self._run.history
+        for waypoint in timeouts_first(waypoints) if self._random.random() < 0.3 else waypoints:
             if self._run.violated is not None:
                 break
-            obstacles.append(self._reach(waypoint))
-            self._marks.append(len(self._run.history))
-        for led, obstacle in enumerate(obstacles):
-            if obstacle:
-                text = f"step {led + 1}, {waypoints[led].label.action}: {obstacle}"
-                return Progress(led, text)
-        return Progress(len(obstacles), "")
+            start = len(history)
+            obstacles[waypoint.number] = self._reach(waypoint)
+            self._spans[waypoint.number] = range(start, len(history))
+        for led, waypoint in enumerate(waypoints):
+            if obstacle := obstacles.get(
+                waypoint.number, f"{self._run.violated} has failed before"
+            ):
+                return Progress(led, f"step {waypoint.number}, {waypoint.label.action}: {obstacle}")
+        return Progress(len(waypoints), "")
 
     def _take(self, steps: Iterable[NodeStep], is_done: Callable[[], bool] = bool) -> int:
         """Take steps until a goal is reached, and return the number of possible ones."""
@@ -81,6 +84,7 @@ class Steering:
         host = waypoint.host
         share = self._tester.monitor.share
         before = share(host)
+        start = len(self._run.history)
         kind = waypoint.label.kind
         is_visible = any(name in before for name in waypoint.changes)
 
@@ -96,9 +100,9 @@ class Steering:
             return ""
         taken = self._take(self._obvious_steps(waypoint), has_followed)
         if unmet() and self._random.random() < self._insists:
-            taken += self._take(self._further_steps(waypoint), has_followed)
+            taken += self._take(self._further_steps(waypoint, start), has_followed)
         self._likeness.learn(waypoint, before, share(host))
-        for name in unmet() or self._likeness.ahead(waypoint.state, share(host)):
+        for name in unmet() or self._likeness.ahead(waypoint, before, share(host)):
             wanted = show_briefly(waypoint.state[name])
             return f"{name} of {host} is {show_briefly(share(host)[name])}, not {wanted}"
         if kind is Kind.DELIVER and not (taken or is_visible):
@@ -137,20 +141,21 @@ class Steering:
     def _counterparts(self, waypoint: Waypoint) -> list[Envelope]:
         """The messages that the code sent when the spec sent this one, or else the last before."""
         waiting = self._messages(waypoint.peer, waypoint.host)
-        sending = waypoint.sent_in or len(self._marks) - 1
-        earlier = [x for x in waiting if x.sent_by < self._marks[sending]]
-        meanwhile = [x for x in earlier if x.sent_by >= self._marks[sending - 1]]
+        span = self._spans.get(waypoint.sent_in, range(len(self._run.history)))
+        earlier = [x for x in waiting if x.sent_by < span.stop]
+        meanwhile = [x for x in earlier if x.sent_by in span]
         return meanwhile or earlier[-self._random.choice((1, 1, 3)) :]
 
-    def _further_steps(self, waypoint: Waypoint) -> Iterator[NodeStep]:
+    def _further_steps(self, waypoint: Waypoint, since: int) -> Iterator[NodeStep]:
         """Let the host talk with its peer, or with all if it has none, and let time pass."""
         host = waypoint.host
         is_delivery = waypoint.label.kind is Kind.DELIVER and bool(waypoint.peer)
         peers = [waypoint.peer] if waypoint.peer else [x for x in self._run.nodes if x != host]
         self._random.shuffle(peers)
-        if not waypoint.peer and self._random.random() < 0.6:
-            peers = [peer for peer in peers if peer in waypoint.audience] or peers
-        since = self._marks[-1]
+        if self._random.random() < 0.6:
+            peers.sort(key=lambda peer: peer not in waypoint.audience)
+        if waypoint.label.kind is Kind.TIMEOUT and self._random.random() < 0.3:
+            yield from self._waiting(host, patience=_ROUNDS)  # Another timer may have come first.
         if self._run.has_streams:  # A polling node acts on what has arrived at its next timer.
             yield NodeStep(EventKind.TIMEOUT, host)
         for attempt in range(_ROUNDS):
@@ -160,7 +165,7 @@ class Steering:
                 yield from self._arriving(self._messages(waypoint.peer, host)[-3:])
                 continue
             if attempt > 0 and not is_delivery and peers:  # A peer may have to give up its leader.
-                yield from self._waiting(peers[attempt % len(peers)], patience=attempt)
+                yield from self._waiting(peers[(attempt - 1) % len(peers)], patience=attempt)
                 since = len(self._run.history)
             yield from self._waiting(waypoint.peer if is_delivery else host)
 

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
 
+from ....language.base.kinds import Kind
 from ....language.values.core import Node, Value
 from ....language.values.labels import Label
 from ....traces.display.events import events_of, message_of, sent_in
@@ -22,6 +23,7 @@ class Waypoint:
     A message comes from `peer`, was sent in the step `sent_in`, and may arrive `again` later.
     """
 
+    number: int
     label: Label
     host: str
     changes: Mapping[str, tuple[Value, Value]]
@@ -58,6 +60,7 @@ def waypoints_of(trace: Trace, layout: ClusterLayout) -> list[Waypoint]:
         before = _share(trace.named(at), layout.hosts[host])
         after = _share(trace.named(at + 1), layout.hosts[host])
         waypoint = Waypoint(
+            number=at + 1,
             label=label,
             host=host,
             changes={x: (before[x], new) for x, new in after.items() if before[x] != new},
@@ -70,6 +73,21 @@ def waypoints_of(trace: Trace, layout: ClusterLayout) -> list[Waypoint]:
         if sending:
             found[sending - 1].audience.append(host)
     return found
+
+
+def timeouts_first(waypoints: Sequence[Waypoint]) -> list[Waypoint]:
+    """The same steps, with each time-out right after the previous step of its host.
+
+    A node that asks its peers before it acts, as with PreVote, may only be allowed to that early.
+    """
+    order: list[Waypoint] = []
+    for waypoint in waypoints:
+        position = len(order)
+        if waypoint.label.kind is Kind.TIMEOUT:
+            while position and order[position - 1].host != waypoint.host:
+                position -= 1
+        order.insert(position, waypoint)
+    return order
 
 
 def _share(state: Named, nodes: tuple[Node, ...]) -> Named:
@@ -112,15 +130,16 @@ class Likeness:
             offset = self._distance(new, now.get(name))
             self._offsets.setdefault(name, offset if offset == was else None)
 
-    def ahead(self, wanted: Named, now: Named) -> list[str]:
-        """The variables that have overtaken the spec's, as after an election too many."""
-        return [
-            name
-            for name, offset in self._offsets.items()
-            if offset is not None
-            and (distance := self._distance(wanted[name], now.get(name))) is not None
-            and distance > offset
-        ]
+    def ahead(self, waypoint: Waypoint, before: Named, now: Named) -> Iterator[str]:
+        """The variables that have done more than the spec's, as after an election too many."""
+        for name, offset in self._offsets.items():
+            distance = self._distance(waypoint.state[name], now.get(name))
+            if offset is not None and distance is not None and distance > offset:
+                yield name
+        for name in sorted(waypoint.state.keys() - waypoint.changes.keys()):
+            match before.get(name), now.get(name):
+                case tuple(was), tuple(rewritten) if rewritten[: len(was)] != was:
+                    yield name
 
     def _distance(self, wanted: Value, actual: Value) -> int | None:
         """The amount by which a number or a collection of the code is larger than the spec's."""
