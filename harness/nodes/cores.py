@@ -29,6 +29,8 @@ class CoreNode(FreeNode, Generic[C]):
     """
 
     core: C
+    has_restarted: bool
+    """False in the first life of the node."""
 
     def __init__(self) -> None:
         self._cluster: CoreCluster
@@ -187,9 +189,11 @@ class CoreCluster:
         self.now = int(event.now)
         self._last_point = None if event.cut is None else event.cut.effects
         if event.kind is EventKind.START:
-            node = self._nodes[event.node] = self._node_class()
+            node = self._node_class()
+            node.has_restarted = event.node in self._nodes
             introduce(node, event.node, self._setup)
             node._cluster = self
+            self._nodes[event.node] = node
         node = self._nodes[event.node]
         try:
             if event.kind is not EventKind.CRASH:
