@@ -13,7 +13,19 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import Node, Set, always_possible, invariant, named, step_property, witness
+from ..language import (
+    Node,
+    Set,
+    always_possible,
+    derives,
+    invariant,
+    named,
+    recovers,
+    step_property,
+    witness,
+)
+from ..models.atomic_commit import three_phase_system as three
+from ..models.atomic_commit import two_phase_system as two
 
 
 class AtomicCommitment(Protocol):
@@ -159,3 +171,66 @@ def all_abort(spec: AtomicCommitment) -> bool:
 def yes_voter_aborts(spec: AtomicCommitment) -> bool:
     """A participant that voted yes aborts."""
     return any(spec.voted_yes(p) and spec.aborted(p) for p in spec.voters())
+
+
+# Rules for running code
+
+
+@derives("vote")
+def two_phase_votes(spec: two.TwoPhaseCommitSystem) -> None:
+    """A participant has voted Yes if it becomes uncertain, and No if it aborts before that."""
+    votes = {two.State.UNCERTAIN: two.Vote.YES, two.State.ABORTED: two.Vote.NO}
+    for participant in spec.participants:
+        if spec.vote[participant] is None:
+            spec.vote[participant] = votes.get(spec.state[participant])
+
+
+@derives("decisions")
+def two_phase_decisions(spec: two.TwoPhaseCommitSystem) -> None:
+    """A participant has taken each decision that it has ever shown."""
+    for participant in spec.participants:
+        if spec.has_decided(participant):
+            spec.decisions[participant].add(spec.outcome(participant))
+
+
+@derives("coordinator_decisions")
+def two_phase_outcomes(spec: two.TwoPhaseCommitSystem) -> None:
+    """The coordinator has taken each decision that it has ever shown."""
+    if spec.coordinator_has_decided():
+        spec.coordinator_decisions.add(spec.coordinator_outcome())
+
+
+@recovers
+def two_phase_ends(before: two.TwoPhaseCommitSystem, spec: two.TwoPhaseCommitSystem) -> bool:
+    """The coordinator stops collecting votes, and no participant stays uncertain."""
+    is_collecting = spec.coordinator is two.CoordinatorState.COLLECTING
+    return not is_collecting and two.State.UNCERTAIN not in spec.state.values()
+
+
+@derives("vote")
+def three_phase_votes(spec: three.ThreePhaseCommitSystem) -> None:
+    """A participant has voted Yes if it becomes uncertain. No claim tells a No from silence."""
+    for participant in spec.participants:
+        if spec.state[participant] is three.State.UNCERTAIN:
+            spec.vote[participant] = three.Vote.YES
+
+
+@derives("failed_sites", on="crash_node")
+def three_phase_failures(spec: three.ThreePhaseCommitSystem, node: Node) -> None:
+    """A participant counts as failed after any crash."""
+    spec.failed_sites.add(node)
+
+
+@derives("coordinator_has_failed", on="crash_coordinator")
+def three_phase_coordinator_failure(spec: three.ThreePhaseCommitSystem) -> None:
+    """The coordinator counts as failed after any crash."""
+    spec.coordinator_has_failed = True
+
+
+@recovers
+def three_phase_ends(
+    before: three.ThreePhaseCommitSystem, spec: three.ThreePhaseCommitSystem
+) -> bool:
+    """Every site that has joined the transaction decides, unless all sites have failed."""
+    waiting = {three.State.UNCERTAIN, three.State.PREPARED}
+    return waiting.isdisjoint([spec.coordinator, *spec.state.values()]) or not spec.tolerated()

@@ -2,12 +2,8 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
-from ..language import always_possible, invariant, step_property
-
-if TYPE_CHECKING:
-    from ..models.paxos.multi import MultiPaxos
+from ..language import always_possible, derives, invariant, recovers, step_property
+from ..models.paxos.multi import Accept, Accepted, MultiPaxos
 
 
 @invariant
@@ -56,3 +52,23 @@ def stays_executed(spec: MultiPaxos, after: MultiPaxos) -> bool:
 def can_execute(spec: MultiPaxos) -> bool:
     """All replicas can still execute all slots."""
     return all(spec.last_slot[replica] == spec.slots for replica in spec.replicas)
+
+
+# Rules for running code
+
+
+@derives("accepts", "accepted")
+def votes_so_far(spec: MultiPaxos) -> None:
+    """Each vote that an acceptor has ever held stands for a request and its answer."""
+    for acceptor in spec.acceptors:
+        for slot, vote in spec.votes[acceptor].items():
+            if vote is not None:
+                spec.accepts.add(Accept(vote.ballot, slot, vote.value))
+                spec.accepted.add(Accepted(acceptor, vote.ballot, slot))
+
+
+@recovers
+def executes_again(before: MultiPaxos, spec: MultiPaxos) -> bool:
+    """Every replica executes a slot that none had executed when the faults ended."""
+    known = max(len(before.executed[replica]) for replica in spec.replicas)
+    return all(len(spec.executed[replica]) > known for replica in spec.replicas)

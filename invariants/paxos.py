@@ -10,8 +10,9 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from ..language import Set, invariant, is_quorum, named, step_property, witness
+from ..language import Set, derives, invariant, is_quorum, named, recovers, step_property, witness
 from ..models.paxos.consensus import ProposedValue
+from ..models.paxos.system import PaxosSystem
 from ..models.paxos.voting import Acceptor
 
 
@@ -323,3 +324,26 @@ def chosen_twice(spec: VotingSpec) -> bool:
         for ballot in range(spec.ballots)
         for value in spec.values
     )
+
+
+# Rules for running code
+
+
+@derives("votes")
+def votes_so_far(spec: PaxosSystem) -> None:
+    """An acceptor has cast each vote that it has ever held."""
+    for acceptor in spec.acceptors:
+        if (vote := spec.vote[acceptor]) is not None:
+            spec.votes[acceptor].add(vote)
+
+
+@derives("requested", on="propose")
+def requests_so_far(spec: PaxosSystem, value: ProposedValue) -> None:
+    """A value is requested once a proposer has been asked for it."""
+    spec.requested.add(value)
+
+
+@recovers
+def chooses(before: PaxosSystem, spec: PaxosSystem) -> bool:
+    """A value is chosen."""
+    return any(spec.is_chosen(value) for value in spec.values)

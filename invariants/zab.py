@@ -10,10 +10,12 @@ from __future__ import annotations
 from ..language import (
     Node,
     Seq,
+    derives,
     eventually_always,
     invariant,
     is_quorum,
     named,
+    recovers,
     step_witness,
     witness,
 )
@@ -242,3 +244,52 @@ def two_primaries_at_once(spec: Zab) -> bool:
 def proposal_is_dropped(spec: Zab, after: Zab) -> bool:
     """A server removes a saved proposal from its history."""
     return any(not _is_prefix(spec.history[one], after.history[one]) for one in spec.servers)
+
+
+# Rules for running code
+
+
+@derives("primaries", "broadcasts")
+def primaries_and_broadcasts(spec: Zab) -> None:
+    """A leader in phase 3 is a primary, and has broadcast its transactions of that epoch.
+
+    A primary may crash after it has sent a proposal, and before anybody sees its state. So once it
+    is gone, a transaction with a new zxid counts wherever it appears.
+    """
+    serving = set()
+    for server in spec.servers:
+        if spec.up[server] and spec.leader[server] == server:
+            if spec.phase[server] == Phase.BROADCAST:
+                serving.add(spec.current_epoch[server])
+                _note_primary(spec, server)
+    ended = {primary.epoch for primary in spec.primaries} - serving
+    known = {transaction.zxid for transaction in spec.broadcasts}
+    for server in spec.servers:
+        for transaction in spec.memory[server]:
+            if transaction.zxid.epoch in ended and transaction.zxid not in known:
+                known.add(transaction.zxid)
+                spec.broadcasts.append(transaction)
+
+
+def _note_primary(spec: Zab, server: Node) -> None:
+    """Its deliveries count until it first broadcasts, since an application may lag."""
+    epoch = spec.current_epoch[server]
+    initial = Seq(entry for entry in spec.memory[server] if entry.zxid.epoch < epoch)
+    primary = Primary(server, epoch, initial, spec.delivered[server])
+    earlier = {old for old in spec.primaries if old.server == server and old.epoch == epoch}
+    sent = set(_of(spec.broadcasts, primary))
+    if not (earlier and sent):
+        spec.primaries -= earlier
+        spec.primaries.add(primary)
+    for transaction in _of(spec.memory[server], primary):
+        if transaction not in sent:
+            spec.broadcasts.append(transaction)
+
+
+@recovers
+def delivers_again(before: Zab, spec: Zab) -> bool:
+    """Every server delivers a transaction that was broadcast after the faults ended."""
+    return all(
+        len(history) > 0 and history[-1] not in before.broadcasts
+        for history in spec.delivered.values()
+    )
