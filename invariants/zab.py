@@ -258,10 +258,10 @@ def primaries_and_broadcasts(spec: Zab) -> None:
     """
     serving = set()
     for server in spec.servers:
-        if spec.up[server] and spec.leader[server] == server:
-            if spec.phase[server] == Phase.BROADCAST:
-                serving.add(spec.current_epoch[server])
-                _note_primary(spec, server)
+        leads = spec.up[server] and spec.leader[server] == server
+        if leads and spec.phase[server] == Phase.BROADCAST:
+            serving.add(spec.current_epoch[server])
+            _note_primary(spec, server)
     ended = {primary.epoch for primary in spec.primaries} - serving
     known = {transaction.zxid for transaction in spec.broadcasts}
     for server in spec.servers:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, ClassVar
 
 from ...harness.nodes.base import ClientRequest
 from ...harness.nodes.cores import CoreNode
@@ -14,6 +14,8 @@ INSTANCE = "decree"
 
 class PaxosNode(CoreNode[Any]):
     """One process, whose name tells its role."""
+
+    options: ClassVar = {"colocated": False}
 
     def start(self) -> None:
         """See `FreeNode`."""

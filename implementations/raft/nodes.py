@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import json
+from collections import Counter
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, ClassVar
 
 from ...harness.nodes.base import ClientRequest
 from ...harness.nodes.cores import CoreNode
@@ -18,21 +19,35 @@ class RaftNode(CoreNode[raft.RaftCore]):
     def start(self) -> None:
         """See `FreeNode`."""
         self.applied: list[str] = []
-        self.open(
-            raft.RaftCore,
-            self.nodes,
-            max_batch=self.parameters["batch"],
-            check_quorum=self.parameters["check_quorum"],
-            pre_vote=self.parameters.get("pre_vote", False),
-            reads=str(self.parameters.get("reads", "none")).lower(),
-        )
+        self.retries: list[raft.ClientRequest] = []
+        self.open(raft.RaftCore, self.founders, **self.variant())
+
+    @property
+    def founders(self) -> tuple[str, ...]:
+        """The first configuration."""
+        return self.nodes[int(self.parameters.get("newcomers", 0)) :]
+
+    def variant(self) -> dict[str, object]:
+        """The options of the core."""
+        return {
+            "max_batch": self.parameters["batch"],
+            "check_quorum": self.parameters["check_quorum"],
+            "pre_vote": self.parameters.get("pre_vote", False),
+            "reads": str(self.parameters.get("reads", "none")).lower(),
+            "deduplicate": bool(self.parameters.get("max_executions")),
+        }
 
     def request(self, request: ClientRequest) -> None:
-        """See `FreeNode`."""
+        """If the model has sessions, the client sends its command again a little later."""
         if request.action == "read":
             self.call(raft.ReadRequest(request.id), request)
-        else:
-            self.call(raft.ClientRequest(request.arguments["value"].encode()), request)
+            return
+        value = request.arguments["value"]
+        command = raft.ClientRequest(value.encode(), client=value)
+        self.call(command, request)
+        if self.parameters.get("max_executions"):
+            self.retries.append(command)
+            self.set_timer("retry", self.random.randint(1, 60))
 
     def succeed(self, client: ClientRequest) -> None:
         """A read gets the latest value."""
@@ -49,8 +64,11 @@ class RaftNode(CoreNode[raft.RaftCore]):
                 self.set_timer("compact", self.random.randint(1, 60))
 
     def timeout(self, timer: str) -> None:
-        """Take a snapshot."""
-        self.call(raft.Compact(self.core.last_applied, json.dumps(self.applied).encode()))
+        """Send a command again, or take a snapshot."""
+        if timer == "retry":
+            self.call(self.retries.pop())
+        else:
+            self.call(raft.Compact(self.core.last_applied, json.dumps(self.applied).encode()))
 
     def state(self) -> Mapping[str, Any]:
         """See `FreeNode`."""
@@ -67,8 +85,76 @@ class RaftNode(CoreNode[raft.RaftCore]):
         }
         if "max_compacted" in self.parameters:
             state["snapshot_index"] = core.history.base_index
+        if "max_executions" in self.parameters:
+            state["executed"] = dict(Counter(self.applied))
         return state
 
 
+class LeasingNode(RaftNode):
+    """A server for `reads = "lease"`, whose safety depends on the clocks."""
+
+    options: ClassVar = {"leases": True}
+
+
+class ReconfiguringNode(RaftNode):
+    """A server that also takes requests to change the members."""
+
+    def variant(self) -> dict[str, object]:
+        """See `RaftNode`."""
+        at_apply = bool(self.parameters["max_applied"])
+        return super().variant() | {
+            "membership": str(self.parameters["membership"]).lower().removesuffix("_server"),
+            "configuration_at_apply": at_apply,
+            "lazy_apply": at_apply,
+        }
+
+    def request(self, request: ClientRequest) -> None:
+        """See `FreeNode`."""
+        match request.action:
+            case "add_server":
+                self.call(raft.AddServer(request.arguments["peer"]))
+            case "remove_server":
+                self.call(raft.RemoveServer(request.arguments["peer"]))
+            case "reconfigure":
+                self.call(raft.Reconfigure(tuple(request.arguments["members"]["#set"])))
+            case _:
+                super().request(request)
+
+    def start(self) -> None:
+        """With `max_applied`, the application looks for committed entries now and then."""
+        super().start()
+        if self.parameters["max_applied"]:
+            self.timeout("apply")
+
+    def timeout(self, timer: str) -> None:
+        """See `CoreNode`."""
+        if timer != "apply":
+            super().timeout(timer)
+            return
+        for _ in range(self.core.last_applied, self.core.commit_index):
+            self.call(raft.ApplyCommitted())
+        self.set_timer("apply", self.random.randint(1, 300))
+
+    def state(self) -> Mapping[str, Any]:
+        """Add the meaning of the entries that are configurations."""
+        logged = (configuration for _, configuration in self.core.history.configurations)
+        return {
+            **super().state(),
+            "first": [self.founders],
+            "logged_configurations": {_name(entry): _parts(entry) for entry in logged},
+            "applied": self.core.last_applied,
+        }
+
+
 def _value(entry: raft.Entry) -> str | None:
+    if isinstance(entry.payload, raft.Configuration):
+        return _name(entry.payload)
     return entry.payload.data.decode() if isinstance(entry.payload, raft.Command) else None
+
+
+def _parts(configuration: raft.Configuration) -> list[tuple[str, ...]]:
+    return [part for part in (configuration.outgoing, configuration.voters) if part]
+
+
+def _name(configuration: raft.Configuration) -> str:
+    return " to ".join("+".join(part) for part in _parts(configuration))

@@ -11,11 +11,12 @@ from .. import two_phase_commit as commit
 
 TRANSACTION = "transaction"
 COORDINATOR = "coordinator"
+BACKUP = "backup"
 _OUTCOMES = {commit.Decision.COMMIT: "committed", commit.Decision.ABORT: "aborted"}
 
 
 class TwoPhaseNode(CoreNode[Any]):
-    """The coordinator, or a participant whose application mostly votes Yes."""
+    """The coordinator, its backup, or a participant whose application mostly votes Yes."""
 
     def start(self) -> None:
         """A participant's application has worked for the transaction before the first start."""
@@ -23,6 +24,9 @@ class TwoPhaseNode(CoreNode[Any]):
         options: dict[str, object] = {"presumption": str(self.parameters["presumption"]).lower()}
         if self.name == COORDINATOR:
             self.open(commit.Coordinator, self.nodes, **options)
+        elif self.name == BACKUP:
+            self.open(commit.BackupCoordinator, self.nodes, **options)
+            self.set_timer("suspicion", self.random.randint(100, 2000))
         elif self.has_restarted:
             unfinished = [(TRANSACTION, COORDINATOR)]
             self.open(commit.Participant, self.nodes, unfinished=unfinished, **options)
@@ -32,7 +36,14 @@ class TwoPhaseNode(CoreNode[Any]):
 
     def request(self, request: ClientRequest) -> None:
         """See `FreeNode`."""
-        self.call(commit.Request(TRANSACTION, self.peers))
+        self.call(commit.Request(TRANSACTION, self._participants()))
+
+    def timeout(self, timer: str) -> None:
+        """The backup suspects the coordinator, rightly or not."""
+        self.call(commit.TakeOver(TRANSACTION, self._participants()))
+
+    def _participants(self) -> tuple[str, ...]:
+        return tuple(name for name in self.nodes if name not in (COORDINATOR, BACKUP))
 
     def carry_out(self, effect: object) -> None:
         """Vote, or take the outcome."""
@@ -44,6 +55,8 @@ class TwoPhaseNode(CoreNode[Any]):
 
     def state(self) -> Mapping[str, Any]:
         """See `FreeNode`."""
+        if self.name == BACKUP:
+            return {}
         own = self.core.transactions.get(TRANSACTION)
         if self.name == COORDINATOR:
             return {"coordinator": self.outcome or ("collecting" if own else "idle")}
