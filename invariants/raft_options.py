@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Protocol
 
-from ..language import always_possible, invariant
-from ..models.raft.membership import MembershipMode
+from ..language import Map, Node, always_possible, derives, invariant, recovers
+from ..models.raft.membership import Configuration, MembershipMode
+from ..models.raft.spec import ClientCommand
 
 if TYPE_CHECKING:
     from ..models.raft.membership import RaftMembership
@@ -42,6 +43,42 @@ def removed_not_needed(spec: RaftMembership) -> bool:
     """Once a removal is committed, the remaining servers can elect one of them (4.1)."""
     return spec.membership is MembershipMode.NONE or all(
         spec.can_elect(spec.servers - spec.removed(server)) for server in spec.servers
+    )
+
+
+class ReportedMembership(Protocol):
+    """The spec's global tables of configurations, and the parts of them that each server knows."""
+
+    first: Configuration
+    configurations: Map[ClientCommand, Configuration]
+    first_configuration: Map[Node, Configuration]
+    logged_configurations: Map[Node, dict[ClientCommand, Configuration]]
+
+
+@derives(
+    "first",
+    "configurations",
+    adds={
+        "first_configuration": Map[Node, Configuration],
+        "logged_configurations": Map[Node, dict[ClientCommand, Configuration]],
+    },
+)
+def configurations_so_far(spec: ReportedMembership) -> None:
+    """A value stands for the configuration that some server has logged under it."""
+    spec.first = max(spec.first_configuration.values(), key=len)
+    for logged in spec.logged_configurations.values():
+        for value, configuration in logged.items():
+            spec.configurations[value] = configuration
+
+
+@recovers
+def members_commit_again(before: RaftMembership, spec: RaftMembership) -> bool:
+    """A leader and all members of its configuration commit a further entry."""
+    settled = max(before.commit_index.values())
+    return any(
+        all(spec.commit_index[member] > settled for member in spec.peers(leader) | {leader})
+        for leader in spec.servers
+        if spec.leads(leader)
     )
 
 

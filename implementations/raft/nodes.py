@@ -99,6 +99,11 @@ class LeasingNode(RaftNode):
 class ReconfiguringNode(RaftNode):
     """A server that also takes requests to change the members."""
 
+    options: ClassVar = {
+        "requests": ["client_request", "add_server", "remove_server", "reconfigure"],
+        "answers": None,
+    }
+
     def variant(self) -> dict[str, object]:
         """See `RaftNode`."""
         at_apply = bool(self.parameters["max_applied"])
@@ -140,7 +145,7 @@ class ReconfiguringNode(RaftNode):
         logged = (configuration for _, configuration in self.core.history.configurations)
         return {
             **super().state(),
-            "first": [self.founders],
+            "first_configuration": [self.founders],
             "logged_configurations": {_name(entry): _parts(entry) for entry in logged},
             "applied": self.core.last_applied,
         }
