@@ -1,6 +1,7 @@
 """Builds the glue for a Raft library in Go, and prints the path of the program."""
 
 import argparse
+import sys
 
 from ...support.errors import UsageError
 from .building import LIBRARIES, build
@@ -11,7 +12,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m quorate.integrations.go", description=__doc__)
     parser.add_argument("library", choices=LIBRARIES)
     try:
-        print(build(parser.parse_args().library))
+        sys.stdout.write(f"{build(parser.parse_args().library)}\n")
     except UsageError as error:
         parser.error(str(error))
 

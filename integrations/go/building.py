@@ -24,6 +24,9 @@ class GoLibrary(NamedTuple):
 
 LIBRARIES = {
     "etcd": GoLibrary("go.etcd.io/etcd/raft", "golang-etcd-server-dev"),
+    "hashicorp": GoLibrary(
+        "github.com/hashicorp/raft", "golang-github-hashicorp-raft-dev", tags="faketime"
+    ),
 }
 
 

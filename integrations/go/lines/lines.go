@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"runtime/debug"
+	"sync"
 )
 
 // Object is a JSON object.
@@ -16,6 +17,7 @@ type Event struct {
 	Type      string
 	Nodes     []string
 	Seed      int64
+	Stored    json.RawMessage
 	Node      string
 	Now       int64
 	From      string
@@ -25,26 +27,40 @@ type Event struct {
 	Arguments Object
 }
 
+// Outgoing is a message with its receiver.
+type Outgoing struct {
+	To      string          `json:"to"`
+	Message json.RawMessage `json:"message"`
+}
+
 // Reaction is all that a node has done on one event.
 type Reaction struct {
-	State   Object   `json:"state,omitempty"`
-	Sent    []Object `json:"send,omitempty"`
-	Answers []Object `json:"answers,omitempty"`
-	Panic   string   `json:"panic,omitempty"`
+	State   Object          `json:"state,omitempty"`
+	Sent    []Outgoing      `json:"send,omitempty"`
+	Answers []Object        `json:"answers,omitempty"`
+	Store   json.RawMessage `json:"store,omitempty"`
+	Panic   string          `json:"panic,omitempty"`
+	mutex   sync.Mutex
 }
 
 // Send hands a message to Quorate's network.
 func (r *Reaction) Send(to string, message any) {
-	r.Sent = append(r.Sent, Object{"to": to, "message": message})
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	r.Sent = append(r.Sent, Outgoing{to, Must(json.Marshal(message))})
 }
 
 // Answer completes a client's request.
 func (r *Reaction) Answer(id int, value any) {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
 	r.Answers = append(r.Answers, Object{"id": id, "value": value})
 }
 
 // Refuse tells a client that its request has had no effect, and never will have.
 func (r *Reaction) Refuse(id int) {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
 	r.Answers = append(r.Answers, Object{"id": id, "refused": true})
 }
 
@@ -56,7 +72,7 @@ func Compacted(dropped uint64, lastTerm uint64, rest []Object) any {
 	return Object{"#compacted": Object{"dropped": dropped, "last": Object{"term": lastTerm}, "rest": rest}}
 }
 
-// Host runs one node. It outlives the node's crashes, so it also keeps the disk.
+// Host runs one node. It outlives the node's crashes, so it may keep the disk.
 type Host interface {
 	Handle(event Event, out *Reaction)
 }
@@ -86,13 +102,14 @@ func Serve(in io.Reader, out io.Writer, options Object, newHost NewHost) {
 	}
 }
 
-func react(host Host, event Event) (out Reaction) {
+func react(host Host, event Event) (out *Reaction) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			out = Reaction{Panic: fmt.Sprintf("%v\n%s", cause, debug.Stack())}
+			out = &Reaction{Panic: fmt.Sprintf("%v\n%s", cause, debug.Stack())}
 		}
 	}()
-	host.Handle(event, &out)
+	out = &Reaction{}
+	host.Handle(event, out)
 	return out
 }
 
