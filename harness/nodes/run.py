@@ -177,11 +177,26 @@ class NodeRun:
         limit = min(other.due for other in self.nodes.values())
         if self._longest_delay < math.inf:
             for envelope in self.in_flight():
-                if envelope.stream is None or self.nodes[envelope.to].is_up:
+                if self._must_arrive(envelope):
                     limit = min(limit, envelope.sent_at + self._longest_delay)
         if step.kind is EventKind.TIMEOUT and status.due > limit:
             return None
-        return max(min(step.at, limit), self.latest)
+        now = max(min(step.at, limit), self.latest)
+        arriving = self._envelope(step) if step.kind is EventKind.DELIVER else None
+        if arriving is None or self._must_arrive(arriving):
+            return now
+        return now if now <= arriving.sent_at + self._longest_delay else None
+
+    def _must_arrive(self, envelope: Envelope) -> bool:
+        if envelope.stream is None:
+            return NetworkGuarantee.NO_LOSS in self.needs
+        return self.nodes[envelope.to].is_up
+
+    def can_arrive(self, envelope: Envelope) -> bool:
+        """False for a message that waits for a restart, or that is too late and so is lost."""
+        if self._must_arrive(envelope):
+            return True
+        return envelope.stream is None and self.latest <= envelope.sent_at + self._longest_delay
 
     def _envelope(self, step: NodeStep) -> Envelope | None:
         """The message that a step delivers. If it was not sent in this run, the newest does."""

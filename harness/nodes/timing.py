@@ -19,7 +19,7 @@ _FEWEST_TICKS = 5
 def undisturbed_steps(run: NodeRun) -> Iterator[NodeStep]:
     """Steps for the caller to take: messages arrive at once, and then the next timer fires."""
     while run.violated is None:
-        arriving = (x for x in run.in_flight() if x.stream is None or run.nodes[x.to].is_up)
+        arriving = filter(run.can_arrive, run.in_flight())
         if oldest := min(arriving, key=lambda envelope: envelope.sent_by, default=None):
             yield delivery(oldest)._replace(at=run.latest)
             continue

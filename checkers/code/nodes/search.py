@@ -12,7 +12,7 @@ from ....harness.nodes.events import EventKind, RecordedEvent
 from ....harness.nodes.run import NodeRun
 from ....harness.nodes.schedule import NodeSchedule
 from ....harness.nodes.simulator import FaultMix, NodeSimulator
-from ....harness.simulation.session import LINEARIZABLE
+from ....harness.simulation.session import LINEARIZABLE, SETTLES
 from ....support.limits import Deadline, Limit
 from ....traces.trace import Trace
 from .novelty import RareStates, outline
@@ -140,8 +140,8 @@ class NodeSearch:
         tester = self._tester
         violation = tester.violation(run)
         faulty_steps = len(run.steps)
-        # After a broken claim, a cluster that is stuck is no news, and takes long to show.
-        if violation is None and settles and not (self.found or self.result.undecided_progress):
+        was_stuck = SETTLES in self.found or self.result.undecided_progress  # That takes long.
+        if violation is None and settles and not was_stuck:
             violation = tester.settle(run, self.result, self._deadline)
         if violation is None and LINEARIZABLE not in self.found:
             violation = tester.judge_answers(run, self.result)

@@ -1,0 +1,52 @@
+"""Counterexamples of Raft steer code whose messages are opaque."""
+
+import pytest
+
+from quorate.api.running import nodes
+from quorate.checkers.code.nodes import campaign, search
+from quorate.implementations.raft.nodes import RaftNode
+from quorate.tests.depth import by_depth, when_deep
+
+
+@pytest.fixture(scope="module")
+def corpus():
+    return {name[:3]: trace for name, trace in nodes.guides_of("raft", searches=False).items()}
+
+
+@pytest.fixture(autouse=True)
+def _without_chance(monkeypatch):
+    monkeypatch.setattr(search, "_TAILS", (0,))
+    monkeypatch.setattr(search, "_FIRST_SHRINKING", 0)
+    monkeypatch.setattr(search, "_LATER_SHRINKING", 0)
+    monkeypatch.setattr(campaign, "_ATTEMPTS", by_depth(6, 30))
+
+
+def replayed(trace, flaws, servers=None):
+    parameters = {"servers": servers or trace.meta.parameters["servers"], "batch": 1}
+    with nodes.tester_of("raft", RaftNode, parameters, flaws) as tester:
+        return campaign.replay_trace(tester, "trace", trace)
+
+
+@pytest.mark.parametrize(
+    "name", ["R01", "R08", "R16", "R25", *when_deep("R07", "R10", "R11", "R18", "R22", "R26")]
+)
+def test_a_trace_is_reproduced_on_the_flawed_core_alone(corpus, name):
+    trace = corpus[name]
+    flawed = replayed(trace, trace.meta.flaws)
+    assert flawed.steered[0].is_reproduced
+    assert flawed.failures[0].name == trace.meta.property
+    right = replayed(trace, ())
+    assert not right.failures
+    assert not right.steered[0].is_reproduced
+
+
+def test_right_code_is_led_up_to_the_step_at_which_the_flaw_acts(corpus):
+    (steered,) = replayed(corpus["R07"], ()).steered
+    assert (steered.led, steered.steps) == (6, 7)
+    assert steered.obstacle.startswith("step 7, receive_request_vote_reply: ")
+
+
+def test_a_smaller_cluster_does_not_count_as_led_to_the_end(corpus):
+    (steered,) = replayed(corpus["R25"], (), servers=3).steered
+    assert steered.led < steered.steps
+    assert steered.obstacle
