@@ -43,6 +43,7 @@ if TYPE_CHECKING:
     from .progress import Progress
     from .results import Counterexample, Result
     from .running.conform import ConformanceReport
+    from .running.nodes.verdict import NodeReport
     from .running.replay_verdict import FinishedReplay, ReplayedFile
     from .running.results import CheckReport
 
@@ -75,6 +76,7 @@ __all__ = [
     "ReplayedFile",
     "FinishedReplay",
     "ConformanceReport",
+    "NodeReport",
     "JobResult",
     "CiConfiguration",
     "ResolutionReport",
@@ -124,6 +126,7 @@ _HOMES = {
     "ReplayedFile": ".running.replay_verdict",
     "FinishedReplay": ".running.replay_verdict",
     "ConformanceReport": ".running.conform",
+    "NodeReport": ".running.nodes.verdict",
     "JobResult": "..reports.judged",
     "CiConfiguration": ".catalog.configuration",
     "ResolutionReport": ".functions.resolve",

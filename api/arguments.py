@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from ..checkers.code.stages import CampaignStage, stages_named
 from ..harness.adapter import Adapter, Control
+from ..harness.nodes.events import NodeSystem
 from ..language.spec import Spec
 from ..support.errors import UsageError
 from ..support.suggestions import brief
@@ -23,8 +24,8 @@ if TYPE_CHECKING:
 PathLike = str | os.PathLike[str]
 SpecLike = type[Spec] | PathLike
 """A spec's class, its file, or any other MODEL of the command line."""
-AdapterLike = Adapter | Callable[[], object] | str
-"""An adapter, its class, a function that returns one, or a name that `--against` takes."""
+AdapterLike = Adapter | NodeSystem | Callable[[], object] | str
+"""An adapter, a `Program`, a class or function that makes one, a class of nodes, or a name."""
 Parameters = Mapping[str, int | str | Enum] | Sequence[str]
 """Values by name, or the texts `NAME=VALUE` that `--set` takes."""
 

@@ -14,6 +14,7 @@ from ..traces.formatting import step_text
 if TYPE_CHECKING:
     from ..language.instance import Instance
     from ..reports.counterexample import CounterexampleView, ReplayLane
+    from ..reports.summaries import NodeSummary
     from ..support.results import CommandResult
     from ..traces.trace import Trace
     from .catalog.registry import Model
@@ -61,8 +62,6 @@ def trace_figure(
 ) -> Figure:
     """A trace to step through. `lane` is the code's run along it, and `cause` has its lines."""
     from ..reports.counterexample import counterexample
-    from ..reports.html import STEPPER, STYLES, inlined, template
-    from .judging.report_data import glossary_of
 
     title = ": ".join(filter(None, (model.spec.__name__, trace.meta.property)))
     if len(trace) > MOST_STEPS:
@@ -76,6 +75,25 @@ def trace_figure(
     if cause and cause.lines:
         breaks = {claim.name: claim.assumed for claim in cause.broken}
         blamed = {"lines": cause.lines, "breaks": breaks}
+    return _stepper(title, shown, model, instance, blamed)
+
+
+def node_figures(test: NodeSummary, model: Model, instance: Instance) -> Iterator[Figure]:
+    """The first failure of free nodes to step through, and the words on all of them."""
+    from ..reports.counterexample import run_of_nodes
+
+    for first in test.failures[:1]:
+        shown = run_of_nodes(first.trace, test.hosts, first.why)
+        yield _stepper(f"{model.spec.__name__}: {first.name}", shown, model, instance, None)
+    yield Figure(test.against, [*test.explanation(), *test.remarks])
+
+
+def _stepper(
+    title: str, shown: CounterexampleView, model: Model, instance: Instance, blamed: object
+) -> Figure:
+    from ..reports.html import STEPPER, STYLES, inlined, template
+    from .judging.report_data import glossary_of
+
     page = template("embedded.html").render(
         title=title,
         shown=shown,

@@ -20,6 +20,7 @@ from .spec_errors import SpecErrorEntry, distinct_errors
 
 if TYPE_CHECKING:
     from ..language.instance import Instance
+    from ..traces.itf.document import ItfDocument
     from .catalog.registry import Model
 
 
@@ -31,6 +32,8 @@ class Counterexample:
     path: Path | None
     model: Model = field(repr=False)
     instance: Instance = field(repr=False)
+    document: ItfDocument | None = field(default=None, repr=False)
+    """For a run of free nodes, the stored form, which has its schedule."""
 
 
 @dataclass(frozen=True, repr=False, eq=False)

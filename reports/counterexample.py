@@ -151,6 +151,26 @@ def counterexample(
     )
 
 
+def run_of_nodes(trace: Trace, hosts: Sequence[str], why: Explanation | None) -> CounterexampleView:
+    """Prepare a run of free nodes for display. Its steps are not those of a spec."""
+    found = events_of(trace)
+    rows = list(_steps(trace, trace.labels, found, [None] * len(found), ()))
+    if why is not None:
+        rows[-1] = replace(rows[-1], why=(why,))
+    return CounterexampleView(
+        property=trace.meta.property,
+        kind=trace.meta.property_kind,
+        claim=trace.claim or trace.meta.note,
+        flaws=trace.meta.flaws,
+        command=trace.meta.command,
+        processes=tuple(hosts),
+        nodes=tuple(hosts),
+        properties=(),
+        steps=tuple(rows),
+        lanes=(),
+    )
+
+
 def _steps(
     trace: Trace,
     labels: Sequence[Label],

@@ -3,12 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import fields, is_dataclass
+from dataclasses import asdict, fields, is_dataclass
 from enum import Enum
 from typing import Any
 
 from ..support.omissions import omission_keys, sentences
-from .summaries import CheckSummary, ConformanceSummary, ReplayPair, ReplaySummary, RunInputs
+from .summaries import (
+    CheckSummary,
+    ConformanceSummary,
+    NodeFailureSummary,
+    NodeSummary,
+    ReplayPair,
+    ReplaySummary,
+    RunInputs,
+)
 
 Json = dict[str, Any]
 
@@ -154,6 +162,53 @@ def replay_json(replay: ReplaySummary) -> Json:
     if replay.lifted is None:
         left_out.append("lifted")
     return _without(replay, *left_out) | omission_keys(replay.omissions)
+
+
+def nodes_json(test: NodeSummary) -> Json:
+    """The JSON object of a campaign or a replay on free nodes."""
+    result = test.result
+    return {
+        "mode": "nodes",
+        "model": test.inputs.model,
+        "against": test.against,
+        "instance": test.inputs.instance,
+        "parameters": dict(test.inputs.parameters),
+        "flaws": list(test.inputs.flaws),
+        "hosts": list(test.hosts),
+        "verdict": test.verdict.value,
+        "reason": test.reason,
+        "tried": test.tried,
+        "failures": [_node_failure_json(failure) for failure in test.failures],
+        "judged": list(result.coverage.judged),
+        "lacking": {name: list(needed) for name, needed in result.coverage.lacking.items()},
+        "reached": list(result.coverage.reached),
+        "unreached": list(result.coverage.unreached),
+        "steered": [asdict(trace) for trace in result.steered],
+        "runs": result.runs,
+        "events": result.events,
+        "happened": dict(result.happened),
+        "settled": result.settled,
+        "answers": result.answers,
+        "deterministic": result.is_deterministic,
+        "seconds": round(test.seconds, 3),
+        "command": test.inputs.command,
+    }
+
+
+def _node_failure_json(failure: NodeFailureSummary) -> Json:
+    return {
+        "kind": failure.kind.value,
+        "name": failure.name,
+        "text": failure.headline,
+        "details": list(failure.details),
+        "values": {value.field: value.text for value in failure.why.values} if failure.why else {},
+        "length": len(failure.document.states),
+        "run": failure.found_in_run,
+        "steered_by": failure.steered_by or None,
+        "repeats": failure.repeats,
+        "trace": None if failure.path is None else str(failure.path),
+        "replay": failure.replay,
+    }
 
 
 def replay_pair_json(pair: ReplayPair) -> Json:

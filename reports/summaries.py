@@ -5,21 +5,25 @@ A summary can pass from one process to another, or into the cache. Its traces ar
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Self
 
 from ..checkers.result import CheckResult, Verdict, Violation
-from ..support.omissions import Omission, OmissionKind
+from ..support.omissions import Omission, OmissionKind, limits_among
 from ..support.results import Status, VerdictEnum
-from ..traces.trace import Outcome, Setting
+from ..traces.itf.untyped import as_trace
+from ..traces.trace import Outcome, Setting, Trace
 
 if TYPE_CHECKING:
     from ..checkers.code.conformance import Conformance, ConformanceVerdict
     from ..checkers.code.interleaving import Interleaving
+    from ..checkers.code.nodes.results import FailureKind, NodeResult
     from ..harness.adapter import Control
     from ..harness.flaw_findings import FlawEvidence
+    from ..traces.claims.explanation import Explanation
+    from ..traces.itf.document import ItfDocument
 
 
 @dataclass(frozen=True)
@@ -169,6 +173,74 @@ class ReplaySummary:
     lifted: Mapping[str, Any] | None
     omissions: tuple[Omission, ...]
     evidence: FlawEvidence | None = None
+
+
+class NodeVerdict(VerdictEnum):
+    """The verdict on free nodes."""
+
+    PASSED = "passed", Status.HOLDS
+    VIOLATED = "violated", Status.VIOLATED
+    INCONCLUSIVE = "inconclusive", Status.INCONCLUSIVE
+
+
+@dataclass(frozen=True)
+class NodeFailureSummary:
+    """A failed run of free nodes. `why` has the values that its claim reads, if it breaks one.
+
+    The `document` is saved at `path`, and the command `replay` repeats it.
+    """
+
+    kind: FailureKind
+    name: str
+    headline: str
+    details: tuple[str, ...]
+    why: Explanation | None
+    found_in_run: int
+    steered_by: str
+    repeats: bool
+    document: ItfDocument = field(repr=False)
+    path: Path | None = None
+    replay: str | None = None
+
+    @property
+    def trace(self) -> Trace:
+        """The events and the states, for display."""
+        return as_trace(self.document)
+
+
+@dataclass(frozen=True)
+class NodeSummary:
+    """A campaign or a replay on free nodes. Its failures are here, and no longer in `result`."""
+
+    inputs: RunInputs
+    against: str
+    hosts: tuple[str, ...]
+    verdict: NodeVerdict
+    reason: str
+    tried: str
+    result: NodeResult
+    failures: tuple[NodeFailureSummary, ...]
+    omissions: tuple[Omission, ...]
+
+    @property
+    def seconds(self) -> float:
+        """The time of the whole test."""
+        return self.result.seconds
+
+    @property
+    def remarks(self) -> tuple[str, ...]:
+        """The lines on what was judged, and on the limits."""
+        judged = ", ".join(self.result.coverage.judged) or "no claim"
+        limits = "; ".join(map(str, limits_among(self.omissions)))
+        return f"judged: {judged}", f"not checked: {limits}"
+
+    def explanation(self) -> Iterator[str]:
+        """The details and values of the first failure, and a line for each other."""
+        for first in self.failures[:1]:
+            yield from first.details
+            yield from first.why.lines() if first.why else ()
+        for other in self.failures[1:]:
+            yield f"also: {other.headline}"
 
 
 class FlawVerdict(VerdictEnum):

@@ -8,6 +8,8 @@ from ...language.declare.flaws import MANIFEST
 from ...support.installation import ROOT
 
 CORPUS = ROOT / "traces" / "corpus"
+OF_CORPUS = "corpus:"
+"""The prefix of a model's name, in place of the folder of its counterexamples."""
 CODE_PACKAGES = ("implementations", "integrations")
 """The folders below which built-in manifests name adapters and log maps."""
 

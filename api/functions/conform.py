@@ -4,20 +4,29 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from typing import TYPE_CHECKING, TypedDict, Unpack, overload
 
 from ...harness.replay import PARTED
-from ...reports.json_objects import Json
+from ...reports.json_objects import Json, nodes_json
+from ...support.errors import UsageError
 from ...traces.formatting import step_text
 from .. import arguments
 from ..arguments import AdapterLike, Parameters, PathLike, SpecLike
 from ..calls import api_function
-from ..figures import Figure, trace_figure
+from ..figures import Figure, node_figures, trace_figure
 from ..folders import require_trace_dir
 from ..progress import ProgressCallback
 from ..results import Counterexample, Result
 from ..running.campaign_verdict import conformance_document, conformance_result, decisive
 from ..running.conform import ConformanceReport, ConformRequest, resolved, run
+from ..running.instances import free_nodes, implementation
 from ..running.saving import say_unsaved
+
+if TYPE_CHECKING:
+    from ...harness.nodes import FreeNode
+    from ...harness.programs import Program
+    from ..running.nodes.verdict import NodeReport
 
 
 class ConformedCode(Result[ConformanceReport]):
@@ -55,6 +64,62 @@ class ConformedCode(Result[ConformanceReport]):
             yield trace_figure(group.trace, report.model, report.instance, lane, cause)
 
 
+class JudgedNodes(Result["NodeReport"]):
+    """The result of `conform` on free nodes."""
+
+    def _document(self) -> Json:
+        return nodes_json(self.evidence.summary)
+
+    def _counterexamples(self) -> Iterator[Counterexample]:
+        return self.evidence.counterexamples()
+
+    def _figures(self) -> Iterator[Figure]:
+        report = self.evidence
+        return node_figures(report.summary, report.model, report.instance)
+
+
+class _ConformOptions(TypedDict, total=False):
+    """The keywords of `conform` on which the type of its result does not depend."""
+
+    instance: str | None
+    flaws: Iterable[str] | None
+    cover: str | None
+    beyond: bool
+    schedules: int | None
+    runs: int | None
+    stages: Iterable[str] | None
+    seed: int | None
+    workers: int | None
+    max_states: int | None
+    time_limit: float | None
+    trace_dir: PathLike | None
+    progress: ProgressCallback | None
+
+
+@overload
+def conform(  # type: ignore[overload-overlap]
+    spec: SpecLike,
+    parameters: Parameters | None = None,
+    *,
+    against: type[FreeNode],
+    **options: Unpack[_ConformOptions],
+) -> Result[NodeReport]: ...
+@overload
+def conform(  # type: ignore[overload-overlap]
+    spec: SpecLike,
+    parameters: Parameters | None = None,
+    *,
+    against: Program,
+    **options: Unpack[_ConformOptions],
+) -> Result[NodeReport | ConformanceReport]: ...
+@overload
+def conform(
+    spec: SpecLike,
+    parameters: Parameters | None = None,
+    *,
+    against: AdapterLike | None = None,
+    **options: Unpack[_ConformOptions],
+) -> Result[ConformanceReport]: ...
 @api_function
 def conform(
     spec: SpecLike,
@@ -66,6 +131,7 @@ def conform(
     cover: str | None = None,
     beyond: bool = False,
     schedules: int | None = None,
+    runs: int | None = None,
     stages: Iterable[str] | None = None,
     seed: int | None = None,
     workers: int | None = None,
@@ -73,17 +139,18 @@ def conform(
     time_limit: float | None = None,
     trace_dir: PathLike | None = None,
     progress: ProgressCallback | None = None,
-) -> Result[ConformanceReport]:
+) -> Result[ConformanceReport | NodeReport]:
     """Test an implementation against a spec, as `quorate conform` does.
 
     A campaign that chooses its own instances has default limits. `time_limit=math.inf` lifts them.
+    For free nodes, also if they are given by name, the evidence is a `NodeReport`.
     """
     is_unlimited = time_limit == math.inf
     if is_unlimited:
         time_limit = None
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     arguments.require_whole(0, arguments.LARGEST_SEED, seed=seed)
-    arguments.require_whole(schedules=schedules, max_states=max_states)
+    arguments.require_whole(schedules=schedules, runs=runs, max_states=max_states)
     arguments.require_seconds(time_limit=time_limit)
     code = None if against is None else arguments.code_name(against)
     named = arguments.model_of(spec)
@@ -98,12 +165,26 @@ def conform(
         by_itself=not (instance or assignments or is_unlimited),
         schedules=schedules,
         seed=seed or 0,
+        runs=runs,
         stages=arguments.stages_of(stages),
     )
     flaws = arguments.names_of("flaws", flaws)
-    model, settings, asked = resolved(named, asked, instance, assignments, flaws)
     folder = arguments.optional_path("trace_dir", trace_dir)
     require_trace_dir(folder)
+    if (system := free_nodes(named, asked.against)) is not None:
+        from ..running.nodes import campaign, clusters
+
+        campaign.require_options(asked)
+        plan = clusters.planned(
+            named, asked.against, system, instance=instance, set_=assignments, flaws=flaws
+        )
+        tested = campaign.run(plan, replace(asked, by_itself=not is_unlimited), folder, quiet=False)
+        say_unsaved(tested.unsaved, folder, "traces")
+        return JudgedNodes.of(tested.verdict())
+    model, settings, asked = resolved(named, asked, instance, assignments, flaws)
+    if runs is not None:
+        implementation(model, asked.against, flaws)  # A name that is wrong has a better message.
+        raise UsageError(f"--runs is for free nodes, and {asked.against} is an adapter")
     report, unsaved = run(model, settings, asked, folder, quiet=False)
     say_unsaved(unsaved, folder, "traces")
     if (group := decisive(report.result)) is not None:

@@ -79,6 +79,8 @@ class ConformRequest:
     listed: bool = False
     """True if the instances are chosen among those of the manifest."""
     cores: int | None = None
+    runs: int | None = None
+    """The number of runs of free nodes."""
 
     @property
     def selected(self) -> tuple[CampaignStage, ...]:

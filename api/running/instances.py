@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ...harness.adapter import Adapter
+from ...harness.nodes.events import NodeSystem
 from ...language.base.diagnostics import SpecErrors
 from ...language.cpython_fallback import NotCompiled, under_cpython
 from ...language.instance import Instance, instantiate
@@ -13,7 +14,7 @@ from ...support.errors import UsageError
 from ...traces.trace import Setting, stored
 from ..catalog.registry import Model
 from ..catalog.settings import typed_parameters
-from ..observer import doing
+from ..observer import doing, running_user_code
 
 CORRECT = "/correct"
 """Suffix of an implementation's name that switches all its flaws off."""
@@ -81,6 +82,12 @@ def with_flaws(model: Model, instance: Instance, flaws: tuple[str, ...]) -> Inst
     other = make(model, stored(instance.parameters), flaws)
     other.grow_like(instance)
     return other
+
+
+def free_nodes(model: Model, against: str) -> NodeSystem | None:
+    """The free nodes that `--against` names; None for an adapter. Raises UsageError."""
+    with running_user_code():
+        return model.nodes(against.removesuffix(CORRECT))
 
 
 def implementation(

@@ -24,6 +24,7 @@ from ...traces.formatting import step_text
 from ...traces.itf.document import ItfDocument, read_document
 from ...traces.itf.retaking import needs_retaking, retaken
 from ...traces.trace import Outcome, Trace, TraceError
+from ..catalog.built_in import CORPUS, OF_CORPUS, is_built_in
 from ..catalog.locations import located
 from ..catalog.named_code import model_reference
 from ..catalog.registry import Model, find
@@ -82,8 +83,8 @@ def load(
     header = document.required_header()
     if document.is_of_nodes:
         raise TraceError(
-            f"{path}: this is a run of free nodes, not of a spec: draw it with `quorate show`, "
-            "or repeat it with `quorate replay --against NODES`"
+            f"{path}: this is a run of free nodes, not of a spec: repeat it with `quorate "
+            "replay --against NODES`, or draw it with `quorate export --to mermaid`"
         )
     known = model_of(document, model, anywhere=anywhere)
     for flaw in header.flaws:
@@ -296,7 +297,7 @@ def summarise(loaded: LoadedTrace, result: ReplayResult, against: str | None) ->
 
 def files_of(given: Iterable[Path]) -> Iterator[Path]:
     """Expand folders to the traces in them. Raises UsageError for a folder without traces."""
-    for path in given:
+    for path in map(_place_of, given):
         if not path.is_dir():
             yield path
             continue
@@ -304,6 +305,22 @@ def files_of(given: Iterable[Path]) -> Iterator[Path]:
         if not found:
             raise UsageError(f"{path}: no traces (*{SUFFIX}) in this folder")
         yield from found
+
+
+def corpus_model(place: object) -> Model | None:
+    """The model that `corpus:MODEL` names; None for any other place. Raises UsageError."""
+    if isinstance(place, str | Path) and str(place).startswith(OF_CORPUS):
+        return None if Path(place).exists() else find(str(place).removeprefix(OF_CORPUS))
+    return None
+
+
+def _place_of(path: Path) -> Path:
+    if (model := corpus_model(path)) is None:
+        return path
+    for manifest in model.lineage:
+        if is_built_in(manifest.path) and (CORPUS / manifest.name).is_dir():
+            return CORPUS / manifest.name
+    raise UsageError(f"{path}: Quorate comes with no counterexamples of {model.name}")
 
 
 def decoded(document: ItfDocument, instance: Instance) -> Trace:

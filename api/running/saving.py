@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -110,6 +110,11 @@ def file_name(
     if engine != EXPLORE:
         parts.append(engine)
     parts.append(property_name)
+    return joined_name(parts)
+
+
+def joined_name(parts: Iterable[str]) -> str:
+    """The name of a trace's file, made of any texts."""
     return _short(".".join(re.sub(r"[^\w=-]+", "-", part) for part in parts))
 
 

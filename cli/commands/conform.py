@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import os
 import sys
+from collections.abc import Iterator
 from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial
-from typing import Annotated, Any
+from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
@@ -20,6 +21,7 @@ from ...harness.outside import stall_doubts
 from ...support.omissions import INTERRUPTION, doubt_lines
 from ...support.stalls import WorkerStalled, watched_by_fork
 from ..rendering.campaigns import conformance_details
+from ..rendering.nodes import node_details
 from ..terminal.interrupts import is_quorate_command
 from ..terminal.options import (
     AGAINST_HELP,
@@ -37,8 +39,11 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput
-from ..terminal.screen import show
+from ..terminal.screen import ScreenSection, show
 from ..terminal.status import guarded
+
+if TYPE_CHECKING:
+    from ...api.running.nodes.verdict import NodeReport
 
 _AGAINST_HELP = f"{AGAINST_HELP} Default: the only one."
 _COVER_HELP = "edges: every transition. actions: every action once. paths: every pair of steps."
@@ -80,6 +85,7 @@ def command(
     flaw: FlawOption = None,
     beyond: Annotated[bool, typer.Option("--beyond", help="Also try forbidden steps.")] = False,
     schedules: Annotated[int | None, int_option(_SCHEDULES_HELP)] = None,
+    runs: Annotated[int | None, int_option("Number of runs of free nodes.")] = None,
     stages: StagesOption = None,
     seed: CampaignSeedOption = None,
     workers: Annotated[int | None, int_option(_WORKERS_HELP, most=MOST_WORKERS)] = None,
@@ -101,6 +107,7 @@ def command(
             cover=cover,
             beyond=beyond,
             schedules=schedules,
+            runs=runs,
             stages=stages,
             seed=seed,
             workers=workers,
@@ -108,7 +115,13 @@ def command(
             time_limit=time_limit,
             trace_dir=trace_dir,
         )
-    return show(result, output, conformance_details)
+    return show(result, output, _details)
+
+
+def _details(report: ConformanceReport | NodeReport) -> Iterator[ScreenSection]:
+    if isinstance(report, ConformanceReport):
+        return conformance_details(report)
+    return node_details(report.summary)
 
 
 def interrupted(model: str, asked: ConformRequest, json: str | None) -> None:

@@ -167,7 +167,7 @@ def with_detail(command: Callable[..., None]) -> Callable[..., None]:
 
 
 MODEL_HELP = "A name from `quorate list`, path/to/file.py[:Class] or package.module:Class."
-AGAINST_HELP = "Implementation: a name from the manifest, or module:name."
+AGAINST_HELP = "Implementation: a name from the manifest, module:name or exec:COMMAND."
 ModelArgument = Annotated[str, typer.Argument(metavar="MODEL", help=MODEL_HELP)]
 ModelOption = Annotated[str, text_option("MODEL", MODEL_HELP, "--model")]
 TracedOption = Annotated[

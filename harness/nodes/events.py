@@ -129,6 +129,9 @@ class Cluster(Protocol):
 class NodeSystem(ABC):
     """Code whose nodes run freely. At most one of its clusters is open at a time."""
 
+    has_files = False
+    """True if Quorate follows the nodes' files, so that the option `power_loss` has an effect."""
+
     @abstractmethod
     def options(self) -> Mapping[str, object]:
         """The `NodeOptions` that the code sets."""

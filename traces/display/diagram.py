@@ -20,7 +20,7 @@ from ..formatting import move_text, record_name, show, show_briefly
 from ..trace import Trace
 from .changes import BAD, FAINT, STEP, change_texts, changes_of, field_text, why_lines
 from .contrasts import marked_first
-from .events import DiagramEvent, Participants, events_of, lanes, message_of, message_text
+from .events import OPAQUE, DiagramEvent, Participants, events_of, lanes, message_of, message_text
 from .fitting import TextSizeLimit, all_wrapped, clipped, first_that_fits, wrapped
 from .glossary import OF_THE_NETWORK
 
@@ -156,6 +156,8 @@ class SequenceDiagram:
         """A step's text. If room is short, it does not repeat what the arrow shows."""
         event = self._events[number - 1]
         label = self._labels[number - 1]
+        if self._head and event.source and OPAQUE in dict(label.parameters):
+            return message_text(label, event)
         message = message_of(label)
         alone = len(label.parameters) == 1 and not label.choices
         if cell_len(event.text) <= space or not (self._head and alone and event.source and message):

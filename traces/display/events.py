@@ -16,6 +16,9 @@ from .glossary import ANY_STEP, NUMBERED, OF_THE_NETWORK, RECEIVERS
 SYSTEM = "system"
 """The process of a step that names none, until the roles of its spec are known."""
 
+OPAQUE = "#message"
+"""The parameter that has the text of a message between free nodes."""
+
 _SENDERS = ("source", "sender", "src", "origin", "from_")
 _CONTENTS = ("value", "val", "command")
 """Parameters and message fields whose nodes are payload, not sender or receiver."""
@@ -179,7 +182,7 @@ def message_text(label: Label, event: DiagramEvent) -> str:
     """The label of a step's arrow: its message without the ends, or else its action."""
     message = message_of(label)
     if message is None:
-        return label.action
+        return str(dict(label.parameters).get(OPAQUE, label.action))
     ends = (event.source, event.target)
     fields = ((name, show(value)) for name, value in record_fields(message))
     inner = ", ".join(f"{n}={text}" for n, text in fields if n in _CONTENTS or text not in ends)

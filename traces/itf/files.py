@@ -32,7 +32,7 @@ UNTYPED = "selfDescribing"
 def write(trace: Trace, path: str | Path, ir: SpecIR, universe: Universe) -> None:
     """Write a trace; the file appears complete or not at all. Raises TraceError."""
     trace.validate()
-    _write_atomically(Path(path), render_json(encode(trace, ir, universe)))
+    write_atomically(Path(path), render_json(encode(trace, ir, universe)))
 
 
 def encode(trace: Trace, ir: SpecIR, universe: Universe) -> dict[str, Json]:
@@ -55,8 +55,9 @@ def encode(trace: Trace, ir: SpecIR, universe: Universe) -> dict[str, Json]:
     return document
 
 
-def _encode_meta(meta: TraceMeta, ir: SpecIR, codec: ValueCodec) -> dict[str, Json]:
-    item: dict[str, Json] = {
+def encode_header(meta: TraceMeta) -> dict[str, Json]:
+    """The keys under `#meta` that every trace has."""
+    return {
         "format": FORMAT,
         "version": VERSION,
         "format-description": FORMAT_DESCRIPTION,
@@ -72,6 +73,10 @@ def _encode_meta(meta: TraceMeta, ir: SpecIR, codec: ValueCodec) -> dict[str, Js
         "command": meta.command,
         "note": meta.note,
     }
+
+
+def _encode_meta(meta: TraceMeta, ir: SpecIR, codec: ValueCodec) -> dict[str, Json]:
+    item = encode_header(meta)
     if meta.explored is not None:
         item["explored"] = meta.explored
     if meta.processes:
@@ -135,7 +140,8 @@ def _compact(item: Json) -> str:
     return json.dumps(item, ensure_ascii=False)
 
 
-def _write_atomically(path: Path, text: str) -> None:
+def write_atomically(path: Path, text: str) -> None:
+    """Write the text of a trace, with the folders above it. Raises TraceError."""
     temporary = path.with_name(f".{path.name}.{os.getpid()}.tmp")
     try:
         path.parent.mkdir(parents=True, exist_ok=True)

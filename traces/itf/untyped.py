@@ -10,7 +10,8 @@ from collections.abc import Callable, Mapping
 from ...language.ir.nodes import Kind
 from ...language.values.core import FrozenBag, FrozenMap, Value
 from ...language.values.labels import Label
-from ..formatting import GenericRecord
+from ...support.escaping import plain
+from ..formatting import GenericRecord, is_record, record_fields, record_name, show, sorted_values
 from ..trace import Trace, TraceError, TraceMeta
 from .document import ItfDocument, object_at
 from .files import is_untyped
@@ -137,6 +138,25 @@ def untyped(item: Json, where: str) -> Value:
         case dict():
             return GenericRecord("", _fields(item, where))
     raise fail(where, "an ITF value", item)
+
+
+def for_display(value: Value) -> Json:
+    """The ITF expression from which `untyped` makes a value that is shown like this one."""
+    if value is None or type(value) is bool:
+        return value
+    if type(value) is int:
+        return {"#bigint": str(value)}
+    if isinstance(value, frozenset):
+        return {"#set": [for_display(item) for item in sorted_values(value)]}
+    if isinstance(value, Mapping):
+        keys = sorted_values(value)
+        return {"#map": [[for_display(key), for_display(value[key])] for key in keys]}
+    if is_record(value):
+        fields = {name: for_display(field) for name, field in record_fields(value)}
+        return {"tag": record_name(value), "value": fields}
+    if isinstance(value, tuple):
+        return [for_display(item) for item in value]
+    return plain(show(value))
 
 
 def _variant(tag: str, value: Json, where: str) -> Value:

@@ -4,13 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import cached_property
 
+from ....checkers.code.nodes.layout import ClusterLayout
 from ....checkers.code.nodes.tester import NodeTester
 from ....harness.nodes.base import node_system
 from ....harness.nodes.events import NodeSystem
 from ....harness.nodes.options import NodeOptions
+from ....language.observable import observable
 from ....support.errors import UsageError
-from ....traces.trace import Setting
+from ....traces.trace import Setting, Trace
 from ...catalog.built_in import is_built_in
 from ...catalog.layers import select_layer
 from ...catalog.manifest import Manifest
@@ -25,7 +28,7 @@ class ClusterPlan:
     """Some code, with all that its cluster depends on.
 
     `named` is the model that the user has named, and `model` the one that judges the nodes. The
-    user has chosen the parameters in `fixed`.
+    user has chosen the parameters in `fixed`, in a manifest or with `instance` and `set_`.
     """
 
     named: Model
@@ -36,6 +39,8 @@ class ClusterPlan:
     parameters: Mapping[str, Setting]
     fixed: frozenset[str]
     flaws: tuple[str, ...]
+    instance: str | None
+    set_: tuple[str, ...]
 
     def tester(self) -> NodeTester:
         """Attach the code to an instance. Raises UsageError, SpecErrors."""
@@ -46,14 +51,28 @@ class ClusterPlan:
         """The plan with other values for some parameters."""
         return replace(self, parameters={**self.parameters, **parameters})
 
-    def other_sizes(self, tester: NodeTester, wanted: Mapping[str, Setting]) -> dict[str, int]:
-        """The node sets that run and have another size among the `wanted` parameters."""
-        own = with_defaults(self.model, self.parameters)
-        return {
-            name: size
-            for name in tester.layout.node_sets
-            if isinstance(size := wanted.get(name), int) and size != own[name]
-        }
+    @cached_property
+    def sizes(self) -> dict[str, int]:
+        """The sizes of the node sets whose members run."""
+        semantics = observable(under_python(self.model, self.parameters, ()))
+        layout = ClusterLayout(semantics, self.options.updated(self.system.options()))
+        return {name: len(semantics.node_sets[name]) for name in layout.node_sets}
+
+    def _sizes_in(self, trace: Trace) -> dict[str, int]:
+        return {name: int(trace.meta.parameters.get(name, own)) for name, own in self.sizes.items()}
+
+    def has_room_for(self, trace: Trace) -> bool:
+        """True if the cluster has all nodes of a trace."""
+        return all(size <= self.sizes[name] for name, size in self._sizes_in(trace).items())
+
+    def sizes_for(self, trace: Trace) -> dict[str, int]:
+        """The sizes to change for a trace that needs more nodes or another quorum, unless fixed."""
+        wanted = self._sizes_in(trace)
+        largest = max(wanted.values(), default=1)
+        if self.has_room_for(trace) and (largest == 1 or largest == max(self.sizes.values())):
+            return {}
+        changes = {name: size for name, size in wanted.items() if size != self.sizes[name]}
+        return changes if self.fixed.isdisjoint(changes) else {}
 
 
 def planned(
@@ -77,6 +96,10 @@ def planned(
     for manifest in reversed(own_manifests(named)):
         options = options.updated(manifest.node_options)
         chosen |= manifest.nodes.parameters
+    if (own := model.manifest) and not (own.extends or is_built_in(own.path)):
+        asked = settings.properties or ()
+        unasked = (claim for claim in own.asked_for if instance is None or claim not in asked)
+        options = replace(options, skip=(*options.skip, *unasked))
     if instance is not None:
         chosen |= with_defaults(model, settings.parameters)
     if entry is not None:
@@ -91,6 +114,8 @@ def planned(
         parameters={**settings.parameters, **model.node_parameters, **chosen},
         fixed=frozenset(chosen),
         flaws=settings.flaws if name == against else (),
+        instance=instance,
+        set_=tuple(set_),
     )
 
 
@@ -119,8 +144,8 @@ def judging_model(named: Model) -> Model:
 def tester_of(
     model: Model | str,
     code: object,
-    parameters: Mapping[str, Setting] | None = None,
-    flaws: Sequence[str] = (),
+    parameters: Mapping[str, Setting] | None = None,  # noqa: PT028 - this is no test
+    flaws: Sequence[str] = (),  # noqa: PT028
 ) -> NodeTester:
     """Attach nodes, or those that `--against` would name, as `[nodes]` says. Raises UsageError."""
     named = find(model) if isinstance(model, str) else model

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from ....checkers.errors import SpecProblem
@@ -84,7 +84,7 @@ def add_searched(guides: GuideTraces, model: Model, deadline: Deadline) -> None:
     """Add runs to the witnesses, and counterexamples of the user's own flaws."""
     has_instances = model.nearest is not None and bool(model.nearest.instances)
     given = [] if has_instances else assignments(model.node_parameters)
-    if witnesses := [name for name in model.properties if model.is_witness(name)]:
+    if witnesses := [name for name in model.usual or model.properties if model.is_witness(name)]:
         settings = resolve_settings(model, set_=given, properties=witnesses)
         found = _searched(model, settings, deadline)
         guides.traces |= found
@@ -114,13 +114,25 @@ def _searched(model: Model, settings: CheckSettings, deadline: Deadline) -> dict
 
 
 def _search(model: Model, settings: CheckSettings, deadline: Deadline) -> dict[str, ItfDocument]:
+    from ....checkers.specs.explorer import explore
+
     seconds = None if deadline.seconds is None else max(deadline.remaining, 0.01)
     try:
         instance = runnable(model, settings.parameters, settings.flaws)
-        states = _STATES if instance.compiled else _STATES_UNDER_CPYTHON
-        limits = CheckLimits(max_states=states, time_limit=seconds, confirm=0)
-        settings = replace(settings, deadlock=False)
-        result = answer(EXPLORE, model, instance, settings, limits, quiet=True)
+        if instance.compiled:
+            result = explore(
+                instance,
+                settings.properties,
+                symmetry=bool(settings.symmetry),
+                max_states=_STATES,
+                time_limit=seconds,
+                witness_traces=True,
+            )
+        elif settings.flaws:
+            limits = CheckLimits(max_states=_STATES_UNDER_CPYTHON, time_limit=seconds)
+            result = answer(EXPLORE, model, instance, settings, limits, quiet=True)
+        else:
+            return {}  # Only the compiled explorer keeps the runs to witnesses.
     except (UsageError, SpecProblem, CapacityLimitReached):
         return {}  # The result names the guides that are missing, and `check` says why.
     if result.stopped_by == INTERRUPTED:

@@ -60,6 +60,8 @@ class ClaimCoverage:
     constant: tuple[str, ...] = ()
     """The reported variables that a claim reads, and that have never changed."""
     has_progress_rule: bool = False
+    is_progress_judged: bool = False
+    """True if the reported variables suffice for some rule of progress."""
 
 
 @dataclass(frozen=True)

@@ -43,6 +43,8 @@ class SocketNode(FreeNode):
 class SocketSystem(NodeSystem):
     """The system of a subclass of `SocketNode`. It intercepts from its first run until `close`."""
 
+    has_files = True
+
     def __init__(self, node_class: type[SocketNode]) -> None:
         require_plain_methods(node_class, "state")
         self._node_class = node_class

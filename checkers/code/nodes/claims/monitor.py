@@ -231,6 +231,12 @@ class ClaimMonitor:
                 return name
         return None
 
+    def read_by(self, claim: str, states: Sequence[Named]) -> list[Named]:
+        """The variables that a claim reads at the end of this run: of one state, or of two."""
+        count = 2 if self._semantics.claims[claim].kind.of_steps else 1
+        _, read, _ = self._semantics.truth(claim, states[-count:])
+        return [{name: state[name] for name in state if name in read} for state in states[-count:]]
+
     def coverage(self) -> ClaimCoverage:
         """The part of the spec that the runs so far have judged."""
         tracker = self._tracker
@@ -256,6 +262,7 @@ class ClaimMonitor:
             unreached=tuple(n for n in unreached if n not in lacking and n not in undefined),
             constant=tuple(sorted(constant & claimed)),
             has_progress_rule=bool(self._goals),
+            is_progress_judged=any(n not in lacking and n not in undefined for n in self._goals),
         )
 
 

@@ -1,13 +1,12 @@
-"""Omissions: the things that a result does not cover, as data."""
+"""An omission, and the table of its kinds."""
 
 from __future__ import annotations
 
-import os
-import sys
-from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
-from dataclasses import dataclass, field, replace
+from collections.abc import Iterable
+from dataclasses import dataclass, field
 from enum import Enum, unique
+
+from .places import SourceLine
 
 _LIMIT = False
 _DOUBT = True
@@ -19,43 +18,6 @@ _COPIED = "declare them as Set, Seq or Map"
 _DECLARE = "declare the hosts in the adapter, with `Host`"
 _PROJECT = "return them from `project`"
 _FAKE = "put a fake in the place of what the code waits for, or test it with `quorate stress`"
-
-
-@dataclass(frozen=True)
-class SourceLine:
-    """A source location. Project files have relative paths. `text` is the line, if it is quoted."""
-
-    file: str
-    line: int
-    text: str = field(default="", compare=False)
-
-
-@dataclass(frozen=True)
-class CodeLine:
-    """A line of an implementation, with its function and its text. `file` is relative if it can.
-
-    `callers` are the lines whose calls led there, innermost first.
-    """
-
-    file: str
-    line: int
-    function: str
-    text: str
-    callers: tuple[CodeLine, ...] = ()
-
-    def __str__(self) -> str:
-        return f"{self.file}:{self.line}, in {self.function}"
-
-    @property
-    def source_line(self) -> SourceLine:
-        """The place and the text."""
-        return SourceLine(self.file, self.line, self.text)
-
-    def described(self) -> Iterator[str]:
-        """Yield a line with the place and the text, and one with the calls if there are any."""
-        yield f"{self}: {self.text}"
-        if self.callers:
-            yield f"  called from {', from '.join(map(str, self.callers))}"
 
 
 @unique
@@ -468,6 +430,41 @@ class OmissionKind(Enum):
     NO_ANSWER = _DOUBT, "no operation was answered, so nothing could be wrong", "record answers"
     """No operation of the history succeeded, so nothing could be wrong."""
 
+    # Of free nodes
+    UNREPORTED_VARIABLE = _DOUBT, "not judged: {}", "report these variables, or `skip` the claims"
+    """A claim, a witness or a rule of progress reads a variable that the nodes do not report."""
+    UNDEFINED_CLAIM = _DOUBT, "not always judged: {}", "look at what the nodes report"
+    """A claim had no value in some state that the nodes have reported."""
+    UNREACHED_WITNESS = _DOUBT, "witnesses never reached: {}", "raise --runs, or `skip` them"
+    """No run has led the nodes into a situation that the spec can reach."""
+    CONSTANT_VARIABLE = _DOUBT, "reported, but never changed: {}", "report the nodes' real values"
+    """A variable that a claim reads has had one value in all runs."""
+    UNJUDGED_ANSWERS = _DOUBT, "{}", "answer the requests, or leave out the option `answers`"
+    """The option `answers` is set, but no answer or not every history was judged."""
+    NO_PROGRESS_RULE = _DOUBT, "no progress was demanded after faults", "add a rule with @recovers"
+    """The spec does not say what progress is, so a cluster that gets stuck would pass."""
+    UNDECIDED_PROGRESS = (
+        _DOUBT,
+        "a run had too many events to wait for progress, so later runs demanded none",
+        "look for a flood of messages, or set the option `timeout`",
+    )
+    """A cluster had made no progress when the limit of events ended the wait for it."""
+    UNMADE_REQUEST = _DOUBT, "requests never made: {}", "give their parameters finite types"
+    """No arguments could be made for a request of the spec."""
+    OWN_RANDOMNESS = (
+        _DOUBT,
+        "the code has randomness that Quorate does not control, so a run may not repeat",
+        "use only the seed and the clock that a node is given",
+    )
+    """The same schedule gave different runs."""
+    SKIPPED_CLAIM = _LIMIT, "claims under `skip`: {}", "take them out of that option"
+    DESIGN_CLAIM = _LIMIT, "claims that no finite run decides: {}", "check them on the spec"
+    UNCHECKED_ANSWERS = _LIMIT, "the clients' answers", "set the nodes' option `answers`"
+    SPARED_HOST = _LIMIT, "crashes of {}", "set the nodes' option `restarts`"
+    NO_POWER_LOSS = _LIMIT, "loss of unsynced writes, as crashes are kill -9", "set `power_loss`"
+    ASSUMED_GUARANTEE = _LIMIT, "runs without these guarantees: {}", "change the nodes' options"
+    UNUSED_GUIDE = _LIMIT, "steering by {}", "raise the limits, or leave the cluster's size open"
+
     # Of schedules
     UNREPEATED_FAILURE = _DOUBT, "{}", "make the program independent of all outside its process"
     """A run failed, but the same schedule did not fail again."""
@@ -669,92 +666,3 @@ class Omission:
 
 
 INTERRUPTION = OmissionKind.STOPPED.of("interrupted")
-_collectors: list[list[Omission]] = []
-
-
-@contextmanager
-def collected() -> Iterator[list[Omission]]:
-    """Collect what is passed to `omit` inside the block."""
-    _collectors.append([])
-    try:
-        yield _collectors[-1]
-    finally:
-        _collectors.pop()
-
-
-def omit(omission: Omission) -> None:
-    """Report an omission from a callback that cannot return one; on stderr if nobody collects."""
-    if _collectors:
-        _collectors[-1].append(omission)
-    else:
-        sys.stderr.write(f"note: {omission}\n")
-
-
-def as_limits(omissions: Iterable[Omission]) -> tuple[Omission, ...]:
-    """The omissions beside a verdict that they cannot turn, such as a confirmed counterexample."""
-    return tuple(replace(one, is_doubt=False) for one in omissions)
-
-
-def within(scope: str, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
-    """The omissions of one run, as part of a result of several."""
-    return tuple(
-        replace(one, scope=", ".join(filter(None, (scope, one.scope)))) for one in omissions
-    )
-
-
-def merged(omissions: Iterable[Omission]) -> list[Omission]:
-    """Make one omission of those whose subjects form a list, at its first place in the project.
-
-    The list names each thing once.
-    """
-    groups: dict[Omission, list[Omission]] = {}
-    for one in dict.fromkeys(omissions):
-        is_listed = one.kind.template != "{}" and not one.detail
-        key = replace(one, subject="", place=None) if is_listed else one
-        groups.setdefault(key, []).append(one)
-    found = []
-    for some in groups.values():
-        own = (one for one in some if one.place and not os.path.isabs(one.place.file))
-        things = (thing for omission in some for thing in omission.parts or [omission.subject])
-        parts = tuple(dict.fromkeys(things))
-        found.append(replace(next(own, some[0]), subject=", ".join(parts), parts=parts))
-    return found
-
-
-def limits_among(omissions: Iterable[Omission]) -> list[Omission]:
-    """The limits, merged for display."""
-    return merged(one for one in omissions if not one.is_doubt)
-
-
-def sentences(omissions: Iterable[Omission]) -> tuple[str, ...]:
-    """The omissions in words."""
-    return tuple(map(str, merged(omissions)))
-
-
-def doubt_lines(omissions: Iterable[Omission], *, advice: bool = True) -> list[str]:
-    """A line for each doubt, for any form of output; with `advice`, its place and its remedy."""
-    lines = []
-    for doubt in merged(omission for omission in omissions if omission.is_doubt):
-        line = f"doubt: {doubt}"
-        if advice:
-            place = f" ({doubt.place.file}:{doubt.place.line})" if doubt.place else ""
-            line += f"{place}; {doubt.remedy}"
-        lines.append(line)
-    return lines
-
-
-def omission_keys(omissions: Iterable[Omission]) -> dict[str, list[dict[str, object]]]:
-    """The keys `doubts` and `limits`, which the JSON object of every command has."""
-    keys: dict[str, list[dict[str, object]]] = {"doubts": [], "limits": []}
-    for one in dict.fromkeys(omissions):
-        keys["doubts" if one.is_doubt else "limits"].append(
-            {
-                "kind": one.kind.name.lower(),
-                "subject": one.subject,
-                "place": one.place and {"file": one.place.file, "line": one.place.line},
-                "scope": one.scope or None,
-                "text": str(one),
-                "remedy": one.remedy,
-            }
-        )
-    return keys

@@ -1,0 +1,192 @@
+"""Runs the campaign on free nodes: in their usual cluster, and in those that some traces need."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from pathlib import Path
+from typing import NamedTuple
+
+from ....checkers.code.nodes.campaign import RUNS, run_campaign
+from ....checkers.code.nodes.results import NodeResult
+from ....support.errors import UsageError
+from ....support.limits import Deadline
+from ....support.omissions import Omission, OmissionKind
+from ....support.plurals import counted
+from ....traces.trace import Trace
+from ...catalog.settings import assignments
+from ...folders import DEFAULT_TRACE_DIR
+from ...observer import notify, progress_meter, running_user_code
+from ..conform import SECONDS, ConformRequest
+from .clusters import ClusterPlan
+from .guides import GuideTraces, add_searched, stored_guides
+from .verdict import NodeReport, reported
+
+_GUIDE_SECONDS = 20
+_GUIDE_SHARE = 1 / 3  # of the time
+_OTHER_SIZES_SHARE = 0.2  # of the runs
+_NAMED = 4  # unused guides
+
+
+class _CampaignPart(NamedTuple):
+    """The runs in one cluster, which differs from the usual one in `sizes`."""
+
+    sizes: Mapping[str, int]
+    guides: Mapping[str, Trace]
+    runs: int
+
+
+def require_options(asked: ConformRequest) -> None:
+    """Raise UsageError for an option that only an adapter can follow."""
+    given = {
+        "--cover": asked.cover,
+        "--beyond": asked.beyond,
+        "--schedules": asked.schedules,
+        "--stages": asked.stages,
+        "--max-states": asked.max_states,
+    }
+    for option, value in given.items():
+        if value:
+            raise UsageError(
+                f"{option} is for step-by-step adapters, and {asked.against} has free nodes: "
+                "their campaign takes --runs, --seed and --time-limit"
+            )
+    if asked.workers not in (None, 1):
+        notify("note: --workers is not used, since the runs of free nodes build on each other")
+
+
+def run(
+    plan: ClusterPlan, asked: ConformRequest, trace_dir: Path | None, *, quiet: bool
+) -> NodeReport:
+    """Run a campaign, and save its failures. Raises UsageError, SpecErrors."""
+    has_default_limit = asked.by_itself and asked.runs is None
+    deadline = Deadline(asked.time_limit or (SECONDS if has_default_limit else None))
+    listed = (manifest.nodes.runs for manifest in (*plan.named.lineage, *plan.model.lineage))
+    runs = asked.runs or next(filter(None, listed), RUNS)
+    total = NodeResult()
+    testers = []
+    with progress_meter(quiet=quiet) as progress, running_user_code():
+
+        def tell(result: NodeResult) -> None:
+            failed = "".join(f"; {failure.name} fails" for failure in result.failures[:1])
+            progress.say(f"{total.runs + result.runs:,} of {counted(runs, 'run')}{failed}")
+
+        with plan.tester() as trial, trial.running(asked.seed):
+            pass  # A mistake in the glue is told before the slower work begins.
+        progress.say("gathering traces")
+        guides = _guides(plan, runs, deadline)
+        parts = _parts(plan, guides.traces, runs)
+        for number, part in enumerate(parts):
+            share = part.runs / sum(later.runs for later in parts[number:])
+            try:
+                with plan.changed(part.sizes).tester() as tester:
+                    result = run_campaign(
+                        tester,
+                        part.guides,
+                        seed=asked.seed,
+                        runs=part.runs,
+                        deadline=deadline.within(deadline.remaining * share),
+                        on_progress=tell,
+                    )
+            except UsageError as error:
+                if not part.sizes:
+                    raise
+                raise UsageError(f"{error}\n{_other_size(plan, part)}") from None
+            total = _added(total, result) if testers else result
+            testers.append(tester)
+            if result.failures and part.sizes:
+                notify(_other_size(plan, part))
+            if result.failures or result.was_interrupted:
+                break
+        return reported(
+            plan,
+            testers[-1] if total.failures else testers[0],
+            replace(total, seconds=deadline.elapsed),
+            command=_command(plan, asked),
+            folder=trace_dir or DEFAULT_TRACE_DIR,
+            sizes=[len(tester.layout.hosts) for tester in testers],
+            left_out=_left_out(guides, total, asked),
+        )
+
+
+def _guides(plan: ClusterPlan, runs: int, deadline: Deadline) -> GuideTraces:
+    """The guides. None is searched for if the stored ones use up the steered runs."""
+    limit = Deadline(min(_GUIDE_SECONDS, deadline.remaining * _GUIDE_SHARE))
+    guides = stored_guides(plan.model, limit)
+    if runs > 2 * len(guides.traces):
+        add_searched(guides, plan.model, limit)
+    return guides
+
+
+def _parts(plan: ClusterPlan, guides: Mapping[str, Trace], runs: int) -> list[_CampaignPart]:
+    """Divide the runs among the clusters. The usual one is the first."""
+    groups: dict[tuple[tuple[str, int], ...], dict[str, Trace]] = {}
+    for name, trace in guides.items():
+        if sizes := plan.sizes_for(trace):
+            groups.setdefault(tuple(sizes.items()), {})[name] = trace
+    for_each = int(runs * _OTHER_SIZES_SHARE) // max(sum(map(len, groups.values())), 1)
+    others = [
+        _CampaignPart(dict(sizes), traces, for_each * len(traces))
+        for sizes, traces in groups.items()
+        if for_each > 1  # Every second run is steered.
+    ]
+    fitting = {name: trace for name, trace in guides.items() if plan.has_room_for(trace)}
+    return [_CampaignPart({}, fitting, runs - sum(part.runs for part in others)), *others]
+
+
+def _other_size(plan: ClusterPlan, part: _CampaignPart) -> str:
+    usual = " ".join(f"--set {name}={plan.sizes[name]}" for name in part.sizes)
+    other = " ".join(assignments(part.sizes))
+    return f"note: this is with {other}, as a trace needs; for code with a fixed size, add {usual}"
+
+
+def _added(total: NodeResult, more: NodeResult) -> NodeResult:
+    """The result of the usual cluster, with the runs and failures of another."""
+    reached = tuple(dict.fromkeys((*total.coverage.reached, *more.coverage.reached)))
+    unreached = tuple(name for name in total.coverage.unreached if name not in reached)
+    return replace(
+        total,
+        failures=[replace(x, found_in_run=total.runs + x.found_in_run) for x in more.failures],
+        coverage=replace(total.coverage, reached=reached, unreached=unreached),
+        steered=total.steered + more.steered,
+        runs=total.runs + more.runs,
+        events=total.events + more.events,
+        distinct_states=total.distinct_states + more.distinct_states,
+        happened=total.happened + more.happened,
+        settled=total.settled + more.settled,
+        undecided_progress=total.undecided_progress + more.undecided_progress,
+        answers=total.answers + more.answers,
+        undecided_histories=total.undecided_histories + more.undecided_histories,
+        is_deterministic=total.is_deterministic and more.is_deterministic,
+        is_late=total.is_late or more.is_late,
+        was_interrupted=more.was_interrupted,
+    )
+
+
+def _left_out(guides: GuideTraces, result: NodeResult, asked: ConformRequest) -> Iterator[Omission]:
+    used = {trace.name for trace in result.steered if trace.attempts}
+    unused = [name for name in (*guides.traces, *guides.missing) if name not in used]
+    if len(unused) > _NAMED + 1:
+        unused[_NAMED:] = [f"{len(unused) - _NAMED} more"]
+    if not result.failures:
+        yield from OmissionKind.UNUSED_GUIDE.each(unused)
+    if asked.stages:  # `ci` has them for all implementations.
+        yield OmissionKind.OUT_OF_SCOPE.of("the chosen stages, since free nodes have none")
+
+
+def _command(plan: ClusterPlan, asked: ConformRequest) -> str:
+    words = ["quorate", "conform", plan.named.name, "--against", plan.against]
+    if plan.instance:
+        words += ["--instance", plan.instance]
+    for assignment in plan.set_:
+        words += ["--set", assignment]
+    for flaw in plan.flaws:
+        words += ["--flaw", flaw]
+    if asked.runs:
+        words += ["--runs", str(asked.runs)]
+    if asked.time_limit:
+        words += ["--time-limit", f"{asked.time_limit:g}"]
+    if asked.seed:
+        words += ["--seed", str(asked.seed)]
+    return shlex.join(words)

@@ -1,0 +1,127 @@
+"""Turns a failed run of free nodes into a trace that any display can draw."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+
+from ....checkers.code.nodes.results import NodeFailure
+from ....harness.nodes.events import EventKind, NodeEvent, RecordedEvent
+from ....language.base.kinds import Kind
+from ....language.values.core import Node, Value
+from ....language.values.labels import Label
+from ....support.errors import abridged
+from ....support.plurals import counted
+from ....traces.claims.explanation import Explanation, MarkedValue
+from ....traces.display.events import OPAQUE
+from ....traces.formatting import show, show_briefly
+from ....traces.partial_states import Named
+from ....traces.trace import Trace, TraceMeta
+
+_LONGEST = 160  # characters of a message or a value
+_QUOTED_WORD = re.compile(r"""(["'])([A-Za-z_]\w*)\1""")
+_UNREPORTED = "?"
+
+
+def drawn(failure: NodeFailure, read: Sequence[Named], meta: TraceMeta) -> Trace:
+    """The run with the reported variables, and the derived ones that its claim has `read`.
+
+    The first state is that after all nodes have started. Time-outs without effect get no step.
+    """
+    wanted = {name for recorded in failure.history for name in recorded.reaction.state or ()}
+    wanted.update(*read)
+    known = dict.fromkeys(name for state in reversed(failure.states) for name in state)
+    variables = tuple(name for name in known if name in wanted)
+    states: list[tuple[Value, ...]] = [(_UNREPORTED,) * len(variables)]
+    labels: list[Label] = []
+    idle = Counter[str]()
+    for recorded, named in zip(failure.history, failure.states, strict=True):
+        event = recorded.event
+        state = tuple(named.get(name, _UNREPORTED) for name in variables)
+        effects = list(_effects(recorded))
+        is_idle = state == states[-1] and not (effects or recorded.reaction.sent)
+        if event.kind is EventKind.START and not (labels or effects):
+            states[0] = state
+        elif event.kind is EventKind.TIMEOUT and is_idle:
+            idle[event.node] += 1
+        else:
+            for label in (_label(event, idle.pop(event.node, 0)), *effects):
+                labels.append(label)
+                states.append(state)
+    return Trace(variables, tuple(states), tuple(labels), meta)
+
+
+def _label(event: NodeEvent, idle: int) -> Label:
+    node = event.node
+    match event.kind:
+        case EventKind.DELIVER:
+            parameters = ("sender", event.peer), ("receiver", node), (OPAQUE, _text(event.message))
+            return Label("receive", Kind.DELIVER, parameters)
+        case EventKind.TIMEOUT:
+            timer = f"{event.timer}, after {idle:,} idle" if idle else event.timer
+            return _at(node, "timeout", Kind.TIMEOUT, timer)
+        case EventKind.REQUEST:
+            assert event.request is not None
+            words = [f"#{event.request.id}", *map(_text, event.request.arguments.values())]
+            return _at(node, event.request.action, Kind.REQUEST, ", ".join(words))
+        case EventKind.DISCONNECT:
+            return _at(node, "disconnect", Kind.INTERNAL, f"from {event.peer}")
+        case EventKind.CRASH:
+            return _at(node, "crash", Kind.CRASH)
+        case EventKind.START:
+            return _at(node, "start", Kind.RESTART)
+
+
+def _effects(recorded: RecordedEvent) -> Iterator[Label]:
+    """The answers of an event, and the panic or the crash that has ended it."""
+    event, reaction, _ = recorded
+    for answer in reaction.answers:
+        value = "refused" if answer.is_refusal else _text(answer.value)
+        yield _at(event.node, "answer", Kind.INTERNAL, f"#{answer.id}, {value}")
+    if reaction.panic:
+        yield _at(event.node, "panic", Kind.CRASH)
+    elif event.cut is not None and event.kind is not EventKind.CRASH:
+        done = counted(event.cut.effects, "write or send", "writes and sends")
+        yield _at(event.node, "crash", Kind.CRASH, f"in that step, after at most {done}")
+
+
+def _at(node: str, action: str, kind: Kind, detail: str = "") -> Label:
+    parameters = [("node", node)]
+    if detail:
+        parameters.append(("detail", _text(detail)))
+    return Label(action, kind, tuple(parameters))
+
+
+def _text(value: object) -> str:
+    try:
+        text = str(value)
+    except Exception:  # noqa: BLE001 - the user's `__str__` raises anything
+        text = type(value).__name__
+    return abridged(_QUOTED_WORD.sub(r"\2", " ".join(text.split())), _LONGEST)
+
+
+def values_read(claim: str, read: Sequence[Named]) -> Explanation:
+    """The values in the last state that a claim has read. Those of a step show their change."""
+    before = dict(_cells(read[0]))
+    values = []
+    for field, value in _cells(read[-1]):
+        old = before.get(field, value)
+        text = _shown(value) if old == value else f"{_shown(old)} → {_shown(value)}"
+        values.append(MarkedValue(field, text))
+    return Explanation(claim, nodes=(), values=tuple(values), parts=())
+
+
+def _cells(state: Named) -> Iterator[tuple[str, Value]]:
+    """Each variable, or else its entries if it maps nodes to more than plain values."""
+    for name, value in state.items():
+        is_of_nodes = isinstance(value, Mapping) and all(isinstance(key, Node) for key in value)
+        if is_of_nodes and any(isinstance(x, tuple | frozenset | Mapping) for x in value.values()):
+            yield from ((f"{name}[{show(node)}]", entry) for node, entry in value.items())
+        else:
+            yield name, value
+
+
+def _shown(value: Value) -> str:
+    text = show(value)
+    return text if len(text) <= 3 * _LONGEST else abridged(show_briefly(value), 3 * _LONGEST)

@@ -1,0 +1,104 @@
+"""Puts the failures of free nodes into words, and saves them."""
+
+from __future__ import annotations
+
+import platform
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+
+from ....checkers.code.nodes.repeating import states_of
+from ....checkers.code.nodes.results import FailureKind, NodeFailure
+from ....checkers.code.nodes.tester import NodeTester
+from ....reports.summaries import NodeFailureSummary
+from ....support.errors import UsageError, abridged
+from ....support.escaping import plain
+from ....support.version import VERSION
+from ....traces.itf.document import OF_NODES, document_of
+from ....traces.itf.files import render_json, write_atomically
+from ....traces.partial_states import Named
+from ....traces.trace import TraceMeta, stored
+from ...catalog.named_code import replay_command
+from ...catalog.objects import IN_MEMORY
+from ...folders import require_writable
+from ..saving import joined_name
+from .clusters import ClusterPlan
+from .drawing import drawn, values_read
+from .files import SavedFailure, encode_failure
+
+_LONGEST = 200  # characters of a panic's first line
+
+
+def summarised(
+    failure: NodeFailure, plan: ClusterPlan, tester: NodeTester, command: str, folder: Path | None
+) -> tuple[NodeFailureSummary, str]:
+    """Describe a failure, and save it if there is a folder. The text says why that has failed."""
+    headline = plain(_headline(failure))
+    meta = TraceMeta(
+        model=plan.named.name,
+        parameters=stored(tester.instance.parameters),
+        flaws=plan.flaws,
+        engine=OF_NODES,
+        versions={"quorate": VERSION, "python": platform.python_version()},
+        command=command,
+        note=headline,
+    )
+    read: list[Named] = []
+    if failure.kind is FailureKind.CLAIM:
+        read = tester.monitor.read_by(failure.name, list(states_of(tester, failure.history)))
+        meta = replace(meta, property=failure.name, property_kind="step" if read[1:] else "always")
+    saved = SavedFailure(failure.name, failure.schedule, failure.repeats)
+    encoded = encode_failure(drawn(failure, read, meta), saved)
+    summary = NodeFailureSummary(
+        kind=failure.kind,
+        name=failure.name,
+        headline=headline,
+        details=tuple(_details(failure, plan, tester)),
+        why=values_read(failure.name, read) if any(read) else None,
+        found_in_run=failure.found_in_run,
+        steered_by=failure.steered_by,
+        repeats=failure.repeats,
+        document=document_of(encoded, "(not saved)"),
+    )
+    if folder is None:
+        return summary, ""
+    model = plan.named.manifest.name if plan.named.manifest else plan.named.spec.__name__
+    code = " ".join(Path(word).name for word in plan.against.split())
+    path = folder / joined_name([model, code, *plan.flaws, failure.name])
+    try:
+        require_writable(folder, f"--trace-dir {folder}", create=True)
+        write_atomically(path, render_json(encoded))
+    except UsageError as error:
+        return summary, str(error)
+    if IN_MEMORY in plan.against + plan.named.name:  # No command can name it.
+        return replace(summary, path=path), ""
+    again = replay_command(path, plan.named.name, plan.against)
+    return replace(summary, path=path, replay=again), ""
+
+
+def _headline(failure: NodeFailure) -> str:
+    match failure.kind:
+        case FailureKind.CLAIM:
+            return f"{failure.name} is broken in the code's own state"
+        case FailureKind.PANIC:
+            error = abridged(failure.text.partition("\n")[0], _LONGEST)
+            return f"{failure.history[-1].event.node} has panicked: {error}"
+        case FailureKind.ANSWERS:
+            return "the clients' answers are not linearizable"
+        case FailureKind.PROGRESS:
+            return "the cluster makes no progress after the faults have ended"
+
+
+def _details(failure: NodeFailure, plan: ClusterPlan, tester: NodeTester) -> Iterator[str]:
+    if (claim := plan.model.properties.get(failure.name)) and claim.text:
+        yield claim.text
+    lines = failure.text.splitlines()
+    yield from lines[1:] if failure.kind is FailureKind.PANIC else lines
+    if failure.kind is FailureKind.ANSWERS and not tester.options.is_timed:
+        yield "the nodes' clocks have drifted apart: if reads rely on them, set the option `leases`"
+    if tester.options.power_loss:
+        yield "crashes have lost unsynced writes, since the option `power_loss` is set"
+    if plan.flaws:
+        yield f"the code was told to switch on: {', '.join(plan.flaws)}"
+    if failure.steered_by:
+        yield f"found in run {failure.found_in_run:,}, steered by {failure.steered_by}"

@@ -1,0 +1,127 @@
+"""The file of a failure: an ITF trace for display, with its schedule under `#meta`."""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+from ....harness.nodes.events import EventKind, Request
+from ....harness.nodes.schedule import NodeSchedule, NodeStep
+from ....harness.simulation.steps import CrashPoint
+from ....traces.itf.document import OF_NODES, ItfDocument, is_index, object_at, text_at
+from ....traces.itf.files import encode_header
+from ....traces.itf.untyped import for_display
+from ....traces.itf.values import Json, fail
+from ....traces.trace import Trace
+
+VERSION = 1
+_LATEST = 1 << 53  # milliseconds
+
+
+class SavedFailure(NamedTuple):
+    """The `name` of what has failed, and the schedule. If it `repeats`, it has always failed."""
+
+    name: str
+    schedule: NodeSchedule
+    repeats: bool
+
+
+def encode_failure(trace: Trace, saved: SavedFailure) -> dict[str, Json]:
+    """The JSON of a failure."""
+    states = []
+    for index in range(len(trace)):
+        about: dict[str, Json] = {"index": index}
+        if index:
+            label = trace.labels[index - 1]
+            parameters = {name: for_display(value) for name, value in label.parameters}
+            about |= {"action": label.action, "kind": label.kind.value, "parameters": parameters}
+        values = {name: for_display(value) for name, value in trace.named(index).items()}
+        states.append({"#meta": about} | values)
+    nodes = {
+        "version": VERSION,
+        "failure": saved.name,
+        "repeats": saved.repeats,
+        "seed": saved.schedule.seed,
+        "settles": saved.schedule.settles,
+        "steps": [_encode_step(step) for step in saved.schedule.steps],
+    }
+    meta = encode_header(trace.meta) | {OF_NODES: nodes}
+    return {"#meta": meta, "vars": list(trace.variables), "states": states}
+
+
+def _encode_step(step: NodeStep) -> dict[str, Json]:
+    fields = step._asdict() | {
+        "kind": step.kind.value,
+        "origin": step.origin and list(step.origin),
+        "cut": step.cut and list(step.cut),
+        "request": step.request and step.request._asdict(),
+    }
+    return {key: value for key, value in fields.items() if value}
+
+
+def decode_failure(document: ItfDocument) -> SavedFailure:
+    """Read and validate the schedule of a failure. Raises TraceError."""
+    where = f"{document.path}: #meta, {OF_NODES}"
+    item = object_at(document.meta[OF_NODES], where)
+    version = item.get("version")
+    if not is_index(version) or version != VERSION:
+        raise fail(f"{where}, version", f"{VERSION} (this Quorate reads no other)", version)
+    if not (name := text_at(item, "failure", where)):
+        raise fail(f"{where}, failure", "the name of what has failed", name)
+    if not isinstance(listed := item.get("steps"), list):
+        raise fail(f"{where}, steps", "a list of steps", listed)
+    steps = tuple(_step(step, f"{where}, step {at}") for at, step in enumerate(listed, start=1))
+    schedule = NodeSchedule(_count(item, "seed", where), steps, _switch(item, "settles", where))
+    return SavedFailure(name, schedule, _switch(item, "repeats", where))
+
+
+def _step(found: Json, where: str) -> NodeStep:
+    item = object_at(found, where)
+    for key in item.keys() - NodeStep._fields:
+        raise fail(where, f"keys among {', '.join(NodeStep._fields)}", key)
+    kinds = [kind.value for kind in EventKind]
+    if item.get("kind") not in kinds:
+        raise fail(f"{where}, kind", f"one of {', '.join(kinds)}", item.get("kind"))
+    kind = EventKind(item["kind"])
+    at = item.get("at", 0)
+    if type(at) not in (int, float) or not 0 <= at < _LATEST:
+        raise fail(f"{where}, at", "a number of milliseconds", at)
+    cut = _pair(item, "cut", where)
+    return NodeStep(
+        kind=kind,
+        node=text_at(item, "node", where),
+        at=at,
+        peer=text_at(item, "peer", where),
+        origin=_pair(item, "origin", where),
+        again=_switch(item, "again", where),
+        request=_request(item, f"{where}, request") if kind is EventKind.REQUEST else None,
+        cut=None if cut is None else CrashPoint(*cut),
+        serial=_count(item, "serial", where),
+    )
+
+
+def _request(step: dict[str, Any], where: str) -> Request:
+    item = object_at(step.get("request"), where)
+    arguments = object_at(item.get("arguments"), f"{where}, arguments")
+    return Request(_count(item, "id", where), text_at(item, "action", where), arguments)
+
+
+def _count(item: dict[str, Any], key: str, where: str) -> int:
+    number: int = item.get(key, 0)
+    if not (is_index(number) and number < 1 << 31):
+        raise fail(f"{where}, {key}", "a whole number of at most 31 bits", number)
+    return number
+
+
+def _switch(item: dict[str, Any], key: str, where: str) -> bool:
+    if not isinstance(value := item.get(key, False), bool):
+        raise fail(f"{where}, {key}", "true or false", value)
+    return value
+
+
+def _pair(item: dict[str, Any], key: str, where: str) -> tuple[int, int] | None:
+    match item.get(key):
+        case None:
+            return None
+        case [first, second] if is_index(first) and is_index(second):
+            return first, second
+    raise fail(f"{where}, {key}", "two whole numbers", item[key])

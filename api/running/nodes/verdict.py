@@ -1,0 +1,173 @@
+"""Decides what some runs of free nodes have shown, and what they leave open."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from ....checkers.code.nodes.results import ClaimCoverage, NodeResult
+from ....checkers.code.nodes.tester import NodeTester
+from ....checkers.result import INTERRUPTED
+from ....language.instance import Instance
+from ....reports.summaries import NodeSummary, NodeVerdict, RunInputs
+from ....support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
+from ....support.plurals import counted
+from ....support.results import CommandResult
+from ....traces.trace import stored
+from ...catalog.registry import Model
+from ...observer import current_observer
+from ...results import Counterexample
+from .clusters import ClusterPlan
+from .failures import summarised
+
+
+@dataclass(frozen=True)
+class NodeReport:
+    """A finished test of free nodes.
+
+    `result` has the figures, and each failure with all its events. `summary` has the verdict, and
+    each failure with its words and its file. `unsaved` says why a file could not be written.
+    """
+
+    model: Model
+    instance: Instance
+    result: NodeResult
+    summary: NodeSummary
+    unsaved: str = ""
+
+    def verdict(self) -> CommandResult[NodeReport]:
+        """The result of `quorate conform`."""
+        test = self.summary
+        return CommandResult(
+            status=test.verdict.status,
+            outcome=test.verdict.value,
+            reason=test.reason,
+            evidence=self,
+            covered=test.tried,
+            omissions=test.omissions,
+        )
+
+    def counterexamples(self) -> Iterator[Counterexample]:
+        """The failures as traces."""
+        for found in self.summary.failures:
+            yield Counterexample(found.trace, found.path, self.model, self.instance, found.document)
+
+
+def reported(
+    plan: ClusterPlan,
+    tester: NodeTester,
+    result: NodeResult,
+    *,
+    command: str = "",
+    folder: Path | None = None,
+    sizes: Iterable[int] = (),
+    left_out: Iterable[Omission] = (),
+) -> NodeReport:
+    """Judge a result, and save its failures in `folder`. Clusters of further `sizes` have run."""
+    described = [summarised(found, plan, tester, command, folder) for found in result.failures]
+    failures = tuple(failure for failure, _ in described)
+    hosts = tuple(tester.layout.hosts)
+    tried = _tried(result, sorted({len(hosts), *sizes}))
+    omissions = (*_of_claims(result.coverage), *_of_runs(result, tester), *left_out)
+    if failures:
+        verdict = NodeVerdict.VIOLATED
+        reason = failures[0].headline
+        omissions = as_limits(omissions)
+    elif reason := _why_undecided(result):
+        verdict = NodeVerdict.INCONCLUSIVE
+    else:
+        verdict = NodeVerdict.PASSED
+        reason = f"{plan.against} kept {counted(len(result.coverage.judged), 'claim')} in {tried}"
+    if not result.is_deterministic:
+        omissions += (OmissionKind.OWN_RANDOMNESS.of(),)
+    parameters = stored(tester.instance.parameters)
+    summary = NodeSummary(
+        inputs=RunInputs(plan.named.name, plan.instance, parameters, plan.flaws, command=command),
+        against=plan.against,
+        hosts=hosts,
+        verdict=verdict,
+        reason=reason,
+        tried=tried,
+        result=replace(result, failures=[]),
+        failures=failures,
+        omissions=(*current_observer().doubts, *omissions),
+    )
+    unsaved = next((problem for _, problem in described if problem), "")
+    return NodeReport(plan.named, tester.instance, result, summary, unsaved)
+
+
+def _tried(result: NodeResult, sizes: list[int]) -> str:
+    nodes = counted(sizes[-1], "node")
+    if len(sizes) > 1:
+        nodes = f"{sizes[0]} to {nodes}"
+    told = f"{counted(result.runs, 'run')} of {nodes}, with {counted(result.events, 'event')}"
+    if result.answers:
+        told += f" and {counted(result.answers, 'answer')}"
+    if guides := len({trace.name for trace in result.steered if trace.attempts}):
+        told += f", steered by {counted(guides, 'trace')}"
+    return told
+
+
+def _why_undecided(result: NodeResult) -> str:
+    """The reason why runs without a failure are no pass; empty if they are one."""
+    coverage = result.coverage
+    if result.was_interrupted:
+        return INTERRUPTED
+    if result.is_late and result.runs < 2:
+        return "the time limit was reached in the first run"
+    if not coverage.judged:
+        return "no claim could be judged on what the nodes report"
+    if coverage.is_progress_judged:
+        has_worked = result.settled > 0
+        lack = "no run has ended with progress"
+    elif coverage.has_progress_rule:
+        has_worked = False
+        lack = "its progress could not be judged"
+    else:
+        has_worked = bool(coverage.reached) and result.distinct_states > 1
+        lack = "no run has led to a witness, and there is no rule with @recovers"
+    if has_worked or result.answers:
+        return ""
+    return f"nothing shows that the cluster has ever done its work: {lack}"
+
+
+def _of_claims(coverage: ClaimCoverage) -> Iterator[Omission]:
+    for name, variables in coverage.lacking.items():
+        yield OmissionKind.UNREPORTED_VARIABLE.of(f"{name} (needs {', '.join(variables)})")
+    for reason in dict.fromkeys(coverage.undefined.values()):
+        names = (name for name, own in coverage.undefined.items() if own == reason)
+        yield OmissionKind.UNDEFINED_CLAIM.of(", ".join(names), reason)
+    yield from OmissionKind.UNREACHED_WITNESS.each(coverage.unreached)
+    yield from OmissionKind.CONSTANT_VARIABLE.each(coverage.constant)
+    yield from OmissionKind.SKIPPED_CLAIM.each(coverage.skipped)
+    yield from OmissionKind.DESIGN_CLAIM.each(coverage.of_the_design)
+    if not coverage.has_progress_rule:
+        yield OmissionKind.NO_PROGRESS_RULE.of()
+
+
+def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
+    options = tester.options
+    yield OmissionKind.SAMPLE.of("other runs")
+    if result.was_interrupted:
+        yield INTERRUPTION
+    if result.is_late:
+        yield OmissionKind.CUT_SHORT.of(f"after {counted(result.runs, 'run')}")
+    if options.answers is None:
+        yield OmissionKind.UNCHECKED_ANSWERS.of()
+    elif result.undecided_histories:
+        runs = counted(result.undecided_histories, "run")
+        yield OmissionKind.UNJUDGED_ANSWERS.of(f"the answers of {runs} were too hard to judge")
+    elif not (result.answers or result.failures):
+        yield OmissionKind.UNJUDGED_ANSWERS.of("no request was ever answered")
+    if result.undecided_progress:
+        yield OmissionKind.UNDECIDED_PROGRESS.of()
+    yield from OmissionKind.UNMADE_REQUEST.each(result.never_requested)
+    yield from OmissionKind.SPARED_HOST.each(result.never_crashed)
+    yield from OmissionKind.ASSUMED_GUARANTEE.each(options.needs)
+    if options.connections:
+        yield OmissionKind.ASSUMED_GUARANTEE.of("order within a connection")
+    if options.leases:
+        yield OmissionKind.ASSUMED_GUARANTEE.of("clocks in step")
+    if tester.system.has_files and not options.power_loss:
+        yield OmissionKind.NO_POWER_LOSS.of()

@@ -1,0 +1,32 @@
+"""Omissions: the things that a result does not cover, as data."""
+
+from .kinds import INTERRUPTION, Omission, OmissionKind
+from .lists import (
+    as_limits,
+    collected,
+    doubt_lines,
+    limits_among,
+    merged,
+    omission_keys,
+    omit,
+    sentences,
+    within,
+)
+from .places import CodeLine, SourceLine
+
+__all__ = [
+    "INTERRUPTION",
+    "CodeLine",
+    "Omission",
+    "OmissionKind",
+    "SourceLine",
+    "as_limits",
+    "collected",
+    "doubt_lines",
+    "limits_among",
+    "merged",
+    "omission_keys",
+    "omit",
+    "sentences",
+    "within",
+]

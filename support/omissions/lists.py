@@ -1,0 +1,101 @@
+"""Collects and merges omissions, and puts them into words and JSON."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+
+from .kinds import Omission
+
+_collectors: list[list[Omission]] = []
+
+
+@contextmanager
+def collected() -> Iterator[list[Omission]]:
+    """Collect what is passed to `omit` inside the block."""
+    _collectors.append([])
+    try:
+        yield _collectors[-1]
+    finally:
+        _collectors.pop()
+
+
+def omit(omission: Omission) -> None:
+    """Report an omission from a callback that cannot return one; on stderr if nobody collects."""
+    if _collectors:
+        _collectors[-1].append(omission)
+    else:
+        sys.stderr.write(f"note: {omission}\n")
+
+
+def as_limits(omissions: Iterable[Omission]) -> tuple[Omission, ...]:
+    """The omissions beside a verdict that they cannot turn, such as a confirmed counterexample."""
+    return tuple(replace(one, is_doubt=False) for one in omissions)
+
+
+def within(scope: str, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
+    """The omissions of one run, as part of a result of several."""
+    return tuple(
+        replace(one, scope=", ".join(filter(None, (scope, one.scope)))) for one in omissions
+    )
+
+
+def merged(omissions: Iterable[Omission]) -> list[Omission]:
+    """Make one omission of those whose subjects form a list, at its first place in the project.
+
+    The list names each thing once.
+    """
+    groups: dict[Omission, list[Omission]] = {}
+    for one in dict.fromkeys(omissions):
+        is_listed = one.kind.template != "{}" and not one.detail
+        key = replace(one, subject="", place=None) if is_listed else one
+        groups.setdefault(key, []).append(one)
+    found = []
+    for some in groups.values():
+        own = (one for one in some if one.place and not os.path.isabs(one.place.file))
+        things = (thing for omission in some for thing in omission.parts or [omission.subject])
+        parts = tuple(dict.fromkeys(things))
+        found.append(replace(next(own, some[0]), subject=", ".join(parts), parts=parts))
+    return found
+
+
+def limits_among(omissions: Iterable[Omission]) -> list[Omission]:
+    """The limits, merged for display."""
+    return merged(one for one in omissions if not one.is_doubt)
+
+
+def sentences(omissions: Iterable[Omission]) -> tuple[str, ...]:
+    """The omissions in words."""
+    return tuple(map(str, merged(omissions)))
+
+
+def doubt_lines(omissions: Iterable[Omission], *, advice: bool = True) -> list[str]:
+    """A line for each doubt, for any form of output; with `advice`, its place and its remedy."""
+    lines = []
+    for doubt in merged(omission for omission in omissions if omission.is_doubt):
+        line = f"doubt: {doubt}"
+        if advice:
+            place = f" ({doubt.place.file}:{doubt.place.line})" if doubt.place else ""
+            line += f"{place}; {doubt.remedy}"
+        lines.append(line)
+    return lines
+
+
+def omission_keys(omissions: Iterable[Omission]) -> dict[str, list[dict[str, object]]]:
+    """The keys `doubts` and `limits`, which the JSON object of every command has."""
+    keys: dict[str, list[dict[str, object]]] = {"doubts": [], "limits": []}
+    for one in dict.fromkeys(omissions):
+        keys["doubts" if one.is_doubt else "limits"].append(
+            {
+                "kind": one.kind.name.lower(),
+                "subject": one.subject,
+                "place": one.place and {"file": one.place.file, "line": one.place.line},
+                "scope": one.scope or None,
+                "text": str(one),
+                "remedy": one.remedy,
+            }
+        )
+    return keys

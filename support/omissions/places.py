@@ -1,0 +1,43 @@
+"""The lines of source that results point at."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+
+
+@dataclass(frozen=True)
+class SourceLine:
+    """A source location. Project files have relative paths. `text` is the line, if it is quoted."""
+
+    file: str
+    line: int
+    text: str = field(default="", compare=False)
+
+
+@dataclass(frozen=True)
+class CodeLine:
+    """A line of an implementation, with its function and its text. `file` is relative if it can.
+
+    `callers` are the lines whose calls led there, innermost first.
+    """
+
+    file: str
+    line: int
+    function: str
+    text: str
+    callers: tuple[CodeLine, ...] = ()
+
+    def __str__(self) -> str:
+        return f"{self.file}:{self.line}, in {self.function}"
+
+    @property
+    def source_line(self) -> SourceLine:
+        """The place and the text."""
+        return SourceLine(self.file, self.line, self.text)
+
+    def described(self) -> Iterator[str]:
+        """Yield a line with the place and the text, and one with the calls if there are any."""
+        yield f"{self}: {self.text}"
+        if self.callers:
+            yield f"  called from {', from '.join(map(str, self.callers))}"
