@@ -431,9 +431,9 @@ class OmissionKind(Enum):
     """No operation of the history succeeded, so nothing could be wrong."""
 
     # Of free nodes
-    UNREPORTED_VARIABLE = _DOUBT, "not judged: {}", "report these variables, or `skip` the claims"
+    UNREPORTED_VARIABLE = _DOUBT, "unjudged claims: {}", "report these variables, or use `skip`"
     """A claim, a witness or a rule of progress reads a variable that the nodes do not report."""
-    UNDEFINED_CLAIM = _DOUBT, "not always judged: {}", "look at what the nodes report"
+    UNDEFINED_CLAIM = _DOUBT, "claims not always judged: {}", "look at what the nodes report"
     """A claim had no value in some state that the nodes have reported."""
     UNREACHED_WITNESS = _DOUBT, "witnesses never reached: {}", "raise --runs, or `skip` them"
     """No run has led the nodes into a situation that the spec can reach."""

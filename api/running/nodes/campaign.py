@@ -23,7 +23,7 @@ from .clusters import ClusterPlan
 from .guides import GuideTraces, add_searched, stored_guides
 from .verdict import NodeReport, reported
 
-_GUIDE_SECONDS = 20
+_SEARCH_SECONDS = 20
 _GUIDE_SHARE = 1 / 3  # of the time
 _OTHER_SIZES_SHARE = 0.2  # of the runs
 _NAMED = 4  # unused guides
@@ -111,11 +111,11 @@ def run(
 
 
 def _guides(plan: ClusterPlan, runs: int, deadline: Deadline) -> GuideTraces:
-    """The guides. None is searched for if the stored ones use up the steered runs."""
-    limit = Deadline(min(_GUIDE_SECONDS, deadline.remaining * _GUIDE_SHARE))
-    guides = stored_guides(plan.model, limit)
-    if runs > 2 * len(guides.traces):
-        add_searched(guides, plan.model, limit)
+    """The guides. Every second run is steered, so a short campaign needs few."""
+    limit = Deadline(deadline.remaining * _GUIDE_SHARE)
+    guides = stored_guides(plan.model, limit, most=runs // 2)
+    if len(guides.traces) < runs // 2:
+        add_searched(guides, plan.model, limit.within(_SEARCH_SECONDS))
     return guides
 
 

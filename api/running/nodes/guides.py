@@ -47,14 +47,15 @@ def guides_of(model: Model | str, *, searches: bool = True) -> dict[str, Trace]:
     return guides.traces
 
 
-def stored_guides(model: Model, deadline: Deadline) -> GuideTraces:
-    """Read the user's traces and the corpus. Raises UsageError."""
+def stored_guides(model: Model, deadline: Deadline, most: int | None = None) -> GuideTraces:
+    """Read the user's traces and the corpus, or the first `most` of them. Raises UsageError."""
     guides = GuideTraces()
     for path, owner in _files(model):
         name = path.name.removesuffix(SUFFIX)
         if name in guides.traces:
             name = f"{path.parent.name}/{name}"
-        if deadline.is_over or (document := read_document(path)).is_of_nodes:
+        has_enough = len(guides.traces) == most or deadline.is_over
+        if has_enough or (document := read_document(path)).is_of_nodes:
             guides.missing.append(name)
         else:
             guides.traces[name] = load(document, owner, compiles=False).trace
@@ -122,7 +123,7 @@ def _search(model: Model, settings: CheckSettings, deadline: Deadline) -> dict[s
         if instance.compiled:
             result = explore(
                 instance,
-                settings.properties,
+                properties=settings.properties,
                 symmetry=bool(settings.symmetry),
                 max_states=_STATES,
                 time_limit=seconds,
