@@ -104,9 +104,16 @@ def leader_append_only(spec: ReplicatedLogSpec, after: ReplicatedLogSpec) -> boo
 @named("LogMatching")
 @invariant
 def log_matching(spec: ReplicatedLogSpec) -> bool:
-    """Log Matching: logs with an entry of the same index and term are identical up to it (5.3)."""
+    """Log Matching: logs with an entry of the same index and term are identical up to it (5.3).
+
+    By induction it is enough that the two entries are equal, and follow entries of one term.
+    """
     return all(
-        spec.log[a][k].term != spec.log[b][k].term or has_prefix(spec, a, b, k + 1)
+        spec.log[a][k].term != spec.log[b][k].term
+        or (
+            spec.log[a][k] == spec.log[b][k]
+            and (k == 0 or spec.log[a][k - 1].term == spec.log[b][k - 1].term)
+        )
         for a in spec.servers
         for b in spec.servers
         if a != b
