@@ -26,6 +26,7 @@ from .declarations import InitialValue
 from .members import own_code
 from .records import field_default
 
+_RULES = "derives", "recovers"
 _PROSE = frozenset({
     "print", "flaw", "between", "at_most", "named", "always_possible", "TypeVar", "NewType",
     "eventually", "always_eventually", "eventually_always", "leads_to", "weak_fairness",
@@ -41,7 +42,7 @@ _BUILDING = "str", "repr", "chr", "asdict", "_asdict"
 def named_strings(spec: type) -> frozenset[str]:
     """The literals and constants of the modules of a spec, and of their neighbours that they use.
 
-    Docstrings, messages and quoted annotations do not count.
+    Docstrings, messages, quoted annotations and rules for running code do not count.
     """
     found: set[str] = set()
     for module in _modules(spec):
@@ -145,6 +146,10 @@ def _written(node: ast.AST, annotation: bool = False) -> Iterator[str]:
         case ast.Expr(value=ast.Constant()) | ast.Raise() | ast.JoinedStr():
             return
         case ast.If(ast.Compare(ast.Name("__name__"))) | ast.Assign([ast.Name("__all__")]):
+            return
+        case ast.FunctionDef(decorator_list=[ast.Call(func=rule) | rule]) if (
+            _last_name(rule) in _RULES
+        ):
             return
         case ast.Assert(test=test):
             children = [test]

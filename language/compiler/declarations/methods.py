@@ -12,7 +12,7 @@ import typing
 from typing import Any
 
 from ...base.diagnostics import REDEFINE, Code, DefinitionAdvice, DiagnosticSink
-from ...declare import declarations, temporal
+from ...declare import code_rules, declarations, temporal
 from ...syntax.source import SourceCache, SourceFile
 from ...syntax.wrappers import is_helper, is_wrapper
 
@@ -27,6 +27,7 @@ _ROLES = (
 _FAIRNESS = (temporal.weak_fairness, temporal.strong_fairness)
 _NAMED = 'give each its own name in the class body: `moves = weak_fairness("step")`'
 _HARMLESS = (abc.abstractmethod, typing.final, getattr(typing, "override", None))
+_RULES = code_rules.derives, code_rules.recovers, code_rules.for_nodes
 _BUILTIN = contextlib.contextmanager, staticmethod, classmethod, property, functools.cached_property
 
 
@@ -63,7 +64,7 @@ def _check_decorators(
     values = [_value(owner, decorator) for decorator in node.decorator_list]
     role = any(value in _ROLES for value in values)
     for value, decorator in zip(values, node.decorator_list, strict=True):
-        if value in _ROLES:
+        if value in _ROLES or value in _RULES:
             continue
         name = ast.unparse(decorator)
         if value in _BUILTIN and role:
