@@ -72,12 +72,15 @@ class CachingDecoder(Decoder):
         """See `Decoder`."""
         if private:
             return super().live(value, private=True)
-        known = self._objects.get(id(value))
-        if known is None:
-            if len(self._objects) > _MOST_REMEMBERED:
-                self._objects.clear()
-            known = self._objects[id(value)] = value, super().live(value, private=False)
-        return known[1]
+        if known := self._objects.get(id(value)):
+            return known[1]
+        if len(self._objects) > _MOST_REMEMBERED:
+            self._objects.clear()
+        unknowns = self.context.unknowns_made
+        made = super().live(value, private=False)
+        if self.context.unknowns_made == unknowns:  # Lists take an object as equal to itself.
+            self._objects[id(value)] = value, made
+        return made
 
 
 class _CollectionDecoder(CachingDecoder):
@@ -423,8 +426,10 @@ class UnionDecoder(Decoder):
 
 
 def _fits(variant: Decoder, report: Any) -> bool:
+    if isinstance(variant, NodeDecoder) and type(report) is int:
+        return False
     if isinstance(variant, MemberDecoder | NodeDecoder):
-        return type(report) is not int and variant.member(report) is not UNKNOWN
+        return variant.member(report) is not UNKNOWN
     with contextlib.suppress(WrongReport):
         variant.decode(report)
         return True

@@ -19,6 +19,7 @@ from ...cpython.declared_types import (
 )
 from ...cpython.hints import AnnotationReader
 from ...cpython.object_structure import attributes_of, is_written_in_python
+from ...inference.hints import UninferredType
 from ...runtime.collections import Bag, Map
 from ...runtime.frozen import FrozenSeq, FrozenSet
 from ...values.core import FrozenMap, Node, Value
@@ -66,14 +67,16 @@ class DecoderFactory:
             case DeclaredStr():
                 return TextDecoder(context, declared.named())
             case DeclaredEnum(members=[Node(), *_] as nodes):
-                runs = any(node in nodes for own in context.style.hosts.values() for node in own)
-                return NodeDecoder(context, nodes) if runs else PayloadDecoder(context, nodes)
+                hosts = context.style.hosts.values()
+                if hosts and not any(node in nodes for own in hosts for node in own):
+                    return PayloadDecoder(context, nodes)
+                return NodeDecoder(context, nodes)
             case DeclaredEnum(members):
                 return MemberDecoder(context, members)
             case DeclaredUnion(variants):
                 others = [self.of(v) for v in variants if getattr(v, "members", ()) != (None,)]
                 return UnionDecoder(context, others, is_optional=len(others) < len(variants))
-            case DeclaredRecord():
+            case DeclaredRecord() if declared.cls is not UninferredType:
                 return RecordDecoder(context, declared.cls, lambda: self._fields(declared, initial))
             case DeclaredCollection():
                 return self._of_collection(declared, initial)

@@ -85,8 +85,8 @@ class LiveSeq(Seq[Any]):
         return self._items[index]
 
     def __eq__(self, other: object) -> bool:
-        if type(other) is LiveSeq and self._items == other._items:
-            return True
+        if type(other) is LiveSeq:
+            return self._items == other._items
         return super().__eq__(other)
 
     __hash__ = Seq.__hash__

@@ -37,7 +37,7 @@ from .protocol import (
     Values,
     WrongReport,
 )
-from .ranges import Ranges, RangeTooWide, calls_range
+from .ranges import Ranges, RangeTooWide
 from .rules import Function, is_protocol, marked_functions, subject_of
 from .scalars import Decoder, VariableContext
 
@@ -315,8 +315,7 @@ class ReportedClass:
             for decoder in self._decoders[variable].context.decoders:
                 if doubt := decoder.doubt():
                     return doubt
-        doubt = self._ranges.doubt(read)
-        return doubt if doubt and calls_range(self._functions[claim], self._program.spec) else ""
+        return self._ranges.doubt(self._functions[claim], self._program.spec, read)
 
 
 _FAILURES = Exception, ActionDisabled, NotReported, RangeTooWide

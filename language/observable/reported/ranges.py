@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import dis
 import inspect
 import operator
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from itertools import pairwise
+from types import CodeType
 from typing import Any
 
 from ...cpython.reachable_code import nested
@@ -94,12 +97,13 @@ class Ranges:
     """The `parameters` of the present run, and the values that no run's ranges have covered."""
 
     def __init__(self, given: Mapping[str, Any]) -> None:
-        self.given = {
+        self.given: dict[str, Any] = {
             name: _SortedNodes(value, value) if isinstance(value, Nodes) else value
             for name, value in given.items()
         }
         self.parameters = dict(self.given)
         self.widened: set[str] = set()
+        self._ever_exceeded: set[str] = set()
         self.outside: dict[str, str] = {}
         """For a variable, a sentence on a value beyond a bound that no parameter sets."""
         self.greatest: dict[str, int] = {}
@@ -127,6 +131,7 @@ class Ranges:
             if wide > getattr(self.parameters[name], "wide", given):
                 self.parameters[name] = WidenedInt(name, given, wide)
                 self.widened.add(name)
+                self._ever_exceeded.add(name)
 
     def admit(self, node_set: str, payload: Value) -> None:
         """Add a payload to a node set."""
@@ -135,9 +140,15 @@ class Ranges:
             self.parameters[node_set] = _SortedNodes(members, [*members, payload])
             self.widened.add(node_set)
 
-    def doubt(self, read: Collection[str]) -> str:
-        """A reason why a loop over a range may have missed a value of the names that were read."""
+    def doubt(self, claim: Callable[..., Any], spec: type, read: Collection[str]) -> str:
+        """A reason why the ranges in a claim may not have fitted the values that it has read."""
+        codes = list(_code_with_ranges(claim, spec))
+        if not codes:
+            return ""
         limits = [name for name in sorted(read) if type(self.given.get(name)) is int]
+        for limit in filter(self._ever_exceeded.__contains__, limits):
+            if any(limit in code.co_names and _tests_membership(code) for code in codes):
+                return f"`in range(...)` grows with `{limit}`: write the limit as a comparison"
         for variable in sorted(read):
             if variable in self.outside:
                 return f"it loops over a range, and {self.outside[variable]}"
@@ -150,15 +161,22 @@ class Ranges:
         return ""
 
 
-def calls_range(function: Callable[..., Any], spec: type) -> bool:
-    """True if `range` occurs in a function, or in the functions and methods that it names."""
+def _code_with_ranges(function: Callable[..., Any], spec: type) -> Iterator[CodeType]:
+    """The code that names a range, in a function and in the functions and methods that it names."""
     reached = [inspect.unwrap(function)]
     for caller in reached:
-        for name in (name for code in nested(caller.__code__) for name in code.co_names):
-            for member in (caller.__globals__.get(name), getattr(spec, name, None)):
-                if name == "range" or isinstance(member, range):
-                    return True
-                callee = getattr(member, "fget", member)
-                if inspect.isfunction(callee) and callee not in reached:
-                    reached.append(callee)
-    return False
+        for code in nested(caller.__code__):
+            members = [caller.__globals__.get(name) for name in code.co_names]
+            members += [getattr(spec, name, None) for name in code.co_names]
+            if "range" in code.co_names or range in map(type, members):
+                yield code
+            callees = (
+                member.fget if isinstance(member, property) else member for member in members
+            )
+            reached += [x for x in callees if inspect.isfunction(x) and x not in reached]
+
+
+def _tests_membership(code: CodeType) -> bool:
+    """True if `in` is applied to the result of a call."""
+    operations = (instruction.opname for instruction in dis.get_instructions(code))
+    return ("CALL", "CONTAINS_OP") in pairwise(operations)

@@ -33,6 +33,7 @@ class VariableContext:
     ranges: Ranges
     decoders: list[Decoder] = field(default_factory=list)
     may_have_unknown: bool = False
+    unknowns_made: int = 0
 
 
 def tagged(report: Any, tag: str) -> Any:
@@ -72,6 +73,8 @@ class Decoder:
     def live(self, value: Value, *, private: bool) -> Any:
         """The object for a value. Only a `private` one may be changed."""
         if type(value) is Unknown:
+            if value == UNKNOWN:
+                self.context.unknowns_made += 1
             return self._live_unknown(value)
         return self._live(value, private=private)
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
 
 from .....harness.nodes.events import EventKind, NodeEvent, RecordedEvent
 from .....harness.nodes.options import NodeOptions
@@ -12,7 +11,6 @@ from .....language.instance import Instance
 from .....language.observable import observable
 from .....language.observable.reported import ClaimTracker, ReportStyle, reported_semantics
 from .....language.observable.reported.history import (
-    Observation,
     ObservedState,
     Occurrence,
     cause_of,
@@ -23,6 +21,7 @@ from .....traces.partial_states import IGNORE, AnyOf, Named
 from ..layout import ClusterLayout
 from ..results import ClaimCoverage
 from .shares import ClusterShares
+from .timeline import Timeline
 
 _STEP_KINDS = {
     EventKind.DELIVER: Kind.DELIVER,
@@ -31,13 +30,6 @@ _STEP_KINDS = {
 }
 _PATIENCE = 100
 """The timeouts, at least, for which a claim may lag if it has held since the faults ended."""
-
-
-class _Moment(NamedTuple):
-    """A state of the run, with the values in memory and on disk of the hosts where they differ."""
-
-    state: ObservedState
-    unsynced: dict[str, tuple[Named, Named]]
 
 
 class ClaimMonitor:
@@ -70,6 +62,7 @@ class ClaimMonitor:
             if action in self._history.triggers
         }
         self._watched = [event for event, k in _STEP_KINDS.items() if k in self._history.triggers]
+        self._false_since: dict[str, int] = {}
         self.muted: set[str] = set()
         """The claims not to evaluate."""
         self.wanted: set[str] = set()
@@ -88,8 +81,7 @@ class ClaimMonitor:
         """Start a run, in which all hosts are down."""
         self._tracker.begin()
         self._cluster.begin()
-        self._now = self._history.start(self._observation(()))
-        self._past = [_Moment(self._now, {})]
+        self._timeline = Timeline(self._cluster, self._history)
         self._crashed: set[str] = set()
         self.broken: list[str] = []
         """All claims that the last event has left broken."""
@@ -99,10 +91,10 @@ class ClaimMonitor:
     def state(self) -> Named:
         """The reported and derived variables. Parts that no node has reported are `Unknown`."""
         if not self._cluster.silent:
-            return self._now.values
+            return self._timeline.now.values
         reported = (share.values for share in self._cluster.shares.values())
         known = self._history.derivable.union(*reported)
-        return {name: value for name, value in self._now.values.items() if name in known}
+        return {name: value for name, value in self._timeline.now.values.items() if name in known}
 
     def share(self, host: str) -> Named:
         """The values that a host has reported. It is the same object while they stay the same."""
@@ -122,7 +114,9 @@ class ClaimMonitor:
         is_step = host not in cluster.silent
         durable = cluster.shares[host].durable
         if event.kind is EventKind.CRASH or event.cut is not None:
-            self._roll_back(host)
+            if durable:
+                self._timeline.roll_back(host)
+                self._tracker.forget_results()
             cluster.crash(host, is_cut=event.kind is not EventKind.CRASH)
             if host not in self._crashed:
                 self._crashed.add(host)
@@ -132,7 +126,7 @@ class ClaimMonitor:
             if host in self._crashed:
                 self._crashed.remove(host)
                 occurrences += self._restarts[host]
-        is_same = cluster.reported is self._now.observation.reported
+        is_same = cluster.reported is self._timeline.now.observation.reported
         if occurrences or self.broken or not is_same or durable is not cluster.shares[host].durable:
             self._advance(occurrences, is_step=is_step)
         return self.broken[0] if self.broken else None
@@ -151,21 +145,13 @@ class ClaimMonitor:
             occurrences.append(Occurrence(Kind.REQUEST, request.action, arguments))
         return occurrences
 
-    def _observation(self, occurrences: Sequence[Occurrence]) -> Observation:
-        return Observation(self._cluster.reported, occurrences, self._cluster.awaited)
-
     def _advance(self, occurrences: Sequence[Occurrence], *, is_step: bool) -> None:
-        before = self._now
-        self._now = self._history.after(before, self._observation(occurrences))
-        shares = self._cluster.shares.items()
-        unsynced = {host: (share.values, share.durable) for host, share in shares if share.durable}
-        if not unsynced:
-            self._past.clear()
-        self._past.append(_Moment(self._now, unsynced))
+        before = self._timeline.now
+        self._timeline.advance(occurrences)
         tracker = self._tracker
         tracker.muted = self.muted
         tracker.wanted = self.wanted
-        tracker.judge(before if is_step else None, self._now)
+        tracker.judge(before if is_step else None, self._timeline.now)
         self._false_since = {
             name: self._false_since.get(name, self._timeouts)
             for name in self._lagging
@@ -174,29 +160,9 @@ class ClaimMonitor:
         false = tracker.false.difference(self._lagging, self.muted)
         self.broken = [name for name in self._semantics.claims if name in false] if false else []
 
-    def _roll_back(self, host: str) -> None:
-        """Derive the history again, as if the host had never made the changes that it now loses.
-
-        A step property then sees the crash start from the durable values.
-        """
-        lost = dict(self._cluster.shares[host].durable)
-        undone: list[tuple[_Moment, Named]] = []
-        while host in self._past[-1].unsynced:
-            values, durable = self._past[-1].unsynced[host]
-            lost = {n: kept for n, kept in lost.items() if n in durable and values[n] != kept}
-            if not lost:
-                break
-            undone.append((self._past.pop(), {name: durable[name] for name in lost}))
-        for moment, durable in reversed(undone):
-            seen = moment.state.observation
-            reported = self._cluster.with_share(seen.reported, host, durable)
-            self._now = self._history.after(self._past[-1].state, seen._replace(reported=reported))
-            self._past.append(_Moment(self._now, moment.unsynced))
-            self._tracker.forget_results()
-
     def faults_end(self) -> None:
         """Measure progress from the present state."""
-        self._calm = self._now
+        self._calm = self._timeline.now
         self._unmet = list(self._goals)
         self._asked: ObservedState | None = None
         self._timeouts = 0
@@ -204,8 +170,8 @@ class ClaimMonitor:
 
     def unsettled(self) -> str:
         """A sentence on the progress that is missing since `faults_end`; empty if none is."""
-        if self._asked is not self._now:
-            self._asked = self._now
+        if self._asked is not self._timeline.now:
+            self._asked = self._timeline.now
             self._unmet = [goal for goal in self._unmet if self._is_unmet(goal)]
         if not self._unmet:
             return ""
@@ -217,11 +183,13 @@ class ClaimMonitor:
 
     def _is_unmet(self, goal: str) -> bool:
         """False also for a goal that cannot be judged, which the coverage names."""
-        holds, read, gap = self._semantics.truth(goal, (self._calm.values, self._now.values))
+        holds, read, gap = self._semantics.truth(
+            goal, (self._calm.values, self._timeline.now.values)
+        )
         if gap:
-            self._tracker.note(goal, cause_of(gap, self._now))
+            self._tracker.note(goal, cause_of(gap, self._timeline.now))
             return False
-        return not holds or not read.isdisjoint(self._now.observation.awaited)
+        return not holds or not read.isdisjoint(self._timeline.now.observation.awaited)
 
     def overdue(self) -> str | None:
         """A claim that may lag, but has been false for all or most of the time without faults."""

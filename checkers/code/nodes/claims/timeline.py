@@ -1,0 +1,90 @@
+"""The states of a run, as far back as a crash can undo them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import takewhile
+from typing import NamedTuple
+
+from .....language.observable.reported.history import (
+    DerivedHistory,
+    Observation,
+    ObservedState,
+    Occurrence,
+)
+from .....language.values.core import Value
+from .....traces.partial_states import Named
+from .shares import ClusterShares
+
+
+class _Unsynced(NamedTuple):
+    """The share of a host in `memory`, and the values on `disk` that differ from it."""
+
+    memory: Named
+    disk: Named
+
+    def durable(self, name: str) -> Value:
+        return self.disk.get(name, self.memory.get(name))
+
+
+class _Moment(NamedTuple):
+    state: ObservedState
+    unsynced: dict[str, _Unsynced]
+
+
+class Timeline:
+    """The state `now`, and those since the last one in which everything was durable."""
+
+    def __init__(self, cluster: ClusterShares, history: DerivedHistory) -> None:
+        self._cluster = cluster
+        self._history = history
+        self.now = history.start(Observation(cluster.reported, (), cluster.awaited))
+        self._past = [_Moment(self.now, {})]
+
+    def advance(self, occurrences: Sequence[Occurrence]) -> None:
+        """Add the state that the cluster reports after some steps."""
+        cluster = self._cluster
+        observation = Observation(cluster.reported, occurrences, cluster.awaited)
+        self.now = self._history.after(self.now, observation)
+        unsynced = {
+            host: _Unsynced(share.values, share.durable)
+            for host, share in cluster.shares.items()
+            if share.durable
+        }
+        if not unsynced:
+            self._past.clear()
+        self._past.append(_Moment(self.now, unsynced))
+
+    def roll_back(self, host: str) -> None:
+        """Derive the history again, as if a host had never made the changes that are not durable.
+
+        A step property then sees its crash start from the durable values.
+        """
+        moments = list(takewhile(lambda moment: host in moment.unsynced, reversed(self._past)))
+        moments.reverse()
+        shares = [moment.unsynced[host] for moment in moments]
+        kept = {name: shares[-1].durable(name) for share in shares for name in share.disk}
+        first = _after_last_with(shares, kept)
+        lost_from = {name: _first_lost(shares, name) for name in kept}
+        del self._past[len(self._past) - len(moments) + first :]
+        for position, moment in enumerate(moments[first:], first):
+            names = kept.keys() & shares[position].memory.keys()
+            values = {name: kept[name] for name in names if position >= lost_from[name]}
+            seen = moment.state.observation
+            reported = self._cluster.with_share(seen.reported, host, values)
+            self.now = self._history.after(self._past[-1].state, seen._replace(reported=reported))
+            self._past.append(_Moment(self.now, moment.unsynced))
+
+
+def _after_last_with(shares: Sequence[_Unsynced], values: Named) -> int:
+    """The position after the last share with these values in memory; 0 if none has them."""
+    matches = (at for at, share in enumerate(shares) if values.items() <= share.memory.items())
+    return max(matches, default=-1) + 1
+
+
+def _first_lost(shares: Sequence[_Unsynced], name: str) -> int:
+    """The position from which a variable's changes are lost. Its last write covers the others."""
+    kept = shares[-1].durable(name)
+    earlier = (at for at, share in enumerate(shares) if share.durable(name) != kept)
+    written = max(earlier, default=-1) + 1
+    return _after_last_with(shares[: written + 1], {name: kept}) or written
