@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import Enum
 
 from ..language.values.labels import Label
 from ..traces.differences import FieldDiff
 from ..traces.partial_states import Named
+from .lockstep.derived import ShownStep
 
 
 class FlawEvidence(Enum):
@@ -25,12 +26,14 @@ class LaterDivergence:
     """The step at which code leaves the correct design, after it did right where the flaw acts.
 
     `shown` is the code's state after that step. The `differences` are from the correct design.
+    `earlier` has the code's states before that step.
     """
 
     step: int
     label: Label
     shown: Named
     differences: tuple[FieldDiff, ...]
+    earlier: tuple[ShownStep, ...] = field(default=(), repr=False, compare=False)
 
 
 @dataclass(frozen=True)

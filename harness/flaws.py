@@ -40,6 +40,7 @@ from .designs import (
     with_rest,
 )
 from .flaw_findings import FlawEvidence, FlawFinding, LaterDivergence
+from .lockstep.derived import shown_steps
 from .lockstep.line_tracing import Mismatch, mismatches
 from .lockstep.session_run import BY_ENVIRONMENT
 from .replay import PARTED, ReplayResult, follow, omitting
@@ -341,7 +342,8 @@ class _DesignPair:
         if self.correct.flaws and self._follows_flawless(steps, step):
             return None
         differences = state_differences(correct, shown)
-        later = LaterDivergence(step, steps.labels[step - 1], shown, differences)
+        earlier = tuple(shown_steps(run, followed.seen))
+        later = LaterDivergence(step, steps.labels[step - 1], shown, differences, earlier)
         # The code of a process that misses a state runs on, so it may be several steps further.
         if evidence is FlawEvidence.FLAWED and steps.move(step) is None:
             detail = f"it looks right at step {taken}, but {_as_flawed(steps, step)}"

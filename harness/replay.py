@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from dataclasses import replace as changed
 from functools import partial
 
+from ..language.instance import Instance
 from ..language.ir.nodes import SpecIR
 from ..language.outline import semantics_of
 from ..language.reference import ReferenceSemantics
@@ -35,6 +36,7 @@ from .coroutines import strict_awaiting
 from .designs import compare
 from .flaw_findings import FlawFinding
 from .lockstep.coverage import ComparedVariableCounts, pending_work, shows_anything
+from .lockstep.derived import history_shows_claim
 from .lockstep.fair_runs import LassoExitTester
 from .lockstep.session_run import (
     LONG_WAIT,
@@ -150,13 +152,15 @@ def replay(
     flaws: tuple[str, ...] | None = None,
     step_limit: float = 10.0,
     judge: Judge | None = None,
+    instance: Instance | None = None,
 ) -> ReplayResult:
     """Replay a trace on its spec and, with an adapter, on an implementation.
 
     `semantics`, `ir` and `universe` are those of the trace's instance. The implementation gets the
     trace's flaws, or `flaws`. `step_limit` is in seconds, for each call of the adapter. `judge`
-    replaces the spec's judgement of the implementation's last state. Raises TraceError where the
-    trace does not belong to the spec.
+    replaces the spec's judgement of the implementation's last state. With the `instance`, its rules
+    derive the history variables that the adapter hides. Raises TraceError where the trace does
+    not belong to the spec.
     """
     result = replay_alone(
         trace,
@@ -167,6 +171,7 @@ def replay(
         flaws=flaws,
         step_limit=step_limit,
         judge=judge,
+        instance=instance,
     )
     return omitting(result, reference_doubts(semantics))
 
@@ -189,6 +194,7 @@ def replay_alone(
     flaws: tuple[str, ...] | None = None,
     step_limit: float = 10.0,
     judge: Judge | None = None,
+    instance: Instance | None = None,
 ) -> ReplayResult:
     """Replay as `replay` does, for a caller that asks CPython itself."""
     trace.validate()
@@ -210,6 +216,7 @@ def replay_alone(
         limit=step_limit,
         semantics=semantics,
         universe=universe,
+        instance=instance,
     )
     with outside.recording() as record:
         result = code.replay(chosen, LONG_WAIT)
@@ -344,6 +351,7 @@ class _CodeReplay:
     limit: float
     semantics: Semantics | None = None
     universe: Universe | None = None
+    instance: Instance | None = None
 
     def replay(self, flaws: tuple[str, ...], wait: float) -> ReplayResult:
         """Replay, and give the work that is pending after the last step up to `wait` seconds."""
@@ -394,7 +402,7 @@ class _CodeReplay:
         if trace.meta.forbidden is not None:
             return self._forbidden(run, trace.meta.forbidden)
         every = tuple(seen)
-        return self._again(run, seen) or changed(self._judged(run, shown, flaws), shown=every)
+        return self._again(run, seen) or changed(self._judged(run, every, flaws), shown=every)
 
     def _again(self, run: SessionRun, seen: list[Named]) -> ReplayResult | None:
         """Repeat the loop of a lasso, since equal projections can hide a counter. None: agreed."""
@@ -463,10 +471,13 @@ class _CodeReplay:
         reason = f"all steps agree, and nothing comes of {step_text(label)}, as in the spec"
         return self._agreed(Outcome.REPRODUCED, last, reason)
 
-    def _judged(self, run: SessionRun, shown: Named, flaws: tuple[str, ...]) -> ReplayResult:
+    def _judged(
+        self, run: SessionRun, seen: Sequence[Named], flaws: tuple[str, ...]
+    ) -> ReplayResult:
         """Check the trace's claim on the implementation, after all steps agreed."""
         last = len(self.trace.states) - 1
         about = self.trace.meta
+        shown = seen[-1]
         if about.trap is not None:
             reason = (
                 f"all steps agree; the next, {step_text(about.trap.label)}, has no next state in "
@@ -491,7 +502,13 @@ class _CodeReplay:
                 "those are others with other flaws"
             )
             return self._agreed(Outcome.INCONCLUSIVE, last, reason)
-        return self._equal(run, shown, last)
+        result = self._equal(run, shown, last)
+        is_doubtful = result.outcome is Outcome.INCONCLUSIVE or result.omissions
+        # Rules may derive less than happened, so a history without the violation clears nothing.
+        if is_doubtful and self.instance and history_shows_claim(self.instance, self.trace, seen):
+            reason = f"all steps agree, and {about.property} is judged on the code's own history"
+            return self._agreed(Outcome.REPRODUCED, last, reason)
+        return result
 
     def _told(self, told: bool, last: int) -> ReplayResult:
         claim = f"what the trace claims of {self.trace.meta.property}"

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum
 
+from ...harness.judgement import has_mistake
+from ...harness.lockstep.derived import ShownStep, shown_steps, truth_by_history
 from ...harness.replay import ReplayResult
+from ...language.base.kinds import Kind
 from ...language.instance import Instance
 from ...language.observable import observable
 from ...language.semantics import ObservableSemantics
@@ -21,6 +24,11 @@ from ...traces.display.glossary import summary
 from ...traces.partial_states import IGNORE, Named
 from ...traces.trace import Outcome, Trace
 from ..catalog.registry import Model
+
+_WAY_ON = (
+    "if the difference is by design, attach the code as free nodes, which need only keep the "
+    'claims: see "Test your own Raft" in the manual'
+)
 
 
 class ClaimsVerdict(Enum):
@@ -50,13 +58,15 @@ class ClaimsInCode:
     """The invariants and claims on steps, in the code's state. All is empty without such a state.
 
     `unjudged` has the claims that read hidden variables, each with those, and the claims that have
-    no value in that state, each with none.
+    no value in that state, each with none. `suggests_nodes` is for a spec of nodes that exchange
+    messages, whose code can also be tested without following its steps.
     """
 
     has_state: bool = False
     broken: tuple[ClaimBrokenByCode, ...] = ()
     holding: tuple[str, ...] = ()
     unjudged: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    suggests_nodes: bool = False
 
     @property
     def verdict(self) -> ClaimsVerdict:
@@ -79,6 +89,11 @@ class ClaimsInCode:
 
     def lines(self) -> Iterator[str]:
         """The claims that are false, or else the words for code that only differs."""
+        yield from self._findings()
+        if self.suggests_nodes and self.verdict is not ClaimsVerdict.BROKEN:
+            yield _WAY_ON
+
+    def _findings(self) -> Iterator[str]:
         for claim in self.broken:
             told = code_violates(claim.name, claim.assumed)
             yield f"{told}: {claim.text}" if claim.text else told
@@ -103,15 +118,25 @@ def claims_after(
     model: Model, instance: Instance, trace: Trace, result: ReplayResult
 ) -> ClaimsInCode:
     """Judge the claims in the state in which a replay on code has stopped."""
+    claims = _where_stopped(model, instance, trace, result)
+    return replace(claims, suggests_nodes=False) if has_mistake(result) else claims
+
+
+def _where_stopped(
+    model: Model, instance: Instance, trace: Trace, result: ReplayResult
+) -> ClaimsInCode:
     shown = result.stopped_in
     if shown is None or result.lifted is not None:
         return ClaimsInCode()
     if result.finding is not None and (later := result.finding.later) is not None:
-        return _judged(model, instance, trace, [min(later.step, len(trace) - 1)], later.shown)
+        history = [*later.earlier, ShownStep(later.label, later.shown)]
+        place = min(later.step, len(trace) - 1)
+        return _judged(model, instance, trace, [place], later.shown, history)
     if trace.meta.overlap is not None:
         return claims_at_end(model, instance, trace, shown)
     if result.outcome is Outcome.STEP_REFUSED:
-        return _judged(model, instance, trace, [max(0, result.step - 1)], shown)
+        history = [*_agreed(trace, result.step, shown), ShownStep(None, shown)]
+        return _judged(model, instance, trace, [max(0, result.step - 1)], shown, history)
     agrees = not state_differences(trace.named(min(result.step, len(trace) - 1)), shown)
     if agrees and result.outcome is Outcome.UNEXPECTED_EFFECT:
         return ClaimsInCode()  # The fault is not in this state, as with a crash inside the step.
@@ -124,18 +149,41 @@ def claims_at(
     """Judge the claims in the state that code shows after a step, which may be a forbidden one."""
     places = [step - 1] if step else []
     places.append(min(step, len(trace) - 1))
-    return _judged(model, instance, trace, places, shown)
+    labels = (None, *trace.labels, trace.meta.forbidden)
+    history = [*_agreed(trace, step, shown), ShownStep(labels[min(step, len(trace))], shown)]
+    return _judged(model, instance, trace, places, shown, history)
 
 
 def claims_at_end(model: Model, instance: Instance, trace: Trace, shown: Named) -> ClaimsInCode:
     """Judge the invariants after a race or a crash, whose steps the spec cannot tell apart."""
-    return _judged(model, instance, trace, [len(trace) - 1], shown)
+    return _judged(model, instance, trace, [len(trace) - 1], shown, history=())
+
+
+def _agreed(trace: Trace, step: int, shown: Named) -> list[ShownStep]:
+    """The code's states before a step: the spec's, in the variables that the adapter shows."""
+    states = map(trace.named, range(min(step, len(trace))))
+    visible = _visible(trace.named(0), shown)
+    return shown_steps(trace, ({name: state[name] for name in visible} for state in states))
+
+
+def _visible(expected: Named, shown: Named) -> set[str]:
+    return {
+        name for name, value in expected.items() if not _is_partial(value, shown.get(name, IGNORE))
+    }
 
 
 def _judged(
-    model: Model, instance: Instance, trace: Trace, places: Sequence[int], shown: Named
+    model: Model,
+    instance: Instance,
+    trace: Trace,
+    places: Sequence[int],
+    shown: Named,
+    history: Sequence[ShownStep],
 ) -> ClaimsInCode:
-    """Judge the claims with `shown` in place of the last of one or two states of the trace."""
+    """Judge the claims with `shown` in place of the last of one or two states of the trace.
+
+    Hidden variables that have a rule are derived from `history`, which ends in `shown`.
+    """
     semantics = observable(instance)
     run = _states_in(semantics, trace, places[-1])
     if run is None:
@@ -143,9 +191,9 @@ def _judged(
     states = [run[place] for place in places]
     expected = trace.named(places[-1])
     changed = _changed(expected, shown)
-    visible = {
-        name for name, value in expected.items() if not _is_partial(value, shown.get(name, IGNORE))
-    }
+    visible = _visible(expected, shown)
+    hides = len(visible) < len(expected)
+    by_history = truth_by_history(instance, history, semantics.safety) if hides else {}
     broken: list[ClaimBrokenByCode] = []
     holding: list[str] = []
     unjudged: dict[str, tuple[str, ...]] = {}
@@ -154,7 +202,11 @@ def _judged(
         if len(states) < span:
             continue
         try:
-            holds, read = semantics.claim_with(name, states[-span:], changed)
+            if name in by_history:
+                holds = by_history[name]
+                read = frozenset[str]()
+            else:
+                holds, read = semantics.claim_with(name, states[-span:], changed)
         except Exception:  # noqa: BLE001 - the code's values need not fit the spec's types
             unjudged[name] = ()
             continue
@@ -170,7 +222,11 @@ def _judged(
         elif holds:
             holding.append(name)
     return ClaimsInCode(
-        has_state=True, broken=tuple(broken), holding=tuple(holding), unjudged=unjudged
+        has_state=True,
+        broken=tuple(broken),
+        holding=tuple(holding),
+        unjudged=unjudged,
+        suggests_nodes=bool(semantics.node_sets) and Kind.DELIVER in semantics.actions.values(),
     )
 
 

@@ -173,6 +173,7 @@ def _run(loaded: LoadedTrace, against: str | None, *, as_it_is: bool = False) ->
             ir=instance.ir,
             universe=instance.universe,
             flaws=flaws,
+            instance=instance,
         )
         if adapter is None or result.on != IMPLEMENTATION:
             return result

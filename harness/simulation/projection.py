@@ -7,16 +7,20 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from copy import copy, deepcopy
 from typing import Any, ParamSpec, Protocol, TypeGuard, TypeVar
 
+from ...language.instance import Instance
 from ...language.ir.types import BoolType, IntType, MapType, NodeType, Type
 from ...language.values.core import Value
 from ...language.values.universe import Universe
 from ...support.errors import UsageError
 from ...traces.claims.hidden_values import UNSEEN, HiddenValueError, with_placeholders
-from ...traces.partial_states import IGNORE
+from ...traces.partial_states import IGNORE, Named
+from ..lockstep.derived import without_hidden
 from ..sessions import MappedSequence, ValueTranslator
 from ..sessions.results import is_fixed
 from ..user_errors import error_line
+from .derived import SimulatedHistory
 from .session import SimulatedSessionMixin
+from .steps import Step
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -66,17 +70,30 @@ class ProjectedState:
 
     `now` is the state at the last `refresh`, and `before` the previous one. With
     `SimulatedSessionMixin.by_shares`, only the sites that acted are read, and only changes are
-    translated.
+    translated. With an `instance`, its rules derive the variables that the session does not show.
     """
 
     @_asks_adapter
-    def __init__(self, session: SimulatedSessionMixin, variables: Collection[str]) -> None:
+    def __init__(
+        self,
+        session: SimulatedSessionMixin,
+        variables: Collection[str],
+        instance: Instance | None = None,
+    ) -> None:
         known = session.translation.shape.variables
         wanted = [name for name in known if name in variables]
+        shown = session.project()
+        if unknown := [name for name in shown if name not in known]:
+            shows = f"the adapter shows {', '.join(unknown)}"
+            raise UsageError(f"{shows}; the spec's variables are {', '.join(known)}")
+        visible = without_hidden(shown)
+        self._history = _history_of(instance, session, [x for x in wanted if x not in visible])
+        if self._history is not None:
+            shown = {**shown, **self._history.after(None, shown)}
         self._session = session
         self._own: tuple[tuple[str, Callable[[Any], Any]], ...] = ()
         self._common: tuple[str, ...] = ()
-        if session.by_shares:
+        if session.by_shares and self._history is None:
             own = set(session.share(session.sites[session.names[0]]))
             kinds = {name: known[name].type for name in wanted}
             self._own = tuple(
@@ -91,17 +108,13 @@ class ProjectedState:
         sites = [session.sites[name] for name in session.names if self._own]
         self._shares = {site.name: dict(session.share(site)) for site in sites}
         self._commons = deepcopy(session.common)  # an adapter may change them in place
-        shown = session.project()
-        if unknown := [name for name in shown if name not in known]:
-            shows = f"the adapter shows {', '.join(unknown)}"
-            raise UsageError(f"{shows}; the spec's variables are {', '.join(known)}")
         self.now = {name: _apart(with_placeholders(shown.get(name, IGNORE))) for name in wanted}
         self.before = {name: _apart(value) for name, value in self.now.items()}
         self._behind: list[Change] = []
 
     @_asks_adapter
-    def refresh(self, touched: Iterable[str]) -> list[Change]:
-        """Update the state after these sites acted, and return the changes."""
+    def refresh(self, touched: Iterable[str], step: Step | None = None) -> list[Change]:
+        """Update the state after these sites acted in a step, and return the changes."""
         for variable, node, kept in self._behind:
             if node is None:
                 self.before[variable] = _apart(self.now[variable])
@@ -123,11 +136,17 @@ class ProjectedState:
                     value = self._session.translation.variable(variable, common[variable])
                     self._compare(variable, value, changes)
         if self._rest:
-            shown = self._session.project(self._rest)
+            shown = self._projected(step)
             for variable in self._rest:
                 self._compare(variable, shown.get(variable, IGNORE), changes)
         self._behind = list(changes)
         return changes
+
+    def _projected(self, step: Step | None) -> Named:
+        if self._history is None:
+            return self._session.project(self._rest)
+        shown = self._session.project()  # A rule may read any variable.
+        return {**self._history.after(step, shown), **without_hidden(shown)}
 
     def _refresh_site(self, name: str, changes: list[Change]) -> None:
         """Compare a site's share with its previous one."""
@@ -169,6 +188,16 @@ class ProjectedState:
         elif _differ(new, old):
             self.now[variable] = new
             changes.append((variable, None, None))
+
+
+def _history_of(
+    instance: Instance | None, session: SimulatedSessionMixin, hidden: Collection[str]
+) -> SimulatedHistory | None:
+    """The history of a run, if rules derive some of the hidden variables."""
+    if instance is None or instance.spec is None or not hidden:
+        return None
+    history = SimulatedHistory(instance, session, hidden)
+    return history if history.variables else None
 
 
 def _is_map(kind: Type) -> TypeGuard[MapType]:

@@ -39,7 +39,7 @@ class ScheduleReplay:
         self.sent: tuple[SentMessage, ...] = ()
         """The messages that the last step sent."""
         self._watch = watch
-        self._shown = ProjectedState(self.session, watch.variables if watch else ())
+        self._shown = ProjectedState(self.session, watch.variables if watch else (), instance)
         self.violated: str | None = None
         if watch is not None:
             universe = self.session.translation.shape.universe
@@ -67,7 +67,7 @@ class ScheduleReplay:
             self._arrived(found)
         self.taken.append(found)
         self._collect()
-        changes = changes or self._shown.refresh(session.touched)
+        changes = changes or self._shown.refresh(session.touched, found)
         if changes and self._watch is not None:
             self.violated = self._watch.judge(changes)
         return True

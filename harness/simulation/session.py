@@ -250,7 +250,8 @@ def session_of(adapter: Adapter) -> type[CoreSession[Any]]:
     if not (isinstance(session, type) and issubclass(session, CoreSession)):
         raise UsageError(
             "a simulation needs sans-IO cores: an adapter that is `InProcess(...)` of a session "
-            "class (quorate.harness.sessions)"
+            "class (quorate.harness.sessions). To run other code under faults, attach it as free "
+            'nodes and use `quorate conform`: see "Test your own Raft" in the manual'
         )
     return session
 

@@ -123,7 +123,7 @@ class ClusterSimulator:
         self._crashing = fault_targets(Kind.CRASH, instance.ir, universe, words)
         self._returning = fault_targets(Kind.RESTART, instance.ir, universe, words)
         self._watch = watch
-        self._shown = ProjectedState(self._session, watch.variables if watch else ())
+        self._shown = ProjectedState(self._session, watch.variables if watch else (), instance)
         if watch is not None:
             self.run.violated = watch.begin(self._shown.now, self._shown.before, universe)
         self._now = self._number = self._fault_free_since = 0
@@ -328,7 +328,7 @@ class ClusterSimulator:
                 return False
         self._record(step)
         self._follow()
-        changes = changes or self._shown.refresh(session.touched)
+        changes = changes or self._shown.refresh(session.touched, step)
         if changes and self._watch is not None:
             self.run.violated = self._watch.judge(changes)
         return True

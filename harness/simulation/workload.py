@@ -125,25 +125,24 @@ class RequestGenerator:
 
 
 def fault_targets(kind: Kind, ir: SpecIR, universe: Universe, words: Vocabulary) -> set[str]:
-    """The sites that the spec crashes, or restarts: see `CoreSession.concerned`.
+    """The sites that the spec crashes, or restarts."""
+    faults = (action for action in ir.actions if action.kind is kind)
+    return {site for action in faults for site in targets_of(action, universe, words)}
+
+
+def targets_of(fault: Action, universe: Universe, words: Vocabulary) -> set[str]:
+    """The sites that a crash or restart of the spec may mean: see `CoreSession.concerned`.
 
     A step that names no site and has an action of the adapter may mean any of the `others`; or any
     site at all, if there are no others.
     """
-    found: set[str] = set()
-    for action in ir.actions:
-        if action.kind is kind:
-            sorts = [
-                p.type.sort.name for p in action.parameters if isinstance(p.type, types.NodeType)
-            ]
-            if sort := next((sort for sort in sorts if runs(words, sort)), None):
-                found.update(node.name for node in universe.nodes[sort])
-            elif not words.others:
-                sets = (nodes for name, nodes in universe.nodes.items() if runs(words, name))
-                found.update(node.name for nodes in sets for node in nodes)
-            else:
-                found.update(words.others if action.name in words.actions else words.others[:1])
-    return found
+    sorts = [p.type.sort.name for p in fault.parameters if isinstance(p.type, types.NodeType)]
+    if sort := next((sort for sort in sorts if runs(words, sort)), None):
+        return {node.name for node in universe.nodes[sort]}
+    if words.others:
+        return set(words.others if fault.name in words.actions else words.others[:1])
+    sets = (nodes for name, nodes in universe.nodes.items() if runs(words, name))
+    return {node.name for nodes in sets for node in nodes}
 
 
 def runs(words: Vocabulary, node_set: str) -> bool:

@@ -72,6 +72,11 @@ class ClaimTracker:
 
     def observe(self, report: Mapping[str, object], label: Label | None = None) -> list[str]:
         """The claims that are false in the next whole state. A value of a wrong type is unknown."""
+        steps = [Occurrence(label.kind, label.action, dict(label.parameters))] if label else []
+        return self.observe_steps(report, steps)
+
+    def observe_steps(self, report: Mapping[str, object], steps: list[Occurrence]) -> list[str]:
+        """Like `observe`, for an event that stands for any number of steps."""
         values = {}
         for name in filter(self._semantics.variables.__contains__, report):
             try:
@@ -81,7 +86,6 @@ class ClaimTracker:
             old = self.state.get(name, UNKNOWN)
             if value is not UNKNOWN:
                 values[name] = old if old == value else value
-        steps = [Occurrence(label.kind, label.action, dict(label.parameters))] if label else []
         observation = Observation(values, steps)
         before = self._last
         self._last = self.history.after(before or self.history.start(observation), observation)
