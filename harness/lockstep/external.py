@@ -32,7 +32,7 @@ class ExternalAdapter(ABC):
 
 
 def semantics_for(adapter: object, semantics: Semantics) -> Semantics | None:
-    """The semantics if an adapter cannot do without them, for a caller that only compares states."""
+    """The semantics if an adapter needs them, for a caller that only compares states."""
     return semantics if isinstance(adapter, ExternalAdapter) else None
 
 

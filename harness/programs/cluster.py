@@ -215,4 +215,6 @@ class ProgramCluster:
         reaction.state = None
         reaction.answers.clear()
         if event.kind is not EventKind.CRASH:
-            reaction.panic = self.handle(NodeEvent(EventKind.CRASH, event.node, event.now)).panic
+            crash = NodeEvent(EventKind.CRASH, event.node, event.now)
+            answer = self.channel.ask(self._line(crash), _REACTION)
+            reaction.panic = self._reaction(crash, answer).panic

@@ -72,6 +72,7 @@ title = "A lock"
 
 [[instances]]
 name = "small"
+parameters = {}
 
 [[implementations]]
 name = "server"
@@ -125,12 +126,13 @@ def test_a_fault_of_the_protocol_is_one_message_from_all_workers(run, mistake, p
     ran = run(mistake, "conform", "lock.py", "--workers", 2)
     assert ran.status == 2
     assert problem in ran.err
-    assert ran.err.count("it wrote:") == 1
+    assert ran.err.count("it was sent:") == 1
 
 
 @pytest.mark.usefixtures("run")
 def test_ci_builds_and_tests_the_program_anew(quorate):
     Path("manifest.toml").write_text(MANIFEST)
+    Path("pyproject.toml").write_text("[tool.quorate]\nmanifests = ['.']")
     assert quorate("ci").status == 0
     code = Path("lock.js")
     code.write_text(code.read_text().replace("token += 1", "token += 2"))
