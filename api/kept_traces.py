@@ -8,11 +8,14 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ..traces.itf.document import ItfDocument, read_document
+from ..traces.itf.untyped import as_trace
 from ..traces.trace import TraceError
 from .arguments import code_name
 from .catalog.objects import held
+from .catalog.registry import find
 from .observer import notify
 from .results import Counterexample
+from .running.instances import under_python
 from .running.replay import load
 
 
@@ -27,6 +30,14 @@ class KeptTrace:
 
     def counterexample(self) -> Counterexample:
         """Build the trace's instance, which takes too long to do for every result."""
+        if self.document.is_of_nodes:
+            from .running.nodes.clusters import judging_model
+
+            model = find(code_name(self.spec))
+            parameters = self.document.required_header().parameters
+            instance = under_python(judging_model(model), parameters, ())
+            trace = as_trace(self.document)
+            return Counterexample(trace, self.path, model, instance, self.document)
         loaded = load(self.document, code_name(self.spec))
         return Counterexample(loaded.trace, self.path, loaded.model, loaded.instance)
 
@@ -49,5 +60,7 @@ def kept_traces(saved: Iterable[Path | ItfDocument | None]) -> Iterator[KeptTrac
 
 
 def _from_any_folder(model: str) -> str:
+    if model.endswith(".toml"):
+        return os.path.abspath(model)
     place, _, name = model.rpartition(":")
     return f"{os.path.abspath(place)}:{name}" if os.path.isfile(place) else model

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from ..api.judging.specs import SpecCheckJob
     from ..checkers.code.conformance import Conformance
     from ..checkers.code.histories import HistoryResult, Recorder
+    from ..checkers.code.nodes.results import NodeResult
     from ..checkers.result import CheckResult
     from ..language.spec import Spec
     from ..reports.judged import JobResult
@@ -161,9 +162,11 @@ def check_spec(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
 
 
 @pytest.fixture
-def check_code(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., Conformance]:
+def check_code(
+    request: pytest.FixtureRequest, tmp_path: Path
+) -> Callable[..., Conformance | NodeResult]:
     """`check_code(SPEC, against=NAME, ...)` fails if the code diverges from the spec on any
-    step. A model with one implementation needs no `against`.
+    step, or if free nodes do not pass. A model with one implementation needs no `against`.
     """
     from .testing import conformed
 
@@ -177,7 +180,8 @@ def check_code(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
         time_limit: float | None = None,
         stages: Sequence[str] | None = None,
         seed: int = 0,
-    ) -> Conformance:
+        runs: int | None = None,
+    ) -> Conformance | NodeResult:
         return conformed(
             _found(request.config, spec),
             against=_found(request.config, against),
@@ -189,6 +193,7 @@ def check_code(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., 
             doubted=partial(_record, request.node),
             stages=stages,
             seed=seed,
+            runs=runs,
         )
 
     return _failing_plainly(check)
@@ -201,10 +206,14 @@ def replay_corpus(request: pytest.FixtureRequest) -> Callable[..., int]:
     With `fixed=True`, the implementation must reproduce none of the bugs. Returns the number of
     traces.
     """
+    from ..api.catalog.built_in import OF_CORPUS
     from .testing import replayed
 
     def replay(*paths: str | Path, against: AdapterLike | None = None, fixed: bool = False) -> int:
-        places = [from_root(request.config, path) for path in paths]
+        places = [
+            Path(path) if str(path).startswith(OF_CORPUS) else from_root(request.config, path)
+            for path in paths
+        ]
         code = _found(request.config, against)
         return replayed(places, against=code, fixed=fixed, doubted=partial(_record, request.node))
 
@@ -241,8 +250,10 @@ def check_history(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..
 
 def _found(config: pytest.Config, name: T) -> T | str:
     """Resolve `path/to/file.py:Name` against pytest's root folder; leave all else unchanged."""
-    if not isinstance(name, str):
+    if not isinstance(name, str) or name.startswith("exec:"):
         return name
+    if name.endswith(".toml"):
+        return str(from_root(config, name))
     place, _, member = name.rpartition(":")
     return f"{from_root(config, place)}:{member}" if place.endswith(".py") else name
 

@@ -34,6 +34,8 @@ from ..traces.trace import Setting
 
 if TYPE_CHECKING:
     from ..checkers.code.histories import HistoryResult
+    from ..checkers.code.nodes.results import NodeResult
+    from ..reports.summaries import NodeSummary
 
 
 E = TypeVar("E")
@@ -107,13 +109,14 @@ def conformed(
     doubted: Doubted = lambda _: None,
     stages: Iterable[str] | None = None,
     seed: int = 0,
-) -> Conformance:
+    runs: int | None = None,
+) -> Conformance | NodeResult:
     """Run the campaign of an implementation, and require agreement with the spec.
 
     The other arguments are the options of `quorate conform`. Raises UnexpectedResult where it
     differs, or not all was driven; UsageError, SpecErrors.
     """
-    result = api.conform(
+    result: api.Result[api.ConformanceReport | api.NodeReport] = api.conform(
         spec,
         parameters,
         against=against,
@@ -121,16 +124,31 @@ def conformed(
         flaws=flaws,
         stages=stages,
         seed=seed,
+        runs=runs,
         workers=1,
         time_limit=math.inf if time_limit is None else time_limit,
         trace_dir=trace_dir,
     )
     report = _evidence(result, doubted)
+    if not isinstance(report, api.ConformanceReport):
+        if not result:
+            lines = [f"{result.outcome}: {result.reason}", *_failed_nodes(report.summary)]
+            raise UnexpectedResult("\n".join(lines))
+        return report.result
     if not result:
         raise UnexpectedResult("\n".join(_parted(report)))
     for line in sentences(OmissionKind.HIDDEN_STATE.each(report.result.never_shown)):
         warnings.warn(f"{report.asked.against}: {line}", stacklevel=2)
     return report.result
+
+
+def _failed_nodes(test: NodeSummary) -> Iterator[str]:
+    """The first failure of free nodes, and how to see it again."""
+    yield from test.explanation()
+    for first in test.failures[:1]:
+        yield diagram_text(first.trace)
+        if first.replay:
+            yield f"replay: {first.replay}"
 
 
 def _parted(report: api.ConformanceReport) -> Iterator[str]:
@@ -217,6 +235,9 @@ def replayed(
 
     result = api.replay(paths, against=against, fixed=fixed, trusted=True, on_replay=describe)
     for outcome in result.evidence:
+        if outcome.nodes is not None and outcome.status is not Status.HOLDS:
+            wrong += [str(outcome.path), f"{outcome.word}: {outcome.reason}"]
+            wrong += _failed_nodes(outcome.nodes)
         if outcome.summary is not None:
             doubted(within(outcome.path.name, outcome.summary.omissions))
         elif outcome.status is Status.USAGE:

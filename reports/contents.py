@@ -88,6 +88,7 @@ class ConformanceRow:
     overlapped: bool = False
     same_node: bool = False
     tried: str = ""
+    has_nodes: bool = False
 
 
 @dataclass(frozen=True)

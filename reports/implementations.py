@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from ..harness.judgement import CodeGrade
 from .judged import CiVerdict, JobResult
-from .summaries import ConformanceSummary, ReplayPair
+from .summaries import ConformanceSummary, NodeSummary, ReplayPair
 
 _GRAVEST = (CiVerdict.FAILED, CiVerdict.SURPRISING, CiVerdict.INCONCLUSIVE, CiVerdict.EXPECTED)
 
@@ -32,9 +32,17 @@ class ImplementationResults:
         return next((one for one in found if isinstance(one, ConformanceSummary)), None)
 
     @property
+    def nodes(self) -> NodeSummary | None:
+        """Its campaign, if it has free nodes."""
+        found = (job.evidence for job in self.judged)
+        return next((test for test in found if isinstance(test, NodeSummary)), None)
+
+    @property
     def summary(self) -> str:
         """Its name and its `word`, and for code that conforms, what was tried."""
         told = f"{self.name} {self.word}"
+        if self.nodes and self.word == "passes":
+            return f"{told}: {self.nodes.tried}"
         if self.campaign is None or self.word != "conforms":
             return told
         return f"{told}: {self.campaign.result.tried}"
@@ -42,6 +50,8 @@ class ImplementationResults:
     @property
     def remarks(self) -> tuple[str, ...]:
         """The `remarks` of its campaign."""
+        if self.nodes:
+            return self.nodes.remarks
         return self.campaign.result.remarks if self.campaign else ()
 
     @property
@@ -54,13 +64,15 @@ class ImplementationResults:
             case CiVerdict.INCONCLUSIVE:
                 return "inconclusive"
             case CiVerdict.SURPRISING if wrong[0].diverges:
-                return "differs from the spec"
+                return "fails" if self.nodes else "differs from the spec"
             case CiVerdict.SURPRISING if CodeGrade.BAD in (r.mark for r in wrong[0].readings[:1]):
                 return "has a mistake"
             case CiVerdict.SURPRISING:
                 return "is not as expected"
         if any(one.expected == "wrong" for one in self.judged):
             return "has only the bugs its manifest lists"
+        if self.nodes:
+            return "passes"
         pairs = (one.evidence for one in self.judged if isinstance(one.evidence, ReplayPair))
         # The conformance of a lift is judged with the model that it belongs to.
         return "replays as expected" if any(one.with_flaws.lifted for one in pairs) else "conforms"

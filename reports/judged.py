@@ -13,8 +13,15 @@ from ..support.results import Status, VerdictEnum
 from ..traces.itf.document import ItfDocument
 from ..traces.itf.untyped import as_trace
 from ..traces.trace import Trace
-from .json_objects import Json, check_json, conformance_json, replay_pair_json
-from .summaries import CheckSummary, ConformanceSummary, FlawVerdict, ReplayPair, RunInputs
+from .json_objects import Json, check_json, conformance_json, nodes_json, replay_pair_json
+from .summaries import (
+    CheckSummary,
+    ConformanceSummary,
+    FlawVerdict,
+    NodeSummary,
+    ReplayPair,
+    RunInputs,
+)
 
 
 class CiVerdict(VerdictEnum):
@@ -73,7 +80,7 @@ class JobResult:
     expected: str
     violates: str | None
     claims: tuple[PropertySource, ...]
-    evidence: CheckSummary | ConformanceSummary | ReplayPair | None = None
+    evidence: CheckSummary | ConformanceSummary | ReplayPair | NodeSummary | None = None
     verdict: VerdictEnum | None = None
     reason: str = ""
     surprises: tuple[str, ...] = ()
@@ -153,6 +160,8 @@ class JobResult:
                 return check_json(self.evidence)
             case ConformanceSummary():
                 return conformance_json(self.evidence) | told
+            case NodeSummary():
+                return nodes_json(self.evidence)
             case ReplayPair():
                 return replay_pair_json(self.evidence) | told
         return told
@@ -194,5 +203,6 @@ class JobResult:
     def diverges(self) -> bool:
         """True for code that leaves its spec, in a conformance test or a replay."""
         test = self.evidence
-        driven = isinstance(test, ConformanceSummary) and test.verdict.status is Status.VIOLATED
-        return driven or self.verdict is FlawVerdict.DIFFERS
+        if isinstance(test, ConformanceSummary | NodeSummary):
+            return test.verdict.status is Status.VIOLATED
+        return self.verdict is FlawVerdict.DIFFERS

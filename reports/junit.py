@@ -10,7 +10,7 @@ from ..checkers.result import PropertyVerdict
 from ..support.omissions import OmissionKind, doubt_lines
 from .findings import INSTANCE, ReportedFinding, findings
 from .judged import CiVerdict, JobResult
-from .summaries import ConformanceSummary
+from .summaries import ConformanceSummary, NodeSummary
 
 _FAILED = "failure"
 _UNPRINTABLE = re.compile("[^\t\n\r -\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
@@ -74,6 +74,8 @@ def _case(
     lines = [*doubts, *(one for one in premises if one not in "".join(doubts))]
     if isinstance(test := judged.evidence, ConformanceSummary):
         lines += [f"{name} {test.verdict.value}: {test.result.tried}", *test.result.remarks]
+    elif isinstance(test, NodeSummary):
+        lines += [f"{name} {test.verdict.value}: {test.tried}", *test.remarks]
     if told := "\n".join(lines):
         ElementTree.SubElement(case, "system-out").text = _UNPRINTABLE.sub("?", told)
     return case

@@ -15,13 +15,14 @@ from .contents import ProtocolReport, ReportedInstance
 from .counterexample import CounterexampleView
 from .findings import SPEC_FIRST, is_broken
 from .judged import CiVerdict, JobResult
-from .summaries import ConformanceSummary, FlawVerdict, ReplayPair, ViolationSummary
+from .summaries import ConformanceSummary, FlawVerdict, NodeSummary, ReplayPair, ViolationSummary
 
 WRONG = "wrong"
 OPEN = "open"
 KNOWN = "known"
 """A problem is new, or it is not decided if there is one, or the manifest lists it."""
 
+_NODES_PASS = "The code keeps the promises that were judged, in every run that was tried."
 _EMPTY = {
     FindingKind.TYPES: "it is true whatever the design does",
     FindingKind.PREMISE: "the situation that it is about never arises",
@@ -62,6 +63,11 @@ def assurance(protocols: Sequence[ProtocolReport]) -> str:
     """The sentence for a report in which nothing is wrong."""
     claims = [claim for protocol in protocols for claim in protocol.claims if not claim.is_witness]
     kept = sum(claim.verdict == "holds" for claim in claims)
+    driven = [test for protocol in protocols for test in protocol.conformed]
+    passes = any(test.has_nodes for test in driven)
+    passes &= all(test.answer in ("passed", "conforms") for test in driven)
+    if not kept and passes:
+        return _NODES_PASS
     if not kept:
         return "No promise of the design was found to hold."
     held = sum(case.holds and not case.flaws for protocol in protocols for case in protocol.clean)
@@ -75,7 +81,8 @@ def assurance(protocols: Sequence[ProtocolReport]) -> str:
         told += f"; {counted(broken, 'more is', 'more are')} known to be broken in some"
     if any(problem.weight == KNOWN for protocol in protocols for problem in _of_code(protocol)):
         return f"{told}. Some code is known to differ from it."
-    driven = [test for protocol in protocols for test in protocol.conformed]
+    if passes:
+        return f"{told}. {_NODES_PASS}"
     if not driven:
         return f"{told}. No code was compared with it."
     if all(test.answer == "conforms" for test in driven):
@@ -223,6 +230,8 @@ def _follows(judged: JobResult) -> bool:
 
 def _broken(judged: JobResult) -> list[str]:
     """The claims that are false in the code's own state, without values from the spec."""
+    if isinstance(judged.evidence, NodeSummary):
+        return [failure.name for failure in judged.evidence.failures if failure.why]
     return [name for name, assumed in judged.breaks.items() if not assumed]
 
 
@@ -239,6 +248,14 @@ def broken_by_code(protocol: ProtocolReport) -> dict[str, str]:
 
 def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> ReportedProblem:
     weight = WRONG if judged.surprises else KNOWN
+    if isinstance(judged.evidence, NodeSummary) and judged.evidence.failures:
+        first = judged.evidence.failures[0]
+        told = f"{subject} fails: {first.headline}."
+        if first.why:
+            told = f"{subject} breaks the promise {promise(protocol, first.name)}."
+        run = judged.instance if judged.readings else f"code/{judged.implementation}"
+        values = tuple(first.why.lines()) if first.why else ()
+        return ReportedProblem(weight, told, f"{protocol.name}/{run}", has_run=True, why=values)
     driven = (c.shown for c in protocol.conformed if c.implementation == judged.implementation)
     if not judged.readings and (shown := next(driven, None)):
         told = f"{subject} does not do what the design says{_parting(shown)}."

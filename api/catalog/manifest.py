@@ -625,7 +625,8 @@ def _judged_on(manifest: Manifest, code: ImplementationEntry) -> None:
     for name in code.mistakes:
         if manifest.instance(name).expected == "holds":
             raise ManifestError(f"mistakes: {name!r} is expected to hold")
-    if code.instance and manifest.instance(code.instance).flaws:
+    is_inherited = manifest.extends and not manifest.instances
+    if code.instance and not is_inherited and manifest.instance(code.instance).flaws:
         raise ManifestError(f"instance = {code.instance!r}: it has flaws")
 
 

@@ -139,7 +139,7 @@ def _loaded(trace: Counterexample | PathLike, model: SpecLike | None) -> LoadedT
         raise UsageError("bisect takes one trace: give one of the result's `counterexamples`")
     if not isinstance(trace, Counterexample):
         return load(arguments.path_of("trace", trace), name)
-    loaded = load(in_memory(trace.trace, trace.instance), name or trace.model)
+    loaded = load(trace.document or in_memory(trace.trace, trace.instance), name or trace.model)
     return replace(loaded, path=trace.path or loaded.path)
 
 

@@ -23,7 +23,7 @@ from ..catalog.configuration import CiConfiguration, manifests_of, overridden, r
 from ..catalog.locations import relative
 from ..catalog.manifest import MANIFEST, Manifest
 from ..catalog.registry import from_manifest
-from ..judging.implementations import TypedJobResult
+from ..judging.implementations import TypedJobResult, has_attached_code
 from ..judging.project import CiShard, judge_cases, judge_implementations
 from ..judging.specs import cases_of, unreadable
 from ..kept_traces import KeptTrace, kept_traces
@@ -108,7 +108,7 @@ def judge_project(
     judged = [unreadable(path, str(error)) for path, error in known if isinstance(error, Exception)]
     manifests = [manifest for _, manifest in known if isinstance(manifest, Manifest)]
     cases = cases_of(manifests, slow=configuration.slow)
-    if not (judged or cases):
+    if not (judged or cases or has_attached_code(manifests, slow=configuration.slow)):
         raise UsageError("there is no instance to judge: add [[instances]] or use --slow")
     cases = cases[part.number - 1 :: part.of]
     scripted = [manifest for manifest in manifests if manifest.runs]

@@ -21,14 +21,14 @@ from ..arguments import AdapterLike, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.locations import located
 from ..catalog.manifest import InstanceEntry
-from ..catalog.registry import Model, inherited_files
+from ..catalog.registry import Model, inherited_files, needs_adapter
 from ..catalog.settings import resolve_settings
 from ..catalog.survivors import MutationScore, score, survivor_reasons
 from ..judging.implied import implied_manifest
 from ..observer import ProgressMeter, progress_meter
 from ..progress import ProgressCallback
 from ..results import Result
-from ..running.instances import build
+from ..running.instances import build, free_nodes
 from ..running.second_opinion import require_same
 from ..spec_errors import FailedCheck, failures_of
 
@@ -110,6 +110,11 @@ def mutate(
         against = model.only_implementation()
     from ..judging.code_mutation import importable_name
 
+    name = arguments.code_name(against)
+    if free_nodes(model, name) is not None:
+        raise needs_adapter(name)
+    if model.is_program(name):
+        raise UsageError(f"{name} is a program, and only code in Python can be mutated")
     of_code = CodeMutationOptions(importable_name(model, against), most, paths, workers)
     return mutate_model(model, names, of_code)
 

@@ -6,23 +6,26 @@ import os
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from ...checkers.specs.second_opinion.aliasing import may_differ
+from ...harness.programs.channel import ProgramError
 from ...language.base.diagnostics import SpecErrors
 from ...reports.json_objects import Json
 from ...support.errors import UsageError
 from ...support.results import Status
+from ...traces.itf.document import ItfDocument, read_document
 from ...traces.trace import Trace
 from .. import arguments
 from ..arguments import AdapterLike, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.registry import Model, find
-from ..figures import Figure, trace_figure
+from ..figures import Figure, node_figures, trace_figure
 from ..observer import doing, notify
 from ..progress import ProgressCallback
 from ..results import Counterexample, Result
-from ..running.instances import CORRECT, runnable, under_python
-from ..running.replay import LoadedTrace, files_of, load
+from ..running.instances import CORRECT, free_nodes, implementation, runnable, under_python
+from ..running.replay import corpus_model, files_of, load, model_of
 from ..running.replay_verdict import (
     FinishedReplay,
     ReplayedFile,
@@ -35,10 +38,23 @@ from ..running.replay_verdict import (
 from ..running.saving import in_memory
 from ..spec_errors import SpecErrorEntry, entries_of
 
-TraceLike = PathLike | Trace | Counterexample | Result[object]
-"""A trace or its file, a folder of such files, or a result that has counterexamples."""
+if TYPE_CHECKING:
+    from ..running.nodes.replays import NodeReplay
+    from ..running.nodes.verdict import NodeReport
 
-_Source = Path | Counterexample
+TraceLike = PathLike | Trace | Counterexample | Result[object]
+"""A trace or its file, a folder of them, `corpus:MODEL`, or a result that has counterexamples."""
+
+
+@dataclass(frozen=True)
+class _File:
+    """A stored trace, with the model that `corpus:MODEL` puts in the place of its own."""
+
+    path: Path
+    model: Model | None
+
+
+_Source = _File | Counterexample
 _KEPT = 10  # replays that a result keeps whole, with their instances
 _UNSAVED = Path("(not saved)")
 
@@ -49,6 +65,7 @@ class ReplayedTraces(Result[list[ReplayedFile]]):
 
     against: str | None = None
     replays: tuple[FinishedReplay, ...] = ()
+    failed_nodes: tuple[NodeReport, ...] = ()
 
     def _document(self) -> Json:
         return replay_document(self.evidence, self.against, self.status)
@@ -61,6 +78,8 @@ class ReplayedTraces(Result[list[ReplayedFile]]):
             loaded = finished.loaded
             path = None if loaded.path == _UNSAVED else loaded.path
             yield Counterexample(loaded.trace, path, loaded.model, loaded.instance)
+        for report in self.failed_nodes:
+            yield from report.counterexamples()
 
     def _figures(self) -> Iterator[Figure]:
         from ...reports.counterexample import replay_lane
@@ -71,6 +90,8 @@ class ReplayedTraces(Result[list[ReplayedFile]]):
             if finished.against is not None:
                 lane = replay_lane("code", finished.result.along(loaded.trace), finished.reading)
             yield trace_figure(loaded.trace, loaded.model, loaded.instance, lane)
+        for report in self.failed_nodes:
+            yield from node_figures(report.summary, report.model, report.instance)
 
 
 @api_function
@@ -88,7 +109,8 @@ def replay(
 
     A trace that cannot be used gives the result the status `USAGE`, and the others still run. Only
     `trusted` files may name a spec outside this project. `on_replay` gets each finished replay in
-    full, whereas the result keeps the traces of only ten.
+    full, whereas the result keeps the traces of only ten. It is not called for free nodes, whose
+    runs are under `nodes` in each outcome.
     """
     code = None if against is None else arguments.code_name(against)
     spec = None if model is None else arguments.model_name(model)
@@ -99,16 +121,25 @@ def replay(
         raise UsageError("this trace was found in code: give that code as `against`")
     outcomes: list[ReplayedFile] = []
     kept: list[FinishedReplay] = []
+    failed_nodes: list[NodeReport] = []
     for number, source in enumerate(sources):
         try:
             with doing(f"replaying trace {number + 1} of {len(sources)}"):
-                finished = judged_replay(_loaded(source, spec, trusted=trusted), code, fixed=fixed)
+                finished = _replayed(source, spec, code, fixed=fixed, trusted=trusted)
+                if not isinstance(finished, FinishedReplay):
+                    outcomes.append(finished.judged(fixed=fixed))
+                    if finished.report.result.failures and len(failed_nodes) < _KEPT:
+                        failed_nodes.append(finished.report)
+                    continue
                 outcome = ReplayedFile.of(finished)
                 if on_replay is not None:
                     on_replay(finished)
         except KeyboardInterrupt:
             notify("interrupted: inconclusive")
             outcomes += unfinished(map(_path_of, sources[number:]))
+            break
+        except ProgramError as error:  # It would fail again for each trace, maybe after a wait.
+            outcomes += [_unusable(_path_of(left), error) for left in sources[number:]]
             break
         except (UsageError, SpecErrors) as error:
             outcomes.append(_unusable(_path_of(source), error))
@@ -119,12 +150,14 @@ def replay(
         code = corrected(code)
     result = ReplayedTraces.of(replay_result(outcomes, fixed=fixed))
     notes = result.notes if code else (*result.notes, *_what_has_run(outcomes))
-    return replace(result, against=code, replays=tuple(kept), notes=notes)
+    return replace(
+        result, against=code, replays=tuple(kept), failed_nodes=tuple(failed_nodes), notes=notes
+    )
 
 
 def _is_divergence(source: _Source) -> bool:
     """True for a campaign's trace, which passes on its spec and maybe on the manifest's code."""
-    return isinstance(source, Counterexample) and source.trace.meta.engine == "conform"
+    return isinstance(source, Counterexample) and source.trace.meta.engine in ("conform", "nodes")
 
 
 def _what_has_run(outcomes: Iterable[ReplayedFile]) -> Iterator[str]:
@@ -140,7 +173,10 @@ def _sources(traces: TraceLike | Iterable[TraceLike], spec: str | None) -> Itera
     """Each trace by itself. Raises UsageError."""
     match traces:
         case str() | os.PathLike():
-            yield from files_of([arguments.path_of("traces", traces)])
+            path = arguments.path_of("traces", traces)
+            model = corpus_model(path)
+            is_attached = model and model.manifest and model.manifest.extends
+            yield from (_File(file, model if is_attached else None) for file in files_of([path]))
         case Counterexample():
             yield traces
         case ReplayedTraces():  # It may not have kept all its traces.
@@ -150,6 +186,8 @@ def _sources(traces: TraceLike | Iterable[TraceLike], spec: str | None) -> Itera
                 raise UsageError(f"there is no trace to replay in the result {traces.outcome!r}")
             yield from traces.counterexamples
         case Trace():
+            if traces.meta.engine == "nodes":
+                raise UsageError("a Trace of free nodes has no schedule: give its counterexample")
             if spec is None:
                 raise UsageError("a Trace does not know its spec: give that as `model`")
             yield _with_instance(traces, find(spec))
@@ -169,17 +207,33 @@ def _with_instance(trace: Trace, model: Model) -> Counterexample:
 
 
 def _path_of(source: _Source) -> Path:
-    if isinstance(source, Path):
-        return source
     return source.path or _UNSAVED
 
 
-def _loaded(source: _Source, spec: str | None, *, trusted: bool) -> LoadedTrace:
+def _replayed(
+    source: _Source, spec: str | None, code: str | None, *, fixed: bool, trusted: bool
+) -> FinishedReplay | NodeReplay:
+    document = _document(source)
+    model = model_of(document, spec or source.model, anywhere=trusted)
+    if fixed and code is None:
+        code = model.only_implementation()
+        if model.is_program(code) and not (spec or source.model):
+            raise UsageError(f"a trace alone starts no program: add --against {code}")
+    if code is None or (system := free_nodes(model, code)) is None:
+        if code is not None and document.is_of_nodes:
+            implementation(model, code, ())  # A name that is wrong has a better message.
+        return judged_replay(load(document, model), code, fixed=fixed)
+    from ..running.nodes.replays import replayed
+
+    return replayed(document, model, corrected(code) if fixed else code, system)
+
+
+def _document(source: _Source) -> ItfDocument:
     """Read a trace. One in memory goes through its stored form too, to be judged as its file is."""
-    if isinstance(source, Path):
-        return load(source, spec, anywhere=trusted)
-    document = in_memory(source.trace, source.instance)
-    return load(replace(document, path=str(_path_of(source))), spec or source.model)
+    if isinstance(source, _File):
+        return read_document(source.path)
+    document = source.document or in_memory(source.trace, source.instance)
+    return replace(document, path=str(_path_of(source)))
 
 
 def _unusable(path: Path, error: UsageError | SpecErrors) -> ReplayedFile:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
+from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -16,6 +16,7 @@ from ...checkers.result import Verdict
 from ...checkers.specs.second_opinion.budgets import budget
 from ...harness.adapter import Control
 from ...harness.judgement import CodeGrade, ReplayVerdict, has_mistake, judge_replay, of_correct
+from ...harness.nodes.events import NodeSystem
 from ...harness.outside import stall_doubts
 from ...harness.replay import ReplayResult
 from ...language.base.diagnostics import SpecErrors
@@ -42,7 +43,7 @@ from ..running import conform, replay
 from ..running.campaign_verdict import decisive, differs, further_details, summary
 from ..running.causes import cause_of
 from ..running.engines import EXPLORE, CheckLimits
-from ..running.instances import CORRECT
+from ..running.instances import CORRECT, free_nodes
 from ..running.lifts import lift_of
 from ..running.saving import in_memory
 from ..spec_errors import entries_of
@@ -121,6 +122,11 @@ def code_cases(
     return found
 
 
+def has_attached_code(manifests: Sequence[Manifest], *, slow: bool) -> bool:
+    """True if there is code to test against a built-in model, which needs no instance."""
+    return any(case.manifest.extends for case in code_cases(manifests, (), slow=slow))
+
+
 def _tried(
     manifest: Manifest, code: ImplementationEntry, judged: Iterable[JobResult]
 ) -> Iterator[ConformanceJob]:
@@ -147,6 +153,8 @@ def judge_code(
     """
     try:
         model = from_manifest(case.manifest)
+        if (system := free_nodes(model, case.code.name)) is not None:
+            return _of_nodes(case, model, system, limits, trace_dir)
         source = _source(model, case.code.name) if cache else None
         if case.trace is None:
             found = _driven(case, model, limits, trace_dir)
@@ -159,6 +167,23 @@ def judge_code(
     except CapacityLimitReached as limit:
         return case.unanswered(str(limit))
     return found
+
+
+def _of_nodes(
+    case: ConformanceJob, model: Model, system: NodeSystem, limits: CheckLimits, trace_dir: Path
+) -> JobResult:
+    """Judge free nodes. That is never cached, since they may have their own randomness."""
+    from .nodes import NodeJudge
+
+    judge = NodeJudge(_judged(case), model, case.code, system)
+    with closing(system):
+        if case.trace is not None:
+            seconds = limits.time_limit or conform.SECONDS
+            return judge.replay(case.trace, _said(case.entry, case.code), seconds)
+        asked = conform.ConformRequest(
+            case.code.name, time_limit=limits.time_limit, seed=case.seed, stages=case.stages
+        )
+        return judge.campaign(asked, trace_dir)
 
 
 # -- earlier runs ---------------------------------------------------------------------------------
@@ -239,7 +264,7 @@ def _key(case: ConformanceJob, model: Model, limits: CheckLimits, source: str) -
 
 
 def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: Path) -> JobResult:
-    if not case.manifest.instances:
+    if not (case.manifest.instances or case.manifest.extends):
         needed = (name for name, parameter in model.parameters.items() if parameter.default is None)
         if unset := [name for name in needed if name not in case.code.parameters]:
             reason = f"no instance gives a value to {', '.join(unset)}"

@@ -16,6 +16,7 @@ from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
 from ..observer import progress_meter
 from ..running.engines import PROVE
+from .implementations import has_attached_code
 from .project import judge_cases, judge_implementations
 from .report_data import ReportLimits, protocol_of, without_more
 from .specs import SpecCheckJob, cases_of
@@ -30,7 +31,7 @@ def contents_of(
 ) -> tuple[ProtocolReport, ...]:
     """The protocols, with everything that a page shows of them. Raises UsageError."""
     cases = cases_of(manifests, slow=configuration.slow)
-    if not cases:
+    if not (cases or has_attached_code(manifests, slow=configuration.slow)):
         raise UsageError("there is no instance to judge: add [[instances]] or use --slow")
     cases += [
         SpecCheckJob(manifest, manifest.instances[0], PROVE)

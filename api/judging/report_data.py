@@ -32,11 +32,11 @@ from ...reports.contents import (
     SpecGlossary,
     UnreachedFlaw,
 )
-from ...reports.counterexample import CounterexampleView, counterexample
+from ...reports.counterexample import CounterexampleView, counterexample, run_of_nodes
 from ...reports.implementations import implementations, instances
 from ...reports.judged import CiVerdict, JobResult
 from ...reports.listing import CoverageListing, listing
-from ...reports.summaries import ConformanceSummary
+from ...reports.summaries import ConformanceSummary, NodeSummary
 from ...support.errors import UsageError
 from ...support.omissions import OmissionKind, sentences
 from ...support.plurals import counted
@@ -114,7 +114,7 @@ def protocol_of(
             UnreachedFlaw(entry.name, entry.about, entry.source, entry.reason, entry.tried)
             for entry in manifest.out_of_reach
         ),
-        listing=_listing(model, instance, entry, effort),
+        listing=None if manifest.extends else _listing(model, instance, entry, effort),
         declared=claims(model, replace(settings, properties=None, deadlock=False)),
         definitions={name: _source(model.definition(name)) for name in model.properties},
         helpers=_helpers(model),
@@ -301,6 +301,8 @@ def _conformed(judged: JobResult) -> ConformanceRow:
     """An implementation that was driven through a state graph, with the run to a difference."""
     name = judged.implementation
     test = judged.evidence
+    if isinstance(test, NodeSummary):
+        return _of_nodes(judged, test)
     if not isinstance(test, ConformanceSummary):
         answer = judged.verdict.value if judged.verdict else "not compared"
         why = judged.problem or judged.reason
@@ -328,6 +330,27 @@ def _conformed(judged: JobResult) -> ConformanceRow:
         shown=shown,
         overlapped=bool(overlaps and overlaps.cases),
         same_node=bool(overlaps and overlaps.same_node),
+    )
+
+
+def _of_nodes(judged: JobResult, test: NodeSummary) -> ConformanceRow:
+    """A campaign on free nodes, with the run of its first failure."""
+    notes = [failure.headline for failure in test.failures] or [test.reason]
+    shown = None
+    for first in test.failures[:1]:
+        shown = run_of_nodes(first.trace, test.hosts, first.why)
+        reasons = () if first.why else first.details
+        shown = replace(shown, command=first.replay or "", reasons=reasons)
+    return ConformanceRow(
+        implementation=judged.implementation,
+        instance=counted(len(test.hosts), "node"),
+        answer=test.verdict.value,
+        edges=0,
+        driven=0,
+        notes=(*notes, *test.remarks),
+        shown=shown,
+        tried="" if test.tried in test.reason else test.tried,
+        has_nodes=True,
     )
 
 

@@ -12,8 +12,8 @@ from typing import Any
 from ...checkers.result import INTERRUPTED
 from ...harness.judgement import CodeGrade, ReplayVerdict
 from ...harness.replay import IMPLEMENTATION, PARTED, ReplayResult
-from ...reports.json_objects import Json, replay_json
-from ...reports.summaries import ReplaySummary
+from ...reports.json_objects import Json, nodes_json, replay_json
+from ...reports.summaries import NodeSummary, ReplaySummary
 from ...support.omissions import Omission, within
 from ...support.plurals import counted
 from ...support.results import CommandResult, Status, gravest
@@ -87,6 +87,8 @@ class ReplayedFile:
     """The lines that a command shows for it."""
     claims: ClaimsInCode | None = None
     spec_errors: tuple[SpecErrorEntry, ...] = ()
+    nodes: NodeSummary | None = None
+    """The runs and their failures, if the code has free nodes."""
 
     @classmethod
     def of(cls, replay: FinishedReplay) -> ReplayedFile:
@@ -137,7 +139,7 @@ def replay_result(
     omissions: list[Omission] = []
     for outcome in outcomes:
         own = outcome.summary.omissions if outcome.summary else ()
-        omissions += own if len(outcomes) == 1 else within(outcome.path.name, own)
+        omissions += own if len(outcomes) == 1 or outcome.nodes else within(outcome.path.name, own)
     if len(outcomes) == 1:
         word = outcomes[0].word
         reason = outcomes[0].reason
@@ -173,7 +175,9 @@ def _trace_json(outcome: ReplayedFile) -> Json:
     if outcome.summary is None:
         return {"trace": str(outcome.path), "outcome": outcome.word, "reason": outcome.reason}
     reading = outcome.reading
+    of_nodes = {"nodes": nodes_json(outcome.nodes)} if outcome.nodes else {}
     return replay_json(outcome.summary) | {
+        **of_nodes,
         "code": reading.mark.value if reading else None,
         "reading": reading.text if reading else None,
         "claims": outcome.claims.document() if outcome.claims else None,

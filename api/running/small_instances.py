@@ -62,7 +62,9 @@ class InstanceChooser:
         code = _entry(self.model, against)
         if not self.model.instances:
             given = assignments(code.parameters)
-            return [self.given(resolve_settings(self.model, set_=given, flaws=flaws))]
+            name = code.instance or None  # of the model that the manifest extends
+            settings = resolve_settings(self.model, instance=name, set_=given, flaws=flaws)
+            return [self.given(settings)]
         if single:
             code = ImplementationEntry(
                 code.name, instance=small_instance(self.model, against) or ""

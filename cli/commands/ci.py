@@ -27,6 +27,7 @@ from ...reports.judged import CiVerdict, JobResult
 from ...reports.junit import junit
 from ...reports.markdown import markdown, tally
 from ...reports.sarif import sarif
+from ...reports.summaries import NodeSummary
 from ...support.errors import UsageError
 from ...traces.claims.explanation import explain_violation
 from ...traces.display.diagram import MOST_STEPS, sketch, steps_heading
@@ -190,7 +191,8 @@ def _steps(finding: ReportedFinding, trace: Trace) -> Iterator[ScreenSection]:
 
 def _commands(finding: ReportedFinding, trace: Trace | None) -> Iterator[Text]:
     """The ways to see a finding again. To replay a schedule is quicker than a new search."""
-    if trace is not None and finding.path and (trace.meta.overlap or trace.meta.keys):
+    is_of_nodes = isinstance(finding.judged.evidence, NodeSummary)
+    if trace and finding.path and (is_of_nodes or trace.meta.overlap or trace.meta.keys):
         code = finding.judged.implementation
         yield to_copy("  replay:", replay_command(finding.path, trace.meta.model, code))
     if finding.command:

@@ -237,7 +237,8 @@ def export_trace(
             raise UsageError(f"{path}: --to tlc needs a compiled spec; {loaded.instance.refusal}")
         text = tlc_json(loaded.trace, loaded.instance.ir)
     else:
-        trace = load(path, model).trace if model else _shown(document, path, typed=ours)
+        is_typed = model and not document.is_of_nodes
+        trace = load(path, model).trace if is_typed else _shown(document, path, typed=ours)
         text = mermaid(trace) if to == "mermaid" else shiviz(trace)
     status = Status.HOLDS if output.write_text(text) else Status.USAGE
     return CommandResult(status, "exported", str(path), text)

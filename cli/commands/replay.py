@@ -16,6 +16,7 @@ from ...api.running.replay_verdict import FinishedReplay, ReplayedFile, replay_d
 from ...support.errors import UsageError
 from ...support.results import Status
 from ...traces.itf.document import read_document
+from ..rendering.nodes import described_on_nodes
 from ..rendering.replays import outcome_of, replay_details
 from ..terminal.hash_seed import with_hash_seed
 from ..terminal.options import AGAINST_HELP, JsonOption, TracedOption, path_argument, text_option
@@ -37,7 +38,10 @@ mistake; 1 if one does not, as on code that is free of it.
 With --fixed, as for a regression test: 0 if the code does what the correct design does where each
 flaw acts; 1 if it has a mistake, differs from the correct spec, or a task or thread raises.
 
-In both cases: 2 for a wrong command, trace or adapter, 3 inconclusive, 4 internal error.
+Free nodes are steered along a trace, which is reproduced if its claim breaks in their own state.
+With --fixed, and for a failure that conform has saved: 1 if something fails, and otherwise 0.
+
+In all cases: 2 for a wrong command, trace or adapter, 3 inconclusive, 4 internal error.
 """
 
 _FIXED_HELP = "Fail if the code has a trace's mistake. Flaws stay switched off."
@@ -46,7 +50,7 @@ _AGAINST_HELP = f"{AGAINST_HELP} Default: none, or with --fixed the only one."
 
 @guarded(interrupted=_on_interrupt, doing="replaying")
 def command(
-    traces: Annotated[list[Path], path_argument("TRACE...", "Traces (*.itf.json) or folders.")],
+    traces: Annotated[list[Path], path_argument("TRACE...", "Traces, folders or corpus:MODEL.")],
     against: Annotated[str | None, text_option("NAME", _AGAINST_HELP)] = None,
     model: TracedOption = None,
     fixed: Annotated[bool, typer.Option("--fixed", help=_FIXED_HELP)] = False,
@@ -76,6 +80,7 @@ def replay_all(
 ) -> Result[list[ReplayedFile]]:
     """Replay every trace, even if some are unusable, and print the result. Raises UsageError."""
     output = JsonOutput(json)
+    traces = list(traces)
     paths = list(files_of(traces))
     described: list[ReplayedFile] = []
 
@@ -85,7 +90,9 @@ def replay_all(
         described.append(outcome_of(finished, alone=len(paths) == 1, first_wrong=first_wrong))
 
     on_replay = None if output.on_stdout else describe
-    result = replay(paths, against=against, model=model, fixed=fixed, on_replay=on_replay)
+    result = replay(traces, against=against, model=model, fixed=fixed, on_replay=on_replay)
+    if not output.on_stdout:
+        described += described_on_nodes(result.evidence)
     if described:
         unusable = [outcome for outcome in result.evidence if outcome.summary is None]
         present(result, lambda _: replay_details(described + unusable))

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from functools import partial
 
 from rich.text import Text
 
+from ...api.running.replay_verdict import ReplayedFile
 from ...reports.summaries import NodeFailureSummary, NodeSummary
+from ...support.results import Status
 from ...traces.display.diagram import sketch
+from ...traces.display.fitting import clipped
 from ..terminal.detail import is_verbose
-from ..terminal.screen import ScreenSection, heading, more, to_copy
+from ..terminal.screen import ScreenSection, heading, more, to_copy, verdict, window
 
 
 def node_details(test: NodeSummary) -> Iterator[ScreenSection]:
@@ -28,6 +32,31 @@ def node_details(test: NodeSummary) -> Iterator[ScreenSection]:
     if is_verbose():
         yield from _figures(test)
     yield from more("each failure in full" if test.failures else "the faults, and each trace")
+
+
+def described_on_nodes(outcomes: Sequence[ReplayedFile]) -> Iterator[ReplayedFile]:
+    """The replays on free nodes with their lines. Of several, the first that fails is drawn."""
+    first = next((found for found in outcomes if found.nodes and found.nodes.failures), None)
+    for outcome in outcomes:
+        if outcome.nodes is not None:
+            lines = _replay(outcome, outcome.nodes, alone=not outcomes[1:], drawn=outcome is first)
+            yield replace(outcome, details=tuple(lines))
+
+
+def _replay(
+    outcome: ReplayedFile, test: NodeSummary, *, alone: bool, drawn: bool
+) -> Iterator[ScreenSection]:
+    if not alone:
+        status = outcome.reading.mark.status if outcome.reading else outcome.status
+        head = verdict(outcome.word, status, outcome.reason)
+        yield Text(str(outcome.path) if is_verbose() else outcome.path.name, no_wrap=True)
+        yield Text("  ") + (head if is_verbose() else clipped(head, window().width - 2))
+    if alone and outcome.status is Status.VIOLATED and not test.failures:
+        yield "exit status 1, because replay expects the failure; with --fixed, this outcome passes"
+    if alone or is_verbose():
+        yield from node_details(test)
+    elif drawn:
+        yield from _failure(test.failures[0])
 
 
 def _failure(failure: NodeFailureSummary) -> Iterator[ScreenSection]:

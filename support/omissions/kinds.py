@@ -457,6 +457,8 @@ class OmissionKind(Enum):
         "use only the seed and the clock that a node is given",
     )
     """The same schedule gave different runs."""
+    UNTRIED_TRACE = _DOUBT, "traces that could not have failed: {}", "replay them on an adapter"
+    """A trace needs more nodes than the cluster has, or its claim is not judged on free nodes."""
     SKIPPED_CLAIM = _LIMIT, "claims under `skip`: {}", "take them out of that option"
     DESIGN_CLAIM = _LIMIT, "claims that no finite run decides: {}", "check them on the spec"
     UNCHECKED_ANSWERS = _LIMIT, "the clients' answers", "set the nodes' option `answers`"

@@ -1,0 +1,77 @@
+"""Compares the results of free nodes with what their manifest expects."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+from ...harness.nodes.events import NodeSystem
+from ...reports.judged import JobResult
+from ...reports.summaries import NodeSummary, NodeVerdict
+from ...traces.itf.document import ItfDocument, read_document
+from ..catalog.manifest import ImplementationEntry
+from ..catalog.named_code import replay_command
+from ..catalog.registry import Model
+from ..running.conform import ConformRequest
+from ..running.nodes import campaign
+from ..running.nodes.clusters import planned
+from ..running.nodes.replays import replayed
+from ..running.replay_verdict import corrected
+
+
+class NodeJudge:
+    """Fills in a `blank` result for an implementation. Its methods raise UsageError."""
+
+    def __init__(
+        self, blank: JobResult, model: Model, code: ImplementationEntry, system: NodeSystem
+    ) -> None:
+        self._blank = blank
+        self._model = model
+        self._code = code
+        self._system = system
+
+    def campaign(self, asked: ConformRequest, trace_dir: Path) -> JobResult:
+        """Run the campaign."""
+        code = self._code
+        plan = planned(self._model, code.name, self._system)
+        report = campaign.run(plan, asked, trace_dir, quiet=True)
+        is_known = code.expected == "diverges"
+        found = self._result(report.summary, is_known=is_known)
+        if is_known and found.verdict is NodeVerdict.PASSED:
+            told = f"{code.name} passes, but its manifest says that it diverges ({code.because})"
+            found = replace(found, surprises=(told,))
+        return replace(found, instance=code.instance or "nodes", unsaved=report.unsaved)
+
+    def replay(self, trace: Path | ItfDocument, said: str | None, seconds: float) -> JobResult:
+        """Steer along an instance's counterexample, whose outcome the manifest may have `said`."""
+        code = self._code
+        document = read_document(trace) if isinstance(trace, Path) else trace
+        correct = replayed(document, self._model, corrected(code.name), self._system, seconds)
+        test = replace(correct.report.summary, omissions=correct.omissions)
+        if isinstance(trace, Path):
+            command = replay_command(trace, self._model.name, code.name)
+            test = replace(test, inputs=replace(test.inputs, command=f"{command} --fixed"))
+        mistake = code.mistakes.get(self._blank.instance)
+        found = self._result(test, is_known=bool(mistake) or code.expected == "diverges")
+        surprises = list(found.surprises)
+        if mistake and test.verdict is NodeVerdict.PASSED:
+            surprises.append(f"{code.name} does not fail, but its manifest lists: {mistake}")
+        if said is not None:
+            flawed = replayed(document, self._model, code.name, self._system, seconds)
+            if flawed.outcome.value != said:
+                surprises.append(f"expected {said} with the flaw, got {flawed.reading.text}")
+        return replace(found, surprises=tuple(surprises), readings=(correct.reading,))
+
+    def _result(self, test: NodeSummary, *, is_known: bool) -> JobResult:
+        found = replace(self._blank, evidence=test, verdict=test.verdict, reason=test.reason)
+        if not test.failures:
+            return found
+        name = self._code.name
+        first = test.failures[0]
+        return replace(
+            found,
+            surprises=() if is_known else (f"{name}: {first.headline}",),
+            details=() if is_known else tuple(test.explanation()),
+            traces={name: first.path} if first.path else {},
+            in_memory={} if first.path else {name: first.document},
+        )

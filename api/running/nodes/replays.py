@@ -1,0 +1,227 @@
+"""Steers free nodes along a trace, or repeats a saved failure, and says what that has shown."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from ....checkers.code.nodes.campaign import repeat_schedule, replay_trace
+from ....checkers.code.nodes.results import NodeResult
+from ....harness.judgement import CodeGrade, ReplayVerdict
+from ....harness.nodes.events import NodeSystem
+from ....harness.replay import IMPLEMENTATION
+from ....harness.simulation.session import LINEARIZABLE
+from ....reports.summaries import NodeVerdict, ReplaySummary
+from ....support.errors import UsageError
+from ....support.limits import Deadline
+from ....support.omissions import Omission, OmissionKind, as_limits
+from ....support.plurals import counted
+from ....support.results import Status
+from ....traces.itf.document import ItfDocument
+from ....traces.trace import Outcome, Trace, TraceError
+from ...catalog.registry import Model
+from ...catalog.settings import assignments
+from ...observer import running_user_code
+from ..conform import SECONDS
+from ..instances import CORRECT
+from ..replay import load
+from ..replay_verdict import ReplayedFile
+from ..saving import SUFFIX
+from .clusters import ClusterPlan, planned
+from .files import decode_failure
+from .verdict import NodeReport, reported
+
+_STAYING_DOUBTS = OmissionKind.OWN_RANDOMNESS, OmissionKind.CUT_SHORT, OmissionKind.OTHER_MODULE
+"""The doubts of a campaign that can also turn the outcome of one trace."""
+
+
+@dataclass(frozen=True)
+class NodeReplay:
+    """A finished replay on free nodes, in which the code has followed `led` steps."""
+
+    document: ItfDocument
+    report: NodeReport
+    outcome: Outcome
+    reading: ReplayVerdict
+    led: int
+    own_doubts: tuple[Omission, ...] = ()
+
+    @property
+    def omissions(self) -> tuple[Omission, ...]:
+        """The limits and doubts. Those about other claims than the trace's are limits here."""
+        general = self.report.summary.omissions
+        staying = [omission for omission in general if omission.kind in _STAYING_DOUBTS]
+        others = as_limits(omission for omission in general if omission not in staying)
+        return *self.own_doubts, *staying, *others
+
+    def _status(self, *, fixed: bool) -> Status:
+        """A spec's trace must be reproduced, unless the code should be `fixed`."""
+        if fixed or self.document.is_of_nodes:
+            return self.reading.mark.status
+        if self.outcome is Outcome.INCONCLUSIVE:
+            return Status.INCONCLUSIVE
+        return Status.HOLDS if self.outcome is Outcome.REPRODUCED else Status.VIOLATED
+
+    def judged(self, *, fixed: bool) -> ReplayedFile:
+        """The outcome, as the result of `replay` keeps it."""
+        return ReplayedFile(
+            path=Path(self.document.path),
+            status=self._status(fixed=fixed),
+            reason=self.reading.detail,
+            word=self.reading.headline,
+            summary=self._summary(),
+            reading=self.reading,
+            nodes=replace(self.report.summary, omissions=self.omissions),
+        )
+
+    def _summary(self) -> ReplaySummary:
+        meta = self.document.required_header()
+        expected = Outcome.NOT_REPRODUCED if self.document.is_of_nodes else Outcome.REPRODUCED
+        return ReplaySummary(
+            trace=self.document.path,
+            model=meta.model,
+            parameters=meta.parameters,
+            flaws=meta.flaws,
+            property=meta.property,
+            length=len(self.document.states),
+            loop=self.document.loop,
+            against=self.report.summary.against,
+            outcome=self.outcome,
+            expected=expected,
+            as_expected=self._status(fixed=False) is Status.HOLDS,
+            on=IMPLEMENTATION,
+            step=self.led,
+            label=None,
+            reason=self.reading.detail,
+            steps=self.led,
+            diff=(),
+            why_not=(),
+            control=None,
+            notes=(),
+            lifted=None,
+            omissions=self.omissions,
+        )
+
+
+def replayed(
+    document: ItfDocument, model: Model, against: str, system: NodeSystem, seconds: float = SECONDS
+) -> NodeReplay:
+    """Replay either kind of file. Raises UsageError, SpecErrors, KeyboardInterrupt."""
+    header = document.required_header()
+    flaws = () if against.endswith(CORRECT) else header.flaws
+    with running_user_code():
+        if document.is_of_nodes:
+            try:
+                plan = planned(model, against, system, set_=assignments(header.parameters))
+            except UsageError as error:
+                raise TraceError(f"{document.path}: {error}") from None
+            return _repeated(document, replace(plan, flaws=flaws))
+        trace = load(document, model, compiles=False).trace
+        plan = planned(model, against, system)
+        plan = plan.changed(plan.sizes_for(trace))
+        flawed = _steered(document, trace, replace(plan, flaws=flaws), seconds)
+        if not (flaws and flawed.report.result.failures):
+            return flawed
+        correct = _steered(document, trace, plan, seconds)
+    if correct.report.result.failures:  # Most code has no switches for flaws.
+        return correct
+    if flawed.outcome is not Outcome.REPRODUCED:
+        return flawed
+    detail = "the code has the flaw switched on"
+    reading = ReplayVerdict(CodeGrade.GOOD, "reproduced, as it should be", detail)
+    return replace(flawed, reading=reading)
+
+
+def _steered(document: ItfDocument, trace: Trace, plan: ClusterPlan, seconds: float) -> NodeReplay:
+    name = Path(document.path).name.removesuffix(SUFFIX)
+    with plan.tester() as tester:
+        result = _finished(replay_trace(tester, name, trace, deadline=Deadline(seconds)))
+        report = reported(plan, tester, result)
+    best = result.steered[0]
+    if result.failures:
+        return _failed(document, report, best.claim, best.led)
+    led = f"led {best.led:,} of {counted(best.steps, 'step')}"
+    if best.is_reproduced or (not best.claim and best.led == best.steps):
+        detail = f"the code has reached {best.claim}" if best.claim else led
+        reading = ReplayVerdict(CodeGrade.GOOD, "reproduced", detail)
+        return NodeReplay(document, report, Outcome.REPRODUCED, reading, best.led)
+    if report.summary.verdict is NodeVerdict.INCONCLUSIVE:
+        return _undecided(document, report, f"{report.summary.reason}; {led}", best.led)
+    doubts = tuple(_unjudged(best.claim, result))
+    if not plan.has_room_for(trace):
+        doubts += (OmissionKind.UNTRIED_TRACE.of(f"{name} (needs more nodes)"),)
+    detail = f"{led}; {best.obstacle or 'nothing has failed'}"
+    reading = ReplayVerdict(CodeGrade.GOOD, "not judged" if doubts else "not reproduced", detail)
+    outcome = Outcome.INCONCLUSIVE if doubts else Outcome.NOT_REPRODUCED
+    return NodeReplay(document, report, outcome, reading, best.led, doubts)
+
+
+def _repeated(document: ItfDocument, plan: ClusterPlan) -> NodeReplay:
+    saved = decode_failure(document)
+    steps = saved.schedule.steps
+    with plan.tester() as tester:
+        for step in steps:
+            if step.node not in tester.layout.hosts:
+                raise TraceError(f"{document.path}: the cluster has no node {step.node!r}")
+        result = _finished(repeat_schedule(tester, saved.schedule, saved.name))
+        report = reported(plan, tester, result)
+    led = len(steps) - result.skipped_steps
+    if result.failures:
+        return _failed(document, report, saved.name, led)
+    if claim := document.required_header().property:
+        is_judged = claim in result.coverage.judged
+    elif saved.schedule.settles:
+        is_judged = result.coverage.is_progress_judged and result.settled > 0
+    else:
+        is_judged = saved.name != LINEARIZABLE or tester.options.answers is not None
+    if not is_judged:
+        return _undecided(document, report, f"{saved.name} could not be judged this time", led)
+    if not (result.is_deterministic and saved.repeats):
+        reason = "nothing has failed this time, but the code has its own randomness"
+        return _undecided(document, report, reason, led)
+    detail = f"nothing has failed in {led:,} of the {counted(len(steps), 'saved step')}"
+    doubts: tuple[Omission, ...] = ()
+    if result.skipped_steps:
+        lost = counted(result.skipped_steps, "step")
+        stale = f"{Path(document.path).name} no longer fits the code, which cannot take {lost}"
+        doubts = (OmissionKind.STALE_SCHEDULE.of(stale),)
+    reading = ReplayVerdict(CodeGrade.GOOD, "not reproduced", detail)
+    summary = replace(report.summary, verdict=NodeVerdict.PASSED, reason=detail)
+    report = replace(report, summary=summary)
+    return NodeReplay(document, report, Outcome.NOT_REPRODUCED, reading, led, doubts)
+
+
+def _finished(result: NodeResult) -> NodeResult:
+    if result.was_interrupted:
+        raise KeyboardInterrupt
+    return result
+
+
+def _failed(document: ItfDocument, report: NodeReport, wanted: str, led: int) -> NodeReplay:
+    first = report.summary.failures[0]
+    if first.name == wanted:
+        reading = ReplayVerdict(CodeGrade.BAD, "reproduced", first.headline)
+        return NodeReplay(document, report, Outcome.REPRODUCED, reading, led)
+    reading = ReplayVerdict(CodeGrade.BAD, "the code fails in another way", first.headline)
+    return NodeReplay(document, report, Outcome.NOT_REPRODUCED, reading, led)
+
+
+def _undecided(document: ItfDocument, report: NodeReport, reason: str, led: int) -> NodeReplay:
+    reading = ReplayVerdict(CodeGrade.OPEN, "inconclusive", reason)
+    summary = replace(report.summary, verdict=NodeVerdict.INCONCLUSIVE, reason=reason)
+    report = replace(report, summary=summary)
+    return NodeReplay(document, report, Outcome.INCONCLUSIVE, reading, led)
+
+
+def _unjudged(claim: str, result: NodeResult) -> Iterator[Omission]:
+    """The doubt about a trace whose own claim could not have failed."""
+    coverage = result.coverage
+    if claim in coverage.lacking:
+        needed = ", ".join(coverage.lacking[claim])
+        yield OmissionKind.UNREPORTED_VARIABLE.of(f"{claim} (needs {needed})")
+    elif claim in coverage.undefined:
+        yield OmissionKind.UNDEFINED_CLAIM.of(claim, coverage.undefined[claim])
+    elif claim and claim not in (*coverage.judged, *coverage.reached, *coverage.unreached):
+        name = result.steered[0].name
+        yield OmissionKind.UNTRIED_TRACE.of(f"{name} ({claim} is not judged on nodes)")
