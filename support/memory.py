@@ -59,3 +59,14 @@ def without_collector() -> Iterator[None]:
     finally:
         if was_on:
             gc.enable()
+
+
+@contextmanager
+def collecting_seldom() -> Iterator[None]:
+    """Collect garbage less often, for work that keeps many objects for a short while."""
+    young, *older = gc.get_threshold()
+    gc.set_threshold(young and max(young, 100_000), *older)  # 0 turns the collector off.
+    try:
+        yield
+    finally:
+        gc.set_threshold(young, *older)

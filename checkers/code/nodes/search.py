@@ -14,6 +14,7 @@ from ....harness.nodes.schedule import NodeSchedule
 from ....harness.nodes.simulator import FaultMix, NodeSimulator
 from ....harness.simulation.session import LINEARIZABLE, SETTLES
 from ....support.limits import Deadline, Limit
+from ....support.memory import collecting_seldom
 from ....traces.trace import Trace
 from .novelty import RareStates, outline
 from .repeating import FailureShrinker, failure_of, states_of
@@ -72,7 +73,8 @@ class NodeSearch:
     def limited(self) -> Iterator[None]:
         """Leave a block at the time limit or an interrupt, and say so in the result."""
         try:
-            yield
+            with collecting_seldom():
+                yield
         except Limit.TIME.reached():
             self.result.is_late = True
         except KeyboardInterrupt:
