@@ -83,11 +83,20 @@ class Channel:
 
     def ask(self, question: str, shape: Shape | None) -> dict[str, Any]:
         """Send a line, and return the object that answers it. Raises ProgramError."""
+        self.exchange(question)
+        return self.parsed(shape)
+
+    def exchange(self, question: str) -> bytes:
+        """Send a line, and return the bytes that answer it. Raises ProgramError."""
         self._question = question
         self._is_waiting = True
-        self._exchange(f"{question}\n".encode())
+        self._transfer(f"{question}\n".encode())
         self._is_waiting = False
         self.received += len(self._answer)
+        return self._answer
+
+    def parsed(self, shape: Shape | None) -> dict[str, Any]:
+        """The last answer as an object. Raises ProgramError."""
         line, _, surplus = self._answer.partition(b"\n")
         try:
             answer = _decode(line.decode())
@@ -153,7 +162,7 @@ class Channel:
             self._read_errors()
         self._process.lifeline.close()
 
-    def _exchange(self, unsent: bytes) -> None:
+    def _transfer(self, unsent: bytes) -> None:
         """Write and read until a line has come. Each pipe is served, so that none blocks it."""
         self._answer = b""
         earlier_errors = self._error_output.size

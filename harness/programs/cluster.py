@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import random
 import shutil
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from ..nodes.events import (
@@ -44,9 +44,15 @@ class JsonMessage:
     """A message of a program, which people see as JSON."""
 
     body: Any
+    _text: str = field(default="", compare=False, repr=False)
+
+    def text(self) -> str:
+        """The message as JSON."""
+        self._text = self._text or encode(self.body)
+        return self._text
 
     def __str__(self) -> str:
-        return quoted(self.body if isinstance(self.body, str) else encode(self.body))
+        return quoted(self.body if isinstance(self.body, str) else self.text())
 
 
 class ProgramCluster:
@@ -60,6 +66,7 @@ class ProgramCluster:
         self._has_ticks = setup.options.tick is not None
         self._may_lose = "no_loss" not in setup.options.needs
         self._stored: dict[str, object] = {}
+        self._known: dict[bytes, Reaction] = {}
         self._messages = 0
         self._last_byte = self.channel.received + MOST_BYTES
         self._is_closed = False
@@ -69,14 +76,18 @@ class ProgramCluster:
     def handle(self, event: NodeEvent) -> Reaction:
         """See `Cluster`."""
         try:
-            reaction = self._reaction(event, self.channel.ask(self._line(event), _REACTION))
-            if event.cut is not None and not reaction.panic:
-                self._crash(event, reaction)
+            answer = self.channel.exchange(self._line(event))
+            reaction = self._whole(event, answer) if event.cut is None else self._cut_short(event)
         except ProgramDied as death:
             if not self._launcher.has_worked:
                 raise
             return Reaction(panic=death.panic)
         self._launcher.has_worked = True
+        self._messages += len(reaction.sent)
+        if self._messages > MOST_MESSAGES:
+            raise self.channel.fault(f"has sent more than {MOST_MESSAGES:,} messages in one run")
+        if self.channel.received > self._last_byte:
+            raise self.channel.fault(f"has written more than {MOST_BYTES >> 20} MiB in one run")
         return reaction
 
     def close(self) -> None:
@@ -109,7 +120,7 @@ class ProgramCluster:
         place = f'"node":{self._names[event.node]},"now":{round(event.now)}'
         if kind is EventKind.DELIVER:
             sender = self._names[event.peer]
-            message = encode(event.message.body)
+            message = event.message.text()
             return f'{{"type":"deliver",{place},"from":{sender},"message":{message}}}'
         if kind is EventKind.TIMEOUT and event.timer == TICK and self._has_ticks:
             return f'{{"type":"tick",{place}}}'
@@ -132,13 +143,32 @@ class ProgramCluster:
                 return {"peer": event.peer}
         return {}
 
-    def _reaction(self, event: NodeEvent, answer: dict[str, Any]) -> Reaction:
+    def _whole(self, event: NodeEvent, answer: bytes) -> Reaction:
+        """The reaction to an event without a crash. Ticks and heartbeats repeat many answers."""
+        reaction = self._known.get(answer)
+        if reaction is None:
+            reaction = self._reaction(event)
+            if reaction.points == len(reaction.sent):  # A store has to be carried out each time.
+                self._known[answer] = reaction
+        return reaction
+
+    def _cut_short(self, event: NodeEvent) -> Reaction:
+        """The reaction to an event that ends in a crash, of which the program is then told."""
+        reaction = self._reaction(event)
+        reaction.state = None
+        reaction.answers.clear()
+        if event.kind is not EventKind.CRASH and not reaction.panic:
+            crash = NodeEvent(EventKind.CRASH, event.node, event.now)
+            self.channel.exchange(self._line(crash))
+            reaction.panic = self._reaction(crash).panic
+        return reaction
+
+    def _reaction(self, event: NodeEvent) -> Reaction:
+        answer = self.channel.parsed(_REACTION)
         if panic := answer.get("panic"):
             return Reaction(panic=quoted_lines(panic) or "panic")
         if event.kind is EventKind.CRASH:
             return Reaction()
-        if self.channel.received > self._last_byte:
-            raise self.channel.fault(f"has written more than {MOST_BYTES >> 20} MiB in one run")
         reaction = Reaction(answer.get("state"))
         if (stored := answer.get("store")) is not None:
             reaction.points = 1
@@ -154,9 +184,6 @@ class ProgramCluster:
 
     def _take_effects(self, event: NodeEvent, effects: list[Any], reaction: Reaction) -> None:
         """Carry out the sends and stores in their order, up to the crash if there is one."""
-        self._messages += len(effects)
-        if self._messages > MOST_MESSAGES:
-            raise self.channel.fault(f"has sent more than {MOST_MESSAGES:,} messages in one run")
         count = len(effects)
         if event.cut is not None and (reaction.points or self._can_hold_back(effects)):
             effects = effects[: max(0, event.cut.effects - reaction.points)]
@@ -209,12 +236,3 @@ class ProgramCluster:
         if entry.get("id") is None:
             raise self.channel.wrong_type(f'"id" of {place}', None, "the id of a request")
         return ClientAnswer(entry["id"], entry.get("value"), bool(entry.get("refused")))
-
-    def _crash(self, event: NodeEvent, reaction: Reaction) -> None:
-        """Take a node down after an event that was cut short."""
-        reaction.state = None
-        reaction.answers.clear()
-        if event.kind is not EventKind.CRASH:
-            crash = NodeEvent(EventKind.CRASH, event.node, event.now)
-            answer = self.channel.ask(self._line(crash), _REACTION)
-            reaction.panic = self._reaction(crash, answer).panic

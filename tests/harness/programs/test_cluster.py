@@ -90,6 +90,16 @@ def test_a_crash_keeps_the_sends_and_stores_before_it(echo, answer, needs, outco
         cluster.close()
 
 
+def test_an_answer_that_repeats_has_its_effects_again(echo):
+    cluster = opened(echo)
+    for value in (1, 2, 1):
+        deliver(cluster, {"store": value})
+    assert start(cluster).state["stored"] == 1
+    counts = [len(deliver(cluster, {"send": [FIRST]}, cut).sent) for cut in (None, 0, None)]
+    assert counts == [1, 0, 1]
+    cluster.close()
+
+
 def test_each_life_has_a_seed_that_other_nodes_do_not_change(echo):
     def seeds(seed, nodes):
         cluster = opened(echo, seed)

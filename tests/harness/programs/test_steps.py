@@ -102,8 +102,8 @@ def test_right_code_conforms(run, variant, workers):
     ("mistake", "outcome", "reason"),
     [
         ("old_token", "state_mismatch", "it returns 0"),
-        ("throws", "raised", "RangeError: no such lease"),
         *when_deep(
+            ("throws", "raised", "RangeError: no such lease"),
             ("wrong_reply", "state_mismatch", "differ in replies"),
             ("steals", "unexpected_effect", "the spec does not allow acquire"),
         ),
