@@ -7,6 +7,7 @@ import inspect
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 
+from ....support.annotations import signature_of
 from ....support.errors import UsageError
 from ....support.suggestions import brief, unknown
 from ...base.diagnostics import SpecErrors
@@ -191,7 +192,7 @@ class ReportedClass:
             if name not in self.variables:
                 decoder = self._decoder(name, self._program.hints.read(hint))
                 self._declare(name, decoder, decoder.blank(), Durability.PLAIN)
-        others = list(inspect.signature(function).parameters)[1:]
+        others = list(signature_of(function).parameters)[1:]
         if not mark.on:
             _require_states(function, (1, 2))
         key = f"{function.__module__}.{function.__qualname__}"
@@ -209,7 +210,7 @@ class ReportedClass:
             if isinstance(trigger, str) and trigger not in actions:
                 return unknown(f"action {place}", trigger, actions)
             offered = actions[trigger].parameters if isinstance(trigger, str) else {}
-            for name in list(inspect.signature(function).parameters)[1:]:
+            for name in list(signature_of(function).parameters)[1:]:
                 if name not in offered:
                     return unknown(f"parameter {place}", name, offered)
         return None
@@ -337,7 +338,7 @@ def _kind_of(function: Function) -> Any:
 
 
 def _require_states(function: Function, counts: Collection[int]) -> None:
-    if len(inspect.signature(function).parameters) not in counts:
+    if len(signature_of(function).parameters) not in counts:
         forms = "(spec) or (before, spec)" if 1 in counts else "(before, spec)"
         raise UsageError(f"the rule {function.__name__} has to take {forms}")
 

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import inspect
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
-from ....support.annotations import annotations_of
+from ....support.annotations import annotations_of, signature_of
 from ...base.sources import own_names
 from ...cpython.program import SpecProgram
 from ...declare.code_rules import rule_mark
@@ -35,7 +34,7 @@ def marked_functions(program: SpecProgram, claims: Iterable[Function]) -> list[F
 
 def subject_of(function: Function) -> Any:
     """The annotation of the first parameter: a class, an unresolved name, or None."""
-    first = next(iter(inspect.signature(function).parameters), "")
+    first = next(iter(signature_of(function).parameters), "")
     hint = annotations_of(function).get(first)
     if isinstance(hint, str):
         name = hint.strip("'\"").partition("[")[0].rpartition(".")[2]

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any
 
-from ....support.suggestions import brief
+from ....support.suggestions import brief, suggestion
 from ...cpython.declared_types import DeclaredInt
 from ...runtime.collections import Nodes
 from ...values.core import Node, Text, Value, singular
@@ -226,9 +226,9 @@ class MemberDecoder(Decoder):
         if not self._exact or not isinstance(name, str) or not name:
             raise self.wrong(report)
         if name not in self._extra:
-            for known, member in self._exact.items():
+            for known in self._exact:
                 if _is_misspelt(_folded(name), _folded(known)):
-                    raise self.wrong(report, f"did you mean {_written(member)}?")
+                    raise self.wrong(report, suggestion(name, [known.lower()], cutoff=0))
         return self._extra.setdefault(name, Text(name))
 
     def decode_key(self, report: Any) -> Value:

@@ -111,13 +111,15 @@ class ClaimMonitor:
         host = event.node
         cluster = self._cluster
         occurrences = self._occurrences(event)
+        restarted = ""
         is_step = host not in cluster.silent
         durable = cluster.shares[host].durable
         if event.kind is EventKind.CRASH or event.cut is not None:
+            is_cut = event.kind is not EventKind.CRASH
             if durable:
-                self._timeline.roll_back(host)
+                self._timeline.crash(host, is_cut=is_cut)
                 self._tracker.forget_results()
-            cluster.crash(host, is_cut=event.kind is not EventKind.CRASH)
+            cluster.crash(host, is_cut=is_cut)
             if host not in self._crashed:
                 self._crashed.add(host)
                 occurrences += self._crashes[host]
@@ -125,10 +127,11 @@ class ClaimMonitor:
             cluster.report(host, recorded.reaction.state)
             if host in self._crashed:
                 self._crashed.remove(host)
+                restarted = host
                 occurrences += self._restarts[host]
         is_same = cluster.reported is self._timeline.now.observation.reported
         if occurrences or self.broken or not is_same or durable is not cluster.shares[host].durable:
-            self._advance(occurrences, is_step=is_step)
+            self._advance(occurrences, restarted, is_step=is_step)
         return self.broken[0] if self.broken else None
 
     def _occurrences(self, event: NodeEvent) -> list[Occurrence]:
@@ -145,9 +148,9 @@ class ClaimMonitor:
             occurrences.append(Occurrence(Kind.REQUEST, request.action, arguments))
         return occurrences
 
-    def _advance(self, occurrences: Sequence[Occurrence], *, is_step: bool) -> None:
+    def _advance(self, occurrences: Sequence[Occurrence], restarted: str, *, is_step: bool) -> None:
         before = self._timeline.now
-        self._timeline.advance(occurrences)
+        self._timeline.advance(occurrences, restarted)
         tracker = self._tracker
         tracker.muted = self.muted
         tracker.wanted = self.wanted
@@ -188,6 +191,8 @@ class ClaimMonitor:
         )
         if gap:
             self._tracker.note(goal, cause_of(gap, self._timeline.now))
+            return False
+        if not read.isdisjoint(self._timeline.uncertain):
             return False
         return not holds or not read.isdisjoint(self._timeline.now.observation.awaited)
 

@@ -40,12 +40,19 @@ class Timeline:
         self._history = history
         self.now = history.start(Observation(cluster.reported, (), cluster.awaited))
         self._past = [_Moment(self.now, {})]
+        self._cuts: dict[str, tuple[Named, Named]] = {}
+        self.uncertain: set[str] = set()
+        """The derived variables that may lack something, so that the run cannot judge them."""
 
-    def advance(self, occurrences: Sequence[Occurrence]) -> None:
-        """Add the state that the cluster reports after some steps."""
+    def advance(self, occurrences: Sequence[Occurrence], restarted: str) -> None:
+        """Add the state that the cluster reports after some steps, and perhaps a restart."""
         cluster = self._cluster
         observation = Observation(cluster.reported, occurrences, cluster.awaited)
         self.now = self._history.after(self.now, observation)
+        if restarted in self._cuts:
+            self._review_cut(restarted)
+        if self.uncertain:
+            self.now.observation = observation._replace(awaited=cluster.awaited | self.uncertain)
         unsynced = {
             host: _Unsynced(share.values, share.durable)
             for host, share in cluster.shares.items()
@@ -55,7 +62,24 @@ class Timeline:
             self._past.clear()
         self._past.append(_Moment(self.now, unsynced))
 
-    def roll_back(self, host: str) -> None:
+    def _review_cut(self, host: str) -> None:
+        """If more has survived than was durable, the cut event may have acknowledged all of it."""
+        durable, undone = self._cuts.pop(host)
+        if not durable.items() <= self._cluster.shares[host].values.items():
+            self.uncertain.update(
+                name for name in undone if undone[name] != self.now.values.get(name)
+            )
+
+    def crash(self, host: str, *, is_cut: bool) -> None:
+        """Undo the changes of a host that are not durable."""
+        old = self.now.values
+        self._roll_back(host)
+        if is_cut:
+            derived = old.keys() - self._cluster.reported.keys()
+            undone = {name: old[name] for name in derived if old[name] != self.now.values.get(name)}
+            self._cuts[host] = self._cluster.shares[host].durable, undone
+
+    def _roll_back(self, host: str) -> None:
         """Derive the history again, as if a host had never made the changes that are not durable.
 
         A step property then sees its crash start from the durable values.

@@ -204,6 +204,19 @@ def test_a_crash_undoes_only_the_history_that_was_not_durable(memory_and_disk, k
     assert {(x.term, x.candidate.index + 1) for x in cluster.state["votes"]} == kept | {(9, 2)}
 
 
+@pytest.mark.parametrize(
+    ("term", "vote", "broken"), [(2, 3, []), (0, None, ["leaders-have-a-majority"])]
+)
+def test_a_cut_event_may_have_saved_and_sent_several_votes(term, vote, broken):
+    cluster = election()
+    cluster.report(2, current_term=1, voted_for=2)
+    cluster.report(1, current_term=NotDurable(1, 0), voted_for=NotDurable(2, None))
+    cluster.report(1, current_term=NotDurable(2, 0), voted_for=NotDurable(3, None))
+    cluster.cut(1)
+    assert not cluster.start(1, current_term=term, voted_for=vote)
+    assert cluster.report(2, role="leader") == broken
+
+
 def test_the_election_model_derives_votes_and_leaders():
     cluster = election()
     assert not cluster.report(1, current_term=40, voted_for=1)
