@@ -77,7 +77,11 @@ $(UV): | $(STAMP)
 
 # The same tests with all their seeds and sizes, and those that need TLC.
 test-deep: bytecode browser $(UV) $(if $(QUORATE_TLC),,$(TLC))
-	@sh .ci/system-package java default-jre-headless
+	@sh .ci/system-package javac default-jdk-headless
+	@sh .ci/system-package go golang-go
+	@sh .ci/system-package cargo cargo
+	@sh .ci/system-package rustfmt rustfmt
+	@sh .ci/system-package node nodejs
 	@sh .ci/system-package etcd etcd-server
 	@sh .ci/system-package qemu-aarch64 qemu-user
 	@sh .ci/make-arm $(VENV)/arm $(UV)

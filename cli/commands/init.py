@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 from typing import Annotated
 
@@ -14,6 +15,7 @@ from ...api.catalog.schema import schema_text
 from ...support.errors import UsageError
 from ...support.results import CommandResult, Status
 from ...traces.display.fitting import Line
+from ..scaffolding.languages import LANGUAGES
 from ..scaffolding.project import ProjectScaffold, plan_scaffold, write
 from ..terminal.options import path_argument
 from ..terminal.screen import heading, present
@@ -30,6 +32,13 @@ _MISTAKES = """\
   In specs/server.py, delete the line with `await self.save`. `conform` finds it.
   With --watch, each runs again when you save.\
 """
+_NEXT_WITH_NODES = """\
+  quorate conform my-raft     the nodes keep Raft's claims under faults
+  quorate ci                  the same, as the workflow runs it\
+"""
+_MISTAKE_IN_NODES = """\
+  In specs/{}, delete the line with `the election restriction`. `conform` finds it.\
+"""
 
 
 @guarded()
@@ -40,26 +49,38 @@ def command(
     schema: Annotated[
         bool, typer.Option("--schema", help="Only print the JSON schema of manifests.")
     ] = False,
+    nodes: Annotated[
+        str | None,
+        typer.Option(
+            "--nodes",
+            metavar="LANGUAGE",
+            help=f"Write a project that tests your own Raft instead: {', '.join(LANGUAGES)}.",
+        ),
+    ] = None,
 ) -> CommandResult[object]:
     """Write a small project: spec, asyncio code, adapter, manifest, test and workflow."""
     if schema:
         if folder is not None:
             raise UsageError("--schema prints the schema, and takes no folder")
+        if nodes is not None:
+            raise UsageError("--schema prints the schema, and takes no --nodes")
         tell(schema_text(), nl=False)
         return CommandResult(Status.HOLDS, "printed", "the schema of manifests", None)
-    plan = plan_scaffold(folder or Path())
+    plan = plan_scaffold(folder or Path(), nodes)
     write(plan)
     into = "" if plan.folder.samefile(".") else f" into {plan.folder}"
     result = CommandResult(Status.HOLDS, f"Wrote an example{into}:", "", plan)
-    present(result, _details, whole=True)
+    present(result, partial(_details, nodes=nodes), whole=True)
     return result
 
 
-def _details(plan: ProjectScaffold) -> Iterator[Line]:
+def _details(plan: ProjectScaffold, nodes: str | None) -> Iterator[Line]:
     yield from (f"  {file.name:<31}{file.about}" for file in plan.files)
     yield from (Text(f"Note: {note}.", "yellow") for note in plan.notes)
     yield heading("Try:")
     if not plan.folder.samefile("."):
         here = "./" if str(plan.folder).startswith("-") else ""
         yield Text(f"  cd {here}{shlex.quote(str(plan.folder))}", no_wrap=True)
-    yield from (_NEXT, heading("Then plant a mistake:"), _MISTAKES)
+    yield _NEXT if nodes is None else _NEXT_WITH_NODES
+    yield heading("Then plant a mistake:")
+    yield _MISTAKES if nodes is None else _MISTAKE_IN_NODES.format(LANGUAGES[nodes].raft)

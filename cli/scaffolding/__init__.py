@@ -1,1 +1,1 @@
-"""`quorate init`: the example project in `template/`, and how it is written."""
+"""`quorate init`: the example projects in `template/`, and how they are written."""

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import contextlib
 import os
+import shutil
 from dataclasses import dataclass, field
 from pathlib import Path
+from string import Template
 
 from ...api.catalog.configuration import configured
 from ...api.catalog.loading import PROJECT
@@ -15,6 +17,7 @@ from ...support import toml
 from ...support.errors import UsageError
 from ...support.installation import ROOT
 from . import requirement
+from .languages import language_named
 
 TEMPLATE = Path(__file__).with_name("template")
 _COPIED = {
@@ -24,9 +27,14 @@ _COPIED = {
     "specs/manifest.toml": ("manifest.toml", "what to check, and what to expect"),
     "specs/README.md": ("guide.md", "what to try"),
     "tests/test_election.py": ("test_election.py", "the same checks for pytest"),
-    ".github/workflows/quorate.yml": ("workflow.yml", "runs `quorate ci` on GitHub"),
 }
 """The template and the purpose of each file."""
+_FILLED_IN = {
+    "specs/manifest.toml": ("nodes/manifest.toml.in", "attaches the code to the model `raft`"),
+    "specs/README.md": ("nodes/guide.md", "what to try"),
+}
+"""The same for the files that the projects of nodes share."""
+_WORKFLOW = ".github/workflows/quorate.yml"
 _CONFIGURATION = '[tool.quorate]\nmanifests = ["specs"]\n'
 _REQUIREMENTS = "specs/requirements.txt"
 
@@ -50,22 +58,32 @@ class ProjectScaffold:
     notes: list[str] = field(default_factory=list)
 
 
-def plan_scaffold(folder: Path) -> ProjectScaffold:
-    """Decide what to write. Raises UsageError if one of the example's names is taken."""
+def plan_scaffold(folder: Path, nodes: str | None = None) -> ProjectScaffold:
+    """Decide what to write: the election, or a Raft in the language that `nodes` names.
+
+    Raises UsageError if one of the example's names is taken.
+    """
+    command = "quorate init" if nodes is None else f"quorate init --nodes {nodes}"
     if Path(os.path.realpath(folder)).is_relative_to(ROOT):  # All code there counts as ours.
+        outside = ROOT.parent / ("election" if nodes is None else "my-raft")
         raise UsageError(
             f"nothing was written: {folder} is inside Quorate's own folder\n"
-            f"  choose one outside it: quorate init {os.path.relpath(ROOT.parent / 'election')}"
+            f"  choose one outside it: {command} {os.path.relpath(outside)}"
         )
     plan = ProjectScaffold(folder)
-    for name, (template, about) in _COPIED.items():
-        plan.files.append(ScaffoldFile(name, _template(template), about))
+    if nodes is None:
+        for name, (template, about) in _COPIED.items():
+            plan.files.append(ScaffoldFile(name, _template(template), about))
+    else:
+        _add_raft(plan, nodes)
+    workflow = _template("workflow.yml")
+    plan.files.append(ScaffoldFile(_WORKFLOW, workflow, "runs `quorate ci` on GitHub"))
     plan.files.append(ScaffoldFile("specs/manifest.schema.json", schema_text(), "for your editor"))
     _require_quorate(plan)
     if taken := [one.name for one in plan.files if os.path.lexists(folder / one.name)]:
         raise UsageError(
             f"nothing was written: {folder} already has {', '.join(taken)}\n"
-            "  `quorate init FOLDER` writes the example into another folder"
+            f"  `{command} FOLDER` writes the example into another folder"
         )
     _configure(plan)
     if not os.path.lexists(folder / ".gitignore"):
@@ -73,6 +91,24 @@ def plan_scaffold(folder: Path) -> ProjectScaffold:
     else:
         plan.notes.append("counterexamples go to quorate-traces/, which .gitignore can leave out")
     return plan
+
+
+def _add_raft(plan: ProjectScaffold, nodes: str) -> None:
+    language = language_named(nodes)
+    for name, about in language.sources().items():
+        plan.files.append(ScaffoldFile(f"specs/{name}", _template(f"nodes/{nodes}/{name}"), about))
+    for name, (template, about) in _FILLED_IN.items():
+        text = Template(_template(template)).substitute(language.placeholders())
+        plan.files.append(ScaffoldFile(name, text, about))
+    if nodes == "python":
+        test = _template("nodes/python/test_my_raft.py")
+        plan.files.append(ScaffoldFile("tests/test_my_raft.py", test, "the same check for pytest"))
+    if "build" in language.implementation:
+        plan.files.append(ScaffoldFile("specs/.gitignore", "/build/\n", "leaves out the build"))
+    if missing := [tool for tool in language.tools if not shutil.which(tool)]:
+        plan.notes.append(
+            f"first install {language.toolchain} or later: {missing[0]} is not on the PATH"
+        )
 
 
 def _template(name: str) -> str:

@@ -8,6 +8,7 @@ from ...api.catalog import registry
 from ...api.catalog.layers import layers_of
 from ...api.running.engines import ENGINES
 from ..commands.table import COMMANDS, app, load_command
+from ..scaffolding.languages import LANGUAGES
 from .names import ModelCompletions, Words
 
 
@@ -32,6 +33,8 @@ def _choices(metavar: str) -> list[str]:
     match metavar.strip("[]"):
         case "ENGINE":
             return list(ENGINES)
+        case "LANGUAGE":
+            return list(LANGUAGES)
         case "TARGET":
             from ...api.catalog.targets import built_in_targets
 

@@ -1,0 +1,207 @@
+// Package quorate speaks version 1 of Quorate's JSON lines. It fits any protocol: keep it as it is.
+package quorate
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"log"
+	"math/rand"
+	"os"
+	"runtime/debug"
+)
+
+// Node is one life of a node. Each method finishes its work before it returns.
+// With the options "tick" and "connections" it also needs Tick() and Disconnected(peer string).
+type Node interface {
+	Request(request Request)
+	State() map[string]any
+	Receive(from string, message json.RawMessage)
+	Timeout(timer string)
+}
+
+// Request is a client's request: an action of the spec, or "read".
+type Request struct {
+	ID        int
+	Action    string
+	Arguments map[string]json.RawMessage
+}
+
+// Cluster is the same for all nodes of a run.
+type Cluster struct {
+	Nodes      []string
+	Parameters map[string]any
+	Flaws      []string
+}
+
+// Context is the network, disk, clock and clients of one node, from its start to its crash.
+type Context struct {
+	Cluster
+	Name   string
+	Peers  []string
+	Stored json.RawMessage // the last value that the node stored before this start
+	Folder string          // a folder of its own, whose files survive a crash
+	Now    int64           // the node's clock, in milliseconds
+
+	node     Node
+	random   *rand.Rand
+	reaction reaction
+}
+
+// Send sends any value that encoding/json can encode.
+func (c *Context) Send(to string, message any) {
+	c.reaction.Send = append(c.reaction.Send, object{"to": to, "message": encode(message)})
+}
+
+// Store replaces the value that survives a crash.
+func (c *Context) Store(value any) {
+	c.reaction.Send = append(c.reaction.Send, object{"store": encode(value)})
+}
+
+// SetTimer starts or restarts a timer.
+func (c *Context) SetTimer(timer string, milliseconds int) {
+	c.reaction.Timers[timer] = milliseconds
+}
+
+// CancelTimer stops a timer.
+func (c *Context) CancelTimer(timer string) {
+	c.reaction.Timers[timer] = nil
+}
+
+// Answer tells a client that its request has succeeded.
+func (c *Context) Answer(id int, value any) {
+	c.reaction.Answers = append(c.reaction.Answers, object{"id": id, "value": encode(value)})
+}
+
+// Refuse tells a client that its request will never take effect. In doubt, do not answer.
+func (c *Context) Refuse(id int) {
+	c.reaction.Answers = append(c.reaction.Answers, object{"id": id, "refused": true})
+}
+
+// Random returns a number below limit. It follows the run's seed, so the run can be repeated.
+func (c *Context) Random(limit int) int {
+	return c.random.Intn(limit)
+}
+
+// Decode reads a message, an argument or a stored value. One that is absent gives the zero value.
+func Decode[T any](data json.RawMessage) T {
+	var value T
+	if len(data) > 0 {
+		if err := json.Unmarshal(data, &value); err != nil {
+			panic(err)
+		}
+	}
+	return value
+}
+
+// Serve runs nodes until the input ends. A panic in a node is reported as a finding.
+func Serve(start func(*Context) Node, options map[string]any) {
+	input := json.NewDecoder(os.Stdin)
+	output := json.NewEncoder(os.Stdout)
+	os.Stdout = os.Stderr // This keeps fmt.Println out of the protocol.
+	p := program{start: start, options: options}
+	for {
+		var e event
+		if err := input.Decode(&e); err == io.EOF {
+			return
+		} else if err != nil {
+			log.Fatal(err)
+		}
+		if err := output.Encode(p.handle(e)); err != nil {
+			log.Fatal(err)
+		}
+	}
+}
+
+type object = map[string]any
+
+type event struct {
+	Cluster
+	Request
+	Type, Node, From, Peer, Timer, Folder string
+	Now, Seed                             int64
+	Message, Stored                       json.RawMessage
+}
+
+type reaction struct {
+	State   object   `json:"state,omitempty"`
+	Send    []object `json:"send,omitempty"`
+	Timers  object   `json:"timers,omitempty"`
+	Answers []object `json:"answers,omitempty"`
+	Panic   string   `json:"panic,omitempty"`
+}
+
+type program struct {
+	start   func(*Context) Node
+	options object
+	cluster Cluster
+	running map[string]*Context
+}
+
+func (p *program) handle(e event) any {
+	switch e.Type {
+	case "hello":
+		return object{"version": 1, "mode": "nodes", "options": p.options}
+	case "reset":
+		p.cluster = e.Cluster
+		p.running = map[string]*Context{}
+		return object{}
+	case "crash":
+		delete(p.running, e.Node)
+		return object{}
+	case "start":
+		p.running[e.Node] = newContext(p.cluster, e)
+	}
+	return p.react(p.running[e.Node], e)
+}
+
+func (p *program) react(c *Context, e event) (result reaction) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			result.Panic = fmt.Sprintf("panic: %v\n%s", cause, debug.Stack())
+		}
+	}()
+	c.Now = e.Now
+	c.reaction = reaction{Timers: object{}}
+	switch e.Type {
+	case "start":
+		c.node = p.start(c)
+	case "request":
+		c.node.Request(e.Request)
+	case "deliver":
+		c.node.Receive(e.From, e.Message)
+	case "timeout":
+		c.node.Timeout(e.Timer)
+	case "tick":
+		c.node.(interface{ Tick() }).Tick()
+	case "disconnect":
+		c.node.(interface{ Disconnected(string) }).Disconnected(e.Peer)
+	}
+	c.reaction.State = c.node.State()
+	return c.reaction
+}
+
+func newContext(cluster Cluster, start event) *Context {
+	c := &Context{
+		Cluster: cluster,
+		Name:    start.Node,
+		Stored:  start.Stored,
+		Folder:  start.Folder,
+		random:  rand.New(rand.NewSource(start.Seed)),
+	}
+	for _, name := range cluster.Nodes {
+		if name != c.Name {
+			c.Peers = append(c.Peers, name)
+		}
+	}
+	return c
+}
+
+// encode runs at once, so that a later change by the node cannot reach what it has sent or stored.
+func encode(value any) json.RawMessage {
+	data, err := json.Marshal(value)
+	if err != nil {
+		panic(err)
+	}
+	return data
+}
