@@ -446,6 +446,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
                 continue
             if not (task in self._logged or isinstance(task._exception, kinds)):
                 continue
+            if self.on_error is not None:  # The run goes on, and is not to hear of it again.
+                self._failed.pop(task, None)
             unread = task._log_traceback
             task._log_traceback = False
             error = task._exception

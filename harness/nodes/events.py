@@ -95,6 +95,8 @@ class Reaction:
     """The number of writes and sends, between which the node could have crashed."""
     panic: str = ""
     """The error that has ended the node: a line that names it, and then any details."""
+    goes_on: bool = False
+    """True if the panic has ended only a callback, task or thread. The reaction is complete."""
 
 
 class RecordedEvent(NamedTuple):

@@ -243,7 +243,8 @@ class NodeRun:
             return
         reaction = self._cluster.handle(event)
         recorded = RecordedEvent(event, reaction, sent_by)
-        self.violated = RAISES if reaction.panic else self._watch(recorded)
+        has_died = reaction.panic and not reaction.goes_on
+        self.violated = RAISES if has_died else self._watch(recorded)
         status = self.nodes[event.node]
         status.clock = event.now
         status.is_up = event.cut is None

@@ -39,7 +39,7 @@ def states_of(tester: NodeTester, history: Sequence[RecordedEvent]) -> Iterator[
     """The state after each event of a history. No code runs for this."""
     tester.monitor.begin()
     for recorded in history:
-        if not recorded.reaction.panic:
+        if recorded.reaction.goes_on or not recorded.reaction.panic:
             tester.monitor.see(recorded)
         yield dict(tester.monitor.state)
 

@@ -143,7 +143,7 @@ class NodeSearch:
         violation = tester.violation(run)
         faulty_steps = len(run.steps)
         was_stuck = SETTLES in self.found or self.result.undecided_progress  # That takes long.
-        if violation is None and settles and not was_stuck:
+        if violation is None and settles and (not was_stuck or tester.monitor.is_lagging()):
             violation = tester.settle(run, self.result, self._deadline)
         if violation is None and LINEARIZABLE not in self.found:
             violation = tester.judge_answers(run, self.result)

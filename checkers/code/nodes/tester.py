@@ -109,6 +109,8 @@ class NodeTester:
             yield NodeRun(cluster, setup, watch, longest_delay)
 
     def _see(self, recorded: RecordedEvent) -> str | None:
+        if recorded.reaction.panic and RAISES not in self.monitor.muted:
+            return RAISES
         try:
             return self.monitor.see(recorded)
         except UsageError as error:

@@ -154,6 +154,8 @@ class NodeLife:
             if not (crashes or self._is_over):
                 self._report()
         self._raise_mistake()
+        if self._run.files.disk.unsynced and not self._setup.options.power_loss:
+            self._run.files.disk.settle(lambda _: True)  # Each write looks at all unsynced ones.
         if crashes and not self._is_over:
             self._crash()
         if self._host.dead:
@@ -225,7 +227,7 @@ class NodeLife:
     def _raised(self, error: BaseException) -> None:
         """Judge an exception that has ended a callback, a task or a thread."""
         if not self._survives(error):
-            self._fail(error)
+            self._fail(error, is_fatal=False)
 
     def _survives(self, error: BaseException) -> bool:
         """True for the ways in which the handler of a broken connection usually ends."""
@@ -243,16 +245,18 @@ class NodeLife:
         self._fail(SystemExit(f"os._exit({status}) ({caller()})"))
         raise HostDied
 
-    def _fail(self, error: BaseException) -> None:
+    def _fail(self, error: BaseException, *, is_fatal: bool = True) -> None:
         if self._is_over or self._run.scheduler.ending is not None:
             return
         is_first_start = self._event.kind is EventKind.START and not self._restarts
         with unscheduled():
             if is_first_start or is_glue_mistake(error, self._node_class):
                 self._mistake = glue_error(self._name, error)
-            else:
+            elif is_fatal or not self._reaction.panic:
                 self._reaction.panic = panic_text(error, self._output.last_lines())
-        self._stop()
+                self._reaction.goes_on = not is_fatal
+        if is_fatal or self._mistake is not None:
+            self._stop()
 
     def _raise_mistake(self) -> None:
         run = self._run
@@ -302,5 +306,6 @@ class NodeLife:
             for loop in run.loops:
                 loop.set_exception_handler(lambda *_: None)
             run.close()
+        del threads.local.threads  # It would keep this life's objects from being finalized.
         if run.threads.alive:
             abandon_thread()

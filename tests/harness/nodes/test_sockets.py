@@ -358,6 +358,10 @@ class TestCluster:
     def test_an_exception_is_a_panic_unless_it_is_named(self, ask):
         with driven(observer_with(request=ask)) as driver:
             assert driver.ask("a").panic.startswith("KeyError: 'term' (test_sockets.py:")
+            assert driver.last["a"].goes_on
+            driver.disconnect()
+            assert driver.last["a"].state == {"seen": []}
+            assert len(driver.panics) == 1
         with driven(observer_with(request=ask), survives=["LookupError"]) as driver:
             assert not driver.ask("a").panic
 
@@ -369,6 +373,7 @@ class TestCluster:
         with driven(observer_with(start=lambda node: (node.folder / "lock").mkdir())) as driver:
             driver.crash("a")
             assert driver.start("a").panic.startswith("FileExistsError")
+            assert not driver.last["a"].goes_on
 
     def test_there_is_no_state_while_it_starts_or_holds_the_lock(self):
         class Slow(SocketNode):

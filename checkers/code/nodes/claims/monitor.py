@@ -196,6 +196,10 @@ class ClaimMonitor:
             return False
         return not holds or not read.isdisjoint(self._timeline.now.observation.awaited)
 
+    def is_lagging(self) -> bool:
+        """True if a claim that may lag is false now, and is not muted."""
+        return not self.muted.issuperset(self._false_since)
+
     def overdue(self) -> str | None:
         """A claim that may lag, but has been false for all or most of the time without faults."""
         for name, since in self._false_since.items():
