@@ -185,3 +185,12 @@ def _read(file: Path) -> str:
         return os.fsdecode(file.read_bytes())
     except OSError:
         return ""
+
+
+def memory_folder() -> str | None:
+    """A folder whose files are in memory, if there is one with a gibibyte to spare."""
+    folder = "/dev/shm"
+    if not os.access(folder, os.W_OK):
+        return None
+    status = os.statvfs(folder)
+    return folder if status.f_bavail * status.f_frsize >= 1 << 30 else None

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from contextlib import ExitStack
 from pathlib import Path
 
+from ....support.system import memory_folder
 from ...event_loop.intercepting import intercepting, number_newer_classes
 from ..base import FreeNode, options_of, require_plain_methods
 from ..events import ClusterSetup, EventKind, NodeEvent, NodeSystem, Reaction
@@ -80,7 +81,7 @@ class SocketCluster:
         self._node_class = node_class
         self._setup = setup
         self._compiled = compiled
-        self._folder = tempfile.TemporaryDirectory(prefix="quorate-nodes-")
+        self._folder = tempfile.TemporaryDirectory(prefix="quorate-nodes-", dir=memory_folder())
         self._network = ClusterNetwork(setup.nodes)
         self._lives: dict[str, list[NodeLife]] = {name: [] for name in setup.nodes}
         self._was_collecting = gc.isenabled()
