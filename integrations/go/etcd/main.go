@@ -22,6 +22,7 @@ const entriesPerSnapshot = 3
 
 var (
 	forgetVote = flag.Bool("forget-vote", false, "do not write the vote to the disk")
+	reportNext = flag.Bool("report-next", false, "report next_index too")
 	unseeded   = flag.Bool("unseeded", false, "leave the library its own random timeouts")
 )
 
@@ -217,10 +218,13 @@ func (s *server) report() lines.Object {
 		}
 	}
 	matched := lines.Object{}
+	next := lines.Object{}
 	for position, name := range s.nodes {
-		matched[name] = status.Progress[uint64(position+1)].Match
+		progress := status.Progress[uint64(position+1)]
+		matched[name] = progress.Match
+		next[name] = progress.Next
 	}
-	return lines.Object{
+	state := lines.Object{
 		"current_term": status.Term,
 		"role":         strings.ToLower(strings.TrimPrefix(status.RaftState.String(), "State")),
 		"voted_for":    vote,
@@ -228,6 +232,10 @@ func (s *server) report() lines.Object {
 		"commit_index": status.Commit,
 		"match_index":  matched,
 	}
+	if *reportNext {
+		state["next_index"] = next
+	}
+	return state
 }
 
 func main() {
