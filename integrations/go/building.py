@@ -38,16 +38,20 @@ def obstacle(name: str) -> str:
     return f"{library.import_path} needs Debian's packages golang-go and {library.package}"
 
 
-def build(name: str) -> Path:
-    """Bring a program in the cache up to date, and return its path. Raises UsageError."""
+def build(name: str, source: Path | None = None) -> Path:
+    """Bring a program in the cache up to date, and return its path. Raises UsageError.
+
+    `source` is the folder of another program than the glue, on the same library.
+    """
     if reason := obstacle(name):
         raise UsageError(reason)
-    program = cache_directory().absolute() / "go" / name
+    source = source or Path(__file__).resolve().parent / name
+    program = cache_directory().absolute() / "go" / source.name
     built = programs.run(
         ["go", "build", f"-tags={LIBRARIES[name].tags}", "-o", str(program)],
-        cwd=Path(__file__).resolve().parent / name,
+        cwd=source,
         env=os.environ | {"GO111MODULE": "off", "GOPATH": str(GOPATH), "CGO_ENABLED": "0"},
     )
     if built.returncode:
-        raise UsageError(f"the glue for {name} cannot be built:\n{built.stderr}")
+        raise UsageError(f"{source} cannot be built:\n{built.stderr}")
     return program

@@ -217,6 +217,7 @@ func (s *server) report() lines.Object {
 			rest = append(rest, lines.Object{"term": entry.Term, "value": decode(entry.Data).Value})
 		}
 	}
+	lastDropped := lines.Object{"term": lines.Must(s.disk.Term(s.dropped()))}
 	matched := lines.Object{}
 	next := lines.Object{}
 	for position, name := range s.nodes {
@@ -228,7 +229,7 @@ func (s *server) report() lines.Object {
 		"current_term": status.Term,
 		"role":         strings.ToLower(strings.TrimPrefix(status.RaftState.String(), "State")),
 		"voted_for":    vote,
-		"log":          lines.Compacted(s.dropped(), lines.Must(s.disk.Term(s.dropped())), rest),
+		"log":          lines.Compacted(s.dropped(), lastDropped, rest),
 		"commit_index": status.Commit,
 		"match_index":  matched,
 	}

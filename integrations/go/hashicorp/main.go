@@ -123,24 +123,35 @@ func (s *server) Report() (state lines.Object, durable any) {
 	if stored.VoteTerm == stored.Term {
 		vote = textOrNull(stored.Vote)
 	}
-	rest := []lines.Object{}
-	for _, entry := range stored.Entries {
-		var value any
-		if entry.Type == raft.LogCommand {
-			value = textOrNull(entry.Data)
-		}
-		if entry.Index > stored.Snapshot.Index {
-			rest = append(rest, lines.Object{"term": entry.Term, "value": value})
-		}
-	}
 	stats := s.node.Stats()
 	return lines.Object{
 		"current_term": stored.Term,
 		"role":         strings.ToLower(stats["state"]),
 		"voted_for":    vote,
-		"log":          lines.Compacted(stored.Snapshot.Index, stored.Snapshot.Term, rest),
+		"log":          logOf(stored),
 		"commit_index": lines.Must(strconv.Atoi(stats["commit_index"])),
 	}, stored
+}
+
+func logOf(stored disk) any {
+	dropped := stored.Snapshot.Index
+	last := lines.Object{"term": stored.Snapshot.Term}
+	rest := []lines.Object{}
+	for _, entry := range stored.Entries {
+		if entry.Index <= dropped {
+			continue
+		}
+		if len(rest) == 0 && entry.Index > dropped+1 { // An older snapshot has replaced a newer one.
+			dropped = entry.Index - 1
+			last = lines.Object{}
+		}
+		var value any
+		if entry.Type == raft.LogCommand {
+			value = textOrNull(entry.Data)
+		}
+		rest = append(rest, lines.Object{"term": entry.Term, "value": value})
+	}
+	return lines.Compacted(dropped, last, rest)
 }
 
 func main() {

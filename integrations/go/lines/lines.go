@@ -64,12 +64,12 @@ func (r *Reaction) Refuse(id int) {
 	r.Answers = append(r.Answers, Object{"id": id, "refused": true})
 }
 
-// Compacted reports a log whose first entries are in a snapshot.
-func Compacted(dropped uint64, lastTerm uint64, rest []Object) any {
+// Compacted reports a log whose first entries are in a snapshot, with what is known of their last.
+func Compacted(dropped uint64, last Object, rest []Object) any {
 	if dropped == 0 {
 		return rest
 	}
-	return Object{"#compacted": Object{"dropped": dropped, "last": Object{"term": lastTerm}, "rest": rest}}
+	return Object{"#compacted": Object{"dropped": dropped, "last": last, "rest": rest}}
 }
 
 // Host runs one node. It outlives the node's crashes, so it may keep the disk.

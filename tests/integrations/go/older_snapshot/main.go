@@ -1,0 +1,90 @@
+// Three of HashiCorp's servers on the library's own transport and stores, without Quorate.
+// The argument is TrailingLogs. If it is small, a deposed leader goes back and never catches up.
+package main
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+type server struct {
+	*raft.Raft
+	transport *raft.InmemTransport
+}
+
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+// slow lets time pass during a snapshot, so that an endless series of them does not stop the clock.
+type slow struct{ raft.MockFSM }
+
+func (s *slow) Restore(data io.ReadCloser) error {
+	time.Sleep(100 * time.Millisecond)
+	return s.MockFSM.Restore(data)
+}
+
+func start(trailing uint64) (servers []server) {
+	var members raft.Configuration
+	for _, name := range []string{"a", "b", "c"} {
+		config := raft.DefaultConfig()
+		config.LocalID = raft.ServerID(name)
+		config.LogOutput = io.Discard
+		config.TrailingLogs = trailing
+		address, transport := raft.NewInmemTransportWithTimeout(raft.ServerAddress(name), time.Second)
+		store := raft.NewInmemStore()
+		node, err := raft.NewRaft(config, &slow{}, store, store, raft.NewInmemSnapshotStore(), transport)
+		check(err)
+		servers = append(servers, server{node, transport})
+		members.Servers = append(members.Servers, raft.Server{ID: config.LocalID, Address: address})
+	}
+	connect(servers)
+	check(servers[0].BootstrapCluster(members).Error()) // Only this one can win the first election.
+	time.Sleep(10 * time.Second)
+	return servers
+}
+
+// connect lets these servers reach each other, and no others.
+func connect(servers []server) {
+	for _, from := range servers {
+		from.transport.DisconnectAll()
+		for _, to := range servers {
+			from.transport.Connect(to.transport.LocalAddr(), to.transport)
+		}
+	}
+}
+
+func writeThree(leader server) {
+	for count := 0; count < 3; count++ {
+		leader.Apply([]byte("value"), 0)
+	}
+	time.Sleep(20 * time.Second)
+}
+
+func main() {
+	trailing, err := strconv.ParseUint(os.Args[1], 10, 64)
+	check(err)
+	servers := start(trailing)
+	first := servers[0]
+	writeThree(first)
+	check(servers[1].Snapshot().Error())
+	check(servers[2].Snapshot().Error())
+	writeThree(first)
+
+	connect(servers[:1])
+	connect(servers[1:])
+	writeThree(first) // These are never committed.
+	check(first.Snapshot().Error())
+	before := first.AppliedIndex()
+
+	connect(servers)
+	time.Sleep(time.Minute)
+	fmt.Println("applied:", before, first.AppliedIndex(), servers[1].AppliedIndex())
+}
