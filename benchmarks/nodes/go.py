@@ -57,8 +57,8 @@ class _CountedCluster:
         reaction = self._cluster.handle(event)
         if (state := reaction.state) is None:
             return reaction
-        received = event.message["type"] if event.message else ""
-        sent = {outgoing.message["type"] for outgoing in reaction.sent}
+        received = event.message.body["type"] if event.message else ""
+        sent = {outgoing.message.body["type"] for outgoing in reaction.sent}
         if received == "MsgPreVoteResp" and "MsgVote" in sent:
             self._counts["pre-votes won"] += 1
         if received in ("MsgSnap", "InstallSnapshot") and "#compacted" in state["log"]:

@@ -86,5 +86,6 @@ func main() {
 
 	connect(servers)
 	time.Sleep(time.Minute)
-	fmt.Println("applied:", before, first.AppliedIndex(), servers[1].AppliedIndex())
+	after := first.AppliedIndex()
+	fmt.Printf("applied: %d -> %d, caught up: %t\n", before, after, after == servers[1].AppliedIndex())
 }

@@ -1,0 +1,99 @@
+"""The Raft libraries of etcd and HashiCorp, as free nodes and in plain scenarios.
+
+HashiCorp's is only in the deep suite, since its build tag recompiles the standard library.
+"""
+
+import json
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from quorate.api.running import nodes
+from quorate.benchmarks.nodes.go import CountedProgram
+from quorate.checkers.code.nodes.campaign import run_campaign
+from quorate.integrations.go import building
+from quorate.support.errors import UsageError
+from quorate.tests.depth import by_depth, when_deep
+
+LIBRARIES = ["etcd", *when_deep("hashicorp")]
+
+
+def require(library):
+    if reason := building.obstacle(library):
+        pytest.skip(reason)
+
+
+def campaign(command, runs, guides=None):
+    require(command.split()[0])
+    program = CountedProgram(command)
+    with nodes.tester_of("raft", program) as tester:
+        result = run_campaign(tester, guides or {}, runs=runs, stops_at_first=True, shrinks=False)
+    return result, program.counts
+
+
+@pytest.mark.parametrize(
+    ("library", "features"),
+    [
+        ("etcd", {"values read", "pre-votes won", "snapshots installed"}),
+        *when_deep(("hashicorp", {"values read"})),
+    ],
+)
+def test_correct_glue_raises_no_alarm(library, features):
+    require(library)
+    guides = nodes.guides_of("raft", searches=False)
+    result, counts = campaign(library, by_depth(24, 200), guides)
+    assert [failure.name for failure in result.failures] == []
+    assert result.settled
+    assert result.answers
+    assert {name for name, count in counts.items() if count} == features
+
+
+@pytest.mark.parametrize("library", LIBRARIES)
+def test_a_forgotten_vote_is_found(library):
+    result, _ = campaign(f"{library} -forget-vote", 100)
+    assert [failure.name for failure in result.failures] == ["OneVotePerTerm"]
+
+
+@pytest.mark.parametrize(("command", "repeats"), [("etcd", True), ("etcd -unseeded", False)])
+def test_a_private_generator_is_noticed(command, repeats):
+    result, _ = campaign(command, 3)
+    assert result.is_deterministic == repeats
+
+
+@pytest.mark.parametrize("library", LIBRARIES)
+def test_a_panic_is_answered_and_the_program_goes_on(library):
+    require(library)
+    events = [
+        {"type": "reset", "nodes": ["a"]},
+        {"type": "start", "node": "a", "stored": None},
+        {"type": "deliver", "node": "a", "message": 3},
+    ]
+    text = "".join(json.dumps(event) + "\n" for event in events + events)
+    output = subprocess.check_output([building.build(library)], input=text, text=True)
+    *_, started, panicked = map(json.loads, output.splitlines())
+    assert started["state"]["role"] == "follower"
+    assert "cannot unmarshal number" in panicked["panic"].splitlines()[0]
+    assert "\0" not in panicked["panic"]
+
+
+@pytest.mark.parametrize(
+    ("library", "scenario", "arguments", "last_line"),
+    [
+        ("etcd", "late_rejection", [], b"match: 3 next: 3\n"),
+        *when_deep(
+            ("hashicorp", "older_snapshot", ["1"], b"applied: 8 -> 5, caught up: false\n"),
+            ("hashicorp", "older_snapshot", ["100"], b"caught up: true\n"),
+        ),
+    ],
+)
+def test_a_finding_shows_without_quorate(library, scenario, arguments, last_line):
+    require(library)
+    program = building.build(library, Path(__file__).parent / scenario)
+    assert subprocess.check_output([program, *arguments]).endswith(last_line)
+
+
+def test_a_missing_package_is_named(monkeypatch, tmp_path):
+    monkeypatch.setattr(building, "GOPATH", tmp_path)
+    with pytest.raises(UsageError, match="golang-etcd-server-dev"):
+        building.build("etcd")
