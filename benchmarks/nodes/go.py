@@ -1,4 +1,7 @@
-"""Tests the Raft libraries of etcd and HashiCorp, with correct glue and with its variants."""
+"""Campaigns on the Raft of etcd and of HashiCorp: `python -m quorate.benchmarks.nodes.go`.
+
+The counts of features include the few extra runs that measure time-outs and test repeatability.
+"""
 
 from __future__ import annotations
 
@@ -90,8 +93,12 @@ def print_campaign(command: str, guides: Mapping[str, Trace], runs: int, seed: i
     print("  " + ", ".join(f"{count:,} {name}" for name, count in sorted(program.counts.items())))
     if not result.is_deterministic:
         print("  it has randomness that Quorate does not control")
-    for witness in result.coverage.unreached:
-        print(f"  never reached: {witness}")
+    if result.failures:
+        event, reaction, _ = result.failures[0].history[-1]
+        print(f"  last event: {event.kind.value} at {event.node} {event.message or ''}")
+        print(f"  {result.failures[0].text or reaction.state}")
+    else:
+        print(f"  witnesses never reached: {', '.join(result.coverage.unreached) or 'none'}")
 
 
 def print_replays(command: str, seed: int) -> None:
