@@ -67,6 +67,7 @@ class Channel:
         self._output = process.stdout.fileno()
         self._errors = process.stderr.fileno()
         self._error_output = ErrorOutput()
+        self._errors_before_question = 0
         self._question = ""
         self._answer = b""
         self._is_waiting = False
@@ -165,7 +166,9 @@ class Channel:
     def _transfer(self, unsent: bytes) -> None:
         """Write and read until a line has come. Each pipe is served, so that none blocks it."""
         self._answer = b""
-        earlier_errors = self._error_output.size
+        # A background task can fail just after an answer, so the last line's output counts too.
+        earlier_errors = self._errors_before_question
+        self._errors_before_question = self._error_output.size
         remaining = self.seconds
         due = monotonic() + remaining
         if unsent := self._write(unsent):

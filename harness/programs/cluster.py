@@ -81,6 +81,7 @@ class ProgramCluster:
         except ProgramDied as death:
             if not self._launcher.has_worked:
                 raise
+            self._launcher.has_died = True
             return Reaction(panic=death.panic)
         self._launcher.has_worked = True
         self._messages += len(reaction.sent)

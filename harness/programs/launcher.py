@@ -76,6 +76,8 @@ class Launcher:
         self.command = command
         self.has_worked = False
         """True once a node has started. Before that, a death is a mistake in the setup."""
+        self.has_died = False
+        """True once a death of the process has become a finding."""
         self._build = build
         self._greeting = greeting
         self._owner = os.getpid()
@@ -125,8 +127,10 @@ class Launcher:
             return
         try:
             answer = channel.ask(_HELLO, None)
-        except ProgramDied:  # The run is over, so no event of it could repeat this.
-            return
+        except ProgramDied:
+            if self.has_died:  # Shrinking has cut off the event at which that death showed.
+                return
+            raise
         if answer.get("version") != VERSION:
             hint = "`hello` follows each run, and must get the same answer as at first."
             raise channel.fault(f"{OUT_OF_STEP}, somewhere in this run", hint)

@@ -121,7 +121,8 @@ class Program(NodeSystem, ExternalAdapter):
 
 def _words(command: CommandLine) -> tuple[str, ...]:
     try:
-        words = tuple(shlex.split(command) if isinstance(command, str) else map(os.fspath, command))
+        given = shlex.split(command) if isinstance(command, str) else command
+        words = tuple(os.fspath(word) for word in given)
     except (TypeError, ValueError):
         words = ()
     if not words or any("\0" in word for word in words):

@@ -57,7 +57,8 @@ class JsonValues:
             case Enum():
                 return type(item) is str and item in (name_of(value), name_of(value).lower())
             case int():
-                return item == (value if type(item) in (int, float) else {"#bigint": str(value)})
+                is_plain = type(item) in (int, float)
+                return bool(item == (value if is_plain else {"#bigint": str(value)}))
             case Node() | str() | float():
                 return bool(item == as_argument(value))
             case frozenset():

@@ -172,6 +172,19 @@ def test_a_program_that_cannot_be_built_or_found(command, options, problem):
     assert problem in message_of(lambda: Program(command, **options).has_nodes())
 
 
+def test_a_death_after_the_last_event_is_an_error_unless_one_has_been_found():
+    with puppet(deliver="print({}, flush=True); 1 / 0") as program:
+
+        def doomed():
+            cluster = opened(program)
+            deliver(cluster, {})
+            return cluster
+
+        assert "ZeroDivisionError" in message_of(doomed().close)
+        assert start(doomed()).panic.startswith("ZeroDivisionError")
+        doomed().close()
+
+
 def test_an_endless_build_is_given_up(monkeypatch):
     monkeypatch.setattr(launcher, "BUILD_SECONDS", 0.2)
     assert "has not ended within" in message_of(Program("true", build="yes").has_nodes)
