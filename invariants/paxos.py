@@ -8,12 +8,23 @@ Votes and messages are history: they are never removed.
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import Protocol
 
-from ..language import Set, derives, invariant, is_quorum, named, recovers, step_property, witness
+from ..language import (
+    Set,
+    derives,
+    for_nodes,
+    invariant,
+    is_quorum,
+    named,
+    recovers,
+    step_property,
+    witness,
+)
 from ..models.paxos.consensus import ProposedValue
 from ..models.paxos.system import PaxosSystem
-from ..models.paxos.voting import Acceptor
+from ..models.paxos.voting import Acceptor, Vote
 
 
 class VotingSpec(Protocol):
@@ -347,3 +358,66 @@ def requests_so_far(spec: PaxosSystem, value: ProposedValue) -> None:
 def chooses(before: PaxosSystem, spec: PaxosSystem) -> bool:
     """A value is chosen."""
     return any(spec.is_chosen(value) for value in spec.values)
+
+
+# Real ballots are large and far apart, so these loop over the votes and not over all numbers.
+
+
+def _tally(spec: PaxosSystem) -> Counter[Vote]:
+    return Counter(vote for acceptor in spec.acceptors for vote in spec.votes[acceptor])
+
+
+def _chosen(spec: PaxosSystem) -> list[Vote]:
+    return [vote for vote, voters in _tally(spec).items() if 2 * voters > len(spec.acceptors)]
+
+
+@for_nodes(replaces="is_chosen")
+def _is_chosen(spec: PaxosSystem, value: ProposedValue) -> bool:
+    return any(vote.value == value for vote in _chosen(spec))
+
+
+@for_nodes(replaces="VotesSafe")
+def _votes_safe(spec: PaxosSystem) -> bool:
+    """Only ballots with a rival vote count: the lowest that a design uses needs no phase 1."""
+    votes = _tally(spec)
+    highest = {vote.value: vote.ballot for vote in sorted(votes, key=lambda vote: vote.ballot)}
+    return all(
+        none_other_choosable_at(spec, earlier.ballot, value)
+        for value, ballot in highest.items()
+        for earlier in votes
+        if earlier.ballot < ballot and earlier.value != value
+    )
+
+
+@for_nodes(replaces="OneValuePerBallot")
+def _one_value_per_ballot(spec: PaxosSystem) -> bool:
+    votes = _tally(spec)
+    return len({vote.ballot for vote in votes}) == len(votes)
+
+
+@for_nodes(replaces="P1a")
+def _votes_are_kept(spec: PaxosSystem, after: PaxosSystem) -> bool:
+    return not any(
+        spec.left_behind(acceptor, vote.ballot)
+        for acceptor in spec.acceptors
+        for vote in after.votes[acceptor] - spec.votes[acceptor]
+    )
+
+
+@for_nodes(replaces="chosen-after-first-vote")
+def _chosen_after_first_vote(spec: PaxosSystem) -> bool:
+    chosen = _chosen(spec)
+    failed = _tally(spec).keys() - chosen
+    return any(a.ballot < b.ballot and a.value == b.value for a in failed for b in chosen)
+
+
+@for_nodes(replaces="outvoted")
+def _outvoted(spec: PaxosSystem) -> bool:
+    chosen = _chosen(spec)
+    return any(a.ballot < b.ballot and a.value != b.value for a in _tally(spec) for b in chosen)
+
+
+@for_nodes(replaces="chosen-twice")
+def _chosen_twice(spec: PaxosSystem) -> bool:
+    chosen = _chosen(spec)
+    return len({vote.value for vote in chosen}) < len(chosen)

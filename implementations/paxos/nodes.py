@@ -25,7 +25,7 @@ class PaxosNode(CoreNode[Any]):
         elif self.name in self._named("proposer"):
             self.open(paxos.Proposer, acceptors)
         else:
-            self.open(paxos.Learner, acceptors)
+            self.open(paxos.Learner, acceptors, inform=self._named("proposer"))
 
     def request(self, request: ClientRequest) -> None:
         """The proposer chooses the ballot itself."""

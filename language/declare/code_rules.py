@@ -37,6 +37,7 @@ class ForNodesMark:
     always: bool = False
     lags: bool = False
     unless: Callable[..., object] | None = None
+    replaces: str = ""
 
 
 RuleMark = DerivesMark | RecoversMark | ForNodesMark
@@ -66,14 +67,19 @@ def recovers(function: F) -> F:
 
 
 def for_nodes(
-    *, always: bool = False, lags: bool = False, unless: Callable[..., object] | None = None
+    *,
+    always: bool = False,
+    lags: bool = False,
+    unless: Callable[..., object] | None = None,
+    replaces: str = "",
 ) -> Callable[[F], F]:
     """Adjust a claim for free nodes, whose design may differ from the spec's.
 
     With `always`, it counts even if the manifest leaves it out. An invariant that `lags` may be
     false for a while. `unless` takes the claim's arguments, and is true of a harmless violation.
+    A plain function that `replaces` a claim or a method is evaluated in its place.
     """
-    return lambda function: _marked(function, ForNodesMark(always, lags, unless))
+    return lambda function: _marked(function, ForNodesMark(always, lags, unless, replaces))
 
 
 def rule_mark(function: object) -> RuleMark | None:

@@ -97,6 +97,7 @@ class ReportedClass:
         self._argument_decoders: dict[tuple[str, str], Decoder] = {}
         self._functions: dict[str, Function] = {}
         self._tests: dict[str, Callable[..., bool]] = {}
+        self._replacements: dict[str, Function] = {}
         self._wanted: dict[str, list[str]] = {}
         self.actions = {name: rule.kind for name, rule in machine.rules.actions.items()}
         self.variables: dict[str, ReportedVariable] = {}
@@ -114,7 +115,7 @@ class ReportedClass:
             for name in (*self.variables, *program.parameters)
         }
         self._view = type(program.spec)(program.spec.__name__, (_StateView, program.spec), {})
-        for name, attribute in (constants | lazy).items():
+        for name, attribute in (constants | self._replacements | lazy).items():
             setattr(self._view, name, attribute)
 
     def _initial_objects(self) -> dict[str, Any]:
@@ -159,6 +160,9 @@ class ReportedClass:
                     _require_states(function, (2,))
                     self.goals[name] = (inspect.getdoc(function) or "").partition("\n")[0]
                     self._tests[name] = _test_of(function, None)
+                case ForNodesMark(replaces=replaced) if replaced:
+                    if self._style.hosts:
+                        self._replacements[replaced] = function
                 case _ if not isinstance(_kind_of(function), PropertyKind):
                     raise UsageError(f"@for_nodes is for claims, and {name} is none")
                 case ForNodesMark(always=True) if self._style.hosts:
@@ -178,6 +182,7 @@ class ReportedClass:
         if mark.lags and kind is not PropertyKind.ALWAYS:
             raise UsageError(f"{name} cannot lag, since it is no invariant")
         self.claims[name] = ReportedClaim(kind, mark.lags)
+        function = self._replacements.get(name, function)
         self._functions[name] = function
         self._tests[name] = _test_of(function, mark.unless)
 
