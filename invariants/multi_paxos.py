@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ..language import always_possible, derives, invariant, recovers, step_property
+from ..language import always_possible, derives, for_nodes, invariant, recovers, step_property
 from ..models.paxos.multi import Accept, Accepted, MultiPaxos
 
 
@@ -72,3 +72,14 @@ def executes_again(before: MultiPaxos, spec: MultiPaxos) -> bool:
     """Every replica executes a slot that none had executed when the faults ended."""
     known = max(len(before.executed[replica]) for replica in spec.replicas)
     return all(len(spec.executed[replica]) > known for replica in spec.replicas)
+
+
+@for_nodes(replaces="all_executed")
+def _all_executed_some(spec: MultiPaxos) -> bool:
+    return all(len(commands) > 0 for commands in spec.executed.values())
+
+
+@for_nodes(replaces="agreement")
+def _agreement_in_linear_time(spec: MultiPaxos) -> bool:
+    chosen = {(accept.slot, accept.value) for accept in spec.accepts if spec.is_chosen(accept)}
+    return len({slot for slot, _ in chosen}) == len(chosen)

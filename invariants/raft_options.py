@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Protocol
 
-from ..language import Map, Node, always_possible, derives, invariant, recovers
+from ..language import Map, Node, always_possible, derives, for_nodes, invariant, recovers
 from ..models.raft.membership import Configuration, MembershipMode
 from ..models.raft.spec import ClientCommand
 
@@ -47,28 +47,38 @@ def removed_not_needed(spec: RaftMembership) -> bool:
 
 
 class ReportedMembership(Protocol):
-    """The spec's global tables of configurations, and the parts of them that each server knows."""
+    """The spec's table of configurations, and the part of it that each server knows."""
 
-    first: Configuration
     configurations: Map[ClientCommand, Configuration]
-    first_configuration: Map[Node, Configuration]
     logged_configurations: Map[Node, dict[ClientCommand, Configuration]]
 
 
+@derives("first")
+def founders(spec: RaftMembership) -> None:
+    """The first configuration has all servers but the first `newcomers`."""
+    servers = sorted(spec.servers, key=lambda server: server.index)
+    spec.first = [set(servers[spec.newcomers :])]
+
+
 @derives(
-    "first",
-    "configurations",
-    adds={
-        "first_configuration": Map[Node, Configuration],
-        "logged_configurations": Map[Node, dict[ClientCommand, Configuration]],
-    },
+    "configurations", adds={"logged_configurations": Map[Node, dict[ClientCommand, Configuration]]}
 )
 def configurations_so_far(spec: ReportedMembership) -> None:
     """A value stands for the configuration that some server has logged under it."""
-    spec.first = max(spec.first_configuration.values(), key=len)
     for logged in spec.logged_configurations.values():
         for value, configuration in logged.items():
             spec.configurations[value] = configuration
+
+
+@for_nodes(replaces="one_change_pending")
+def _one_change_pending_while_up(spec: RaftMembership) -> bool:
+    """Only its restart shows the commitIndex that a server has stored."""
+    return spec.max_applied == 0 or all(
+        spec.last_change(server, max(spec.last_change(server, len(spec.log[server])) - 1, 0))
+        <= spec.commit_index[server]
+        for server in spec.servers
+        if spec.up[server]
+    )
 
 
 @recovers

@@ -12,6 +12,7 @@ from ..language import (
     Seq,
     derives,
     eventually_always,
+    for_nodes,
     invariant,
     is_quorum,
     named,
@@ -293,3 +294,8 @@ def delivers_again(before: Zab, spec: Zab) -> bool:
         len(history) > 0 and history[-1] not in before.broadcasts
         for history in spec.delivered.values()
     )
+
+
+@for_nodes(replaces="all-deliver")
+def _all_deliver_some(spec: Zab) -> bool:
+    return all(len(history) > 0 for history in spec.delivered.values())

@@ -68,8 +68,10 @@ class NodeOptions:
         return self.leases or NetworkGuarantee.BOUNDED_DELAY in self.guarantees
 
     def updated(self, given: Mapping[str, object]) -> NodeOptions:
-        """These options with some of them replaced. Raises UsageError."""
-        return replace(self, **{name: _checked(name, value) for name, value in given.items()})
+        """These options with some of them replaced; `skip` only grows. Raises UsageError."""
+        changes = {name: _checked(name, value) for name, value in given.items()}
+        changes["skip"] = tuple(dict.fromkeys(self.skip + changes.get("skip", ())))
+        return replace(self, **changes)
 
 
 OPTION_NAMES = tuple(option.name for option in fields(NodeOptions))

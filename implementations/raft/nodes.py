@@ -20,12 +20,8 @@ class RaftNode(CoreNode[raft.RaftCore]):
         """See `FreeNode`."""
         self.applied: list[str] = []
         self.retries: list[raft.ClientRequest] = []
-        self.open(raft.RaftCore, self.founders, **self.variant())
-
-    @property
-    def founders(self) -> tuple[str, ...]:
-        """The first configuration."""
-        return self.nodes[int(self.parameters.get("newcomers", 0)) :]
+        founders = self.nodes[int(self.parameters.get("newcomers", 0)) :]
+        self.open(raft.RaftCore, founders, **self.variant())
 
     def variant(self) -> dict[str, object]:
         """The options of the core."""
@@ -145,7 +141,6 @@ class ReconfiguringNode(RaftNode):
         logged = (configuration for _, configuration in self.core.history.configurations)
         return {
             **super().state(),
-            "first_configuration": [self.founders],
             "logged_configurations": {_name(entry): _parts(entry) for entry in logged},
             "applied": self.core.last_applied,
         }

@@ -161,8 +161,7 @@ class ReportedClass:
                     self.goals[name] = (inspect.getdoc(function) or "").partition("\n")[0]
                     self._tests[name] = _test_of(function, None)
                 case ForNodesMark(replaces=replaced) if replaced:
-                    if self._style.hosts:
-                        self._replacements[replaced] = function
+                    self._add_replacement(replaced, function, claims)
                 case _ if not isinstance(_kind_of(function), PropertyKind):
                     raise UsageError(f"@for_nodes is for claims, and {name} is none")
                 case ForNodesMark(always=True) if self._style.hosts:
@@ -170,6 +169,15 @@ class ReportedClass:
                         claims.setdefault(name, function)
         for name, function in claims.items():
             self._add_claim(name, function)
+
+    def _add_replacement(self, name: str, function: Function, claims: Collection[str]) -> None:
+        """A claim beside the function is known even if the manifest leaves it out."""
+        beside = filter(inspect.isfunction, function.__globals__.values())
+        known = [*claims, *dir(self._program.spec), *(given_name(x) or x.__name__ for x in beside)]
+        if name not in known:
+            raise unknown(f"claim or method that {function.__name__} replaces", name, list(claims))
+        if self._style.hosts:
+            self._replacements[name] = function
 
     def _add_claim(self, name: str, function: Function) -> None:
         kind = _kind_of(function)
