@@ -8,8 +8,8 @@ from enum import Enum
 
 from ...harness.judgement import has_mistake
 from ...harness.lockstep.derived import ShownStep, shown_steps, truth_by_history
+from ...harness.nodes.options import NodeOptions
 from ...harness.replay import ReplayResult
-from ...language.base.kinds import Kind
 from ...language.instance import Instance
 from ...language.observable import observable
 from ...language.semantics import ObservableSemantics
@@ -58,8 +58,8 @@ class ClaimsInCode:
     """The invariants and claims on steps, in the code's state. All is empty without such a state.
 
     `unjudged` has the claims that read hidden variables, each with those, and the claims that have
-    no value in that state, each with none. `suggests_nodes` is for a spec of nodes that exchange
-    messages, whose code can also be tested without following its steps.
+    no value in that state, each with none. `suggests_nodes` is for a model that has options for
+    free nodes, so that its code can also be tested without following its steps.
     """
 
     has_state: bool = False
@@ -226,7 +226,7 @@ def _judged(
         broken=tuple(broken),
         holding=tuple(holding),
         unjudged=unjudged,
-        suggests_nodes=bool(semantics.node_sets) and Kind.DELIVER in semantics.actions.values(),
+        suggests_nodes=model.node_options != NodeOptions(),
     )
 
 

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from quorate.api.catalog.built_in import CORPUS
+from quorate.api.running.replay import load
 from quorate.tests.cli.specs import edited, write
 from quorate.tests.depth import when_deep
 
@@ -87,6 +88,7 @@ def test_a_divergence_is_judged_on_the_history_of_the_code(quorate, spec, levels
     ran = quorate("conform", "meter.py", "--stages", "transitions", *AGAINST)
     claims = ran.json["claims"]
     assert (ran.status, claims["broken"], claims["not_judged"]) == (1, broken, {})
+    assert load(Path(ran.json["groups"][0]["trace"])).instance.compiled is (spec == SPEC)
     again = quorate("replay", ran.json["groups"][0]["trace"], *AGAINST)
     assert again.json["traces"][0]["claims"] == claims
 
@@ -96,7 +98,7 @@ def test_a_divergence_is_judged_on_the_history_of_the_code(quorate, spec, levels
     [
         (SPEC, ["level"], 1, False),
         (UNCOMPILED, ["level"], 1, False),
-        (SPEC, ["stage"], 3, True),
+        (SPEC, ["stage"], 3, False),
         (edited(SPEC, ("max(self.highest, self.level)", "self.level")), ["level"], 1, True),
     ],
     ids=["compiled", "uncompiled", "hidden-source", "forgetful-rule"],
