@@ -25,7 +25,7 @@ from .run import Envelope, NodeRun
 from .schedule import NodeStep
 from .timing import TIMEOUT
 
-FAULTS = Faults(stale=0.02, partition=0.5, one_way=0.4, crash=0.7, within=0.01)
+FAULTS = Faults(stale=0.02, partition=0.5, one_way=0.4, crash=0.7, within=0.025)
 _DISTURBED_EVERY = 10
 _IDLE = 12 * TIMEOUT  # Faults end after so long without a change of state.
 _PATIENCE = 200 * TIMEOUT

@@ -124,6 +124,7 @@ PAGES = {  # each with the pages whose files it continues
     "tutorial.md": (),
     "test-your-code.md": LEASE,
     "library.md": LEASE,
+    "own-raft.md": (),
     "kafka.md": (),
     "from-tla.md": (),
     "language.md": (),
