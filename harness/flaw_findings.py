@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from enum import Enum
+from typing import TYPE_CHECKING
 
 from ..language.values.labels import Label
 from ..traces.differences import FieldDiff
 from ..traces.partial_states import Named
-from .lockstep.derived import ShownStep
+
+if TYPE_CHECKING:  # Every command loads this module, and few need the rules.
+    from .lockstep.derived import ShownStep
 
 
 class FlawEvidence(Enum):
