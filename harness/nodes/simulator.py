@@ -259,13 +259,25 @@ class NodeSimulator:
         self._plan(self._now + self._random.randint(1, 2 * pause), self._ask, None)
         if self._requests >= self._mix.requests and not self._is_settling:
             return
-        preferred = self._serving if self._random.random() < 0.7 else ""
+        candidates = [self._serving if self._random.random() < 0.7 else ""]
+        if self._is_settling and self._random.random() < 0.5:
+            # By chance alone, all requests could miss the only node that serves them.
+            nodes = self._run.setup.nodes
+            candidates = self._random.sample(nodes, len(nodes))
+        for preferred in candidates:
+            if self._hand_over(preferred):
+                return
+
+    def _hand_over(self, preferred: str) -> bool:
+        """Make one request. True if it changes a state or sends."""
         if (step := self._world.request(self._run, self._random, preferred)) is None:
-            return
-        self._take(self._step(step.kind, step.node, request=step.request, cut=self._cut(step.node)))
+            return False
+        step = self._step(step.kind, step.node, request=step.request, cut=self._cut(step.node))
+        has_effect = self._take(step)
         if self._run.changed:
             self._requests += 1
             self._serving = step.node
+        return has_effect
 
     # Faults
 
