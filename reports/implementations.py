@@ -51,7 +51,7 @@ class ImplementationResults:
     def remarks(self) -> tuple[str, ...]:
         """The `remarks` of its campaign."""
         if self.nodes:
-            return self.nodes.remarks
+            return () if self.nodes.failures else self.nodes.remarks
         return self.campaign.result.remarks if self.campaign else ()
 
     @property

@@ -41,6 +41,8 @@ PUBLIC = {
             " ReportsQuiescence ReportsTornSteps RunningTimer SelectsKey TakesInitialState"
             " ThreadedAdapter TornStep TrustingAdapter",
         ),
+        PublicModule("harness.nodes", "nodes in Python that run freely"),
+        PublicModule("harness.programs", "nodes and adapters in any language"),
         PublicModule("harness.sessions", "adapters for sans-IO cores"),
         PublicModule("harness.sessions.clients", "the clients of a simulation", "ClientHistory"),
         PublicModule("checkers.code.histories", "recording and checking what clients saw"),

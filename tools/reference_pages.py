@@ -32,7 +32,13 @@ from .public_modules import PUBLIC, PublicModule
 PAGES = sorted(ROOT.glob("docs/reference/*.md"))
 REGION = re.compile(r"(<!-- (reference|keys|table): ([^>]*?) -->\n)(.*?)(<!-- end -->)", re.DOTALL)
 
-_TOML_TYPES = {"str": "string", "int": "integer", "bool": "boolean", "tuple": "list"}
+_TOML_TYPES = {
+    "str": "string",
+    "int": "integer",
+    "bool": "boolean",
+    "tuple": "list",
+    "float": "number",
+}
 
 
 def renewed(text: str) -> str:

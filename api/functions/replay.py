@@ -4,18 +4,18 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ...checkers.specs.second_opinion.aliasing import may_differ
-from ...harness.programs.channel import ProgramError
 from ...language.base.diagnostics import SpecErrors
 from ...reports.json_objects import Json
 from ...support.errors import UsageError
 from ...support.results import Status
 from ...traces.itf.document import ItfDocument, read_document
-from ...traces.trace import Trace
+from ...traces.trace import Trace, TraceError
 from .. import arguments
 from ..arguments import AdapterLike, PathLike, SpecLike
 from ..calls import api_function
@@ -52,6 +52,20 @@ class _File:
 
     path: Path
     model: Model | None
+
+
+class _UnusableCode(UsageError):
+    """An error of free nodes or a program. Each trace would give it again, maybe after a wait."""
+
+
+@contextmanager
+def _blaming_code() -> Iterator[None]:
+    try:
+        yield
+    except TraceError:
+        raise
+    except UsageError as error:
+        raise _UnusableCode(str(error)) from None
 
 
 _Source = _File | Counterexample
@@ -138,7 +152,7 @@ def replay(
             notify("interrupted: inconclusive")
             outcomes += unfinished(map(_path_of, sources[number:]))
             break
-        except ProgramError as error:  # It would fail again for each trace, maybe after a wait.
+        except _UnusableCode as error:
             outcomes += [_unusable(_path_of(left), error) for left in sources[number:]]
             break
         except (UsageError, SpecErrors) as error:
@@ -219,13 +233,14 @@ def _replayed(
         code = model.only_implementation()
         if model.is_program(code) and not (spec or source.model):
             raise UsageError(f"a trace alone starts no program: add --against {code}")
-    if code is None or (system := free_nodes(model, code)) is None:
-        if code is not None and document.is_of_nodes:
-            implementation(model, code, ())  # A name that is wrong has a better message.
-        return judged_replay(load(document, model), code, fixed=fixed)
-    from ..running.nodes.replays import replayed
+    with _blaming_code():
+        if code is not None and (system := free_nodes(model, code)) is not None:
+            from ..running.nodes.replays import replayed
 
-    return replayed(document, model, corrected(code) if fixed else code, system)
+            return replayed(document, model, corrected(code) if fixed else code, system)
+    if code is not None and document.is_of_nodes:
+        implementation(model, code, ())  # A name that is wrong has a better message.
+    return judged_replay(load(document, model), code, fixed=fixed)
 
 
 def _document(source: _Source) -> ItfDocument:

@@ -70,7 +70,7 @@ class NodeJudge:
         first = test.failures[0]
         return replace(
             found,
-            surprises=() if is_known else (f"{name}: {first.headline}",),
+            surprises=() if is_known else (f"{name} fails: {first.headline}",),
             details=() if is_known else tuple(test.explanation()),
             traces={name: first.path} if first.path else {},
             in_memory={} if first.path else {name: first.document},

@@ -15,7 +15,6 @@ from ....support.limits import Deadline
 from ....support.omissions import Omission, OmissionKind
 from ....support.plurals import counted
 from ....traces.trace import Trace
-from ...catalog.settings import assignments
 from ...folders import DEFAULT_TRACE_DIR
 from ...observer import notify, progress_meter, running_user_code
 from ..conform import SECONDS, ConformRequest
@@ -79,28 +78,22 @@ def run(
         parts = _parts(plan, guides.traces, runs)
         for number, part in enumerate(parts):
             share = part.runs / sum(later.runs for later in parts[number:])
-            try:
-                with plan.changed(part.sizes).tester() as tester:
-                    result = run_campaign(
-                        tester,
-                        part.guides,
-                        seed=asked.seed,
-                        runs=part.runs,
-                        deadline=deadline.within(deadline.remaining * share),
-                        on_progress=tell,
-                    )
-            except UsageError as error:
-                if not part.sizes:
-                    raise
-                raise UsageError(f"{error}\n{_other_size(plan, part)}") from None
+            resized = plan.resized(part.sizes)
+            with resized.testing() as tester:
+                result = run_campaign(
+                    tester,
+                    part.guides,
+                    seed=asked.seed,
+                    runs=part.runs,
+                    deadline=deadline.within(deadline.remaining * share),
+                    on_progress=tell,
+                )
             total = _added(total, result) if testers else result
             testers.append(tester)
-            if result.failures and part.sizes:
-                notify(_other_size(plan, part))
             if result.failures or result.was_interrupted:
                 break
         return reported(
-            plan,
+            resized,
             testers[-1] if total.failures else testers[0],
             replace(total, seconds=deadline.elapsed),
             command=_command(plan, asked),
@@ -113,7 +106,7 @@ def run(
 def _guides(plan: ClusterPlan, runs: int, deadline: Deadline) -> GuideTraces:
     """The guides. Every second run is steered, so a short campaign needs few."""
     limit = Deadline(deadline.remaining * _GUIDE_SHARE)
-    guides = stored_guides(plan.model, limit, most=runs // 2)
+    guides = stored_guides(plan.named, plan.model, limit, most=runs // 2)
     if len(guides.traces) < runs // 2:
         add_searched(guides, plan.model, limit.within(_SEARCH_SECONDS))
     return guides
@@ -133,12 +126,6 @@ def _parts(plan: ClusterPlan, guides: Mapping[str, Trace], runs: int) -> list[_C
     ]
     fitting = {name: trace for name, trace in guides.items() if plan.has_room_for(trace)}
     return [_CampaignPart({}, fitting, runs - sum(part.runs for part in others)), *others]
-
-
-def _other_size(plan: ClusterPlan, part: _CampaignPart) -> str:
-    usual = " ".join(f"--set {name}={plan.sizes[name]}" for name in part.sizes)
-    other = " ".join(assignments(part.sizes))
-    return f"note: this is with {other}, as a trace needs; for code with a fixed size, add {usual}"
 
 
 def _added(total: NodeResult, more: NodeResult) -> NodeResult:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from functools import cached_property
 
@@ -18,7 +19,7 @@ from ...catalog.built_in import is_built_in
 from ...catalog.layers import select_layer
 from ...catalog.manifest import Manifest
 from ...catalog.registry import Model, find, from_manifest
-from ...catalog.settings import with_defaults
+from ...catalog.settings import assignments, with_defaults
 from ...observer import notify
 from ..instances import CORRECT, under_python
 
@@ -41,6 +42,8 @@ class ClusterPlan:
     flaws: tuple[str, ...]
     instance: str | None
     set_: tuple[str, ...]
+    resizing: str = ""
+    """The words on a size that only a trace has asked for."""
 
     def tester(self) -> NodeTester:
         """Attach the code to an instance. Raises UsageError, SpecErrors."""
@@ -50,6 +53,28 @@ class ClusterPlan:
     def changed(self, parameters: Mapping[str, Setting]) -> ClusterPlan:
         """The plan with other values for some parameters."""
         return replace(self, parameters={**self.parameters, **parameters})
+
+    def resized(self, sizes: Mapping[str, int]) -> ClusterPlan:
+        """The plan with the sizes that a trace needs."""
+        if not sizes:
+            return self
+        usual = ", ".join(f"{name} = {self.sizes[name]}" for name in sizes)
+        resizing = (
+            f"this is with {' '.join(assignments(sizes))}, as a trace needs; for code with a fixed "
+            f"size, give {usual} with --set or under [nodes] parameters"
+        )
+        return replace(self.changed(sizes), resizing=resizing)
+
+    @contextmanager
+    def testing(self) -> Iterator[NodeTester]:
+        """A tester for a block, whose errors mention an unusual size."""
+        try:
+            with self.tester() as tester:
+                yield tester
+        except UsageError as error:
+            if not self.resizing:
+                raise
+            raise UsageError(f"{error}\n  {self.resizing}") from None
 
     @cached_property
     def sizes(self) -> dict[str, int]:

@@ -103,20 +103,22 @@ def _text(value: object) -> str:
 
 def values_read(claim: str, read: Sequence[Named]) -> Explanation:
     """The values in the last state that a claim has read. Those of a step show their change."""
-    before = dict(_cells(read[0]))
+    changed = [name for name, value in read[-1].items() if read[0].get(name) != value]
+    before = dict(_cells(read[0], changed))
     values = []
-    for field, value in _cells(read[-1]):
+    for field, value in _cells(read[-1], changed):
         old = before.get(field, value)
         text = _shown(value) if old == value else f"{_shown(old)} → {_shown(value)}"
         values.append(MarkedValue(field, text))
     return Explanation(claim, nodes=(), values=tuple(values), parts=())
 
 
-def _cells(state: Named) -> Iterator[tuple[str, Value]]:
-    """Each variable, or else its entries if it maps nodes to more than plain values."""
+def _cells(state: Named, changed: Sequence[str]) -> Iterator[tuple[str, Value]]:
+    """Each variable. A map from nodes is split if it has changed, or holds collections."""
     for name, value in state.items():
         is_of_nodes = isinstance(value, Mapping) and all(isinstance(key, Node) for key in value)
-        if is_of_nodes and any(isinstance(x, tuple | frozenset | Mapping) for x in value.values()):
+        entries = value.values() if is_of_nodes else ()
+        if any(name in changed or isinstance(x, tuple | frozenset | Mapping) for x in entries):
             yield from ((f"{name}[{show(node)}]", entry) for node, entry in value.items())
         else:
             yield name, value

@@ -95,9 +95,11 @@ def _details(failure: NodeFailure, plan: ClusterPlan, tester: NodeTester) -> Ite
     lines = failure.text.splitlines()
     yield from lines[1:] if failure.kind is FailureKind.PANIC else lines
     if failure.kind is FailureKind.ANSWERS and not tester.options.is_timed:
-        yield "the nodes' clocks have drifted apart: if reads rely on them, set the option `leases`"
+        yield "the nodes' clocks can drift apart: if reads rely on them, set the option `leases`"
     if tester.options.power_loss:
-        yield "crashes have lost unsynced writes, since the option `power_loss` is set"
+        yield "crashes lose unsynced writes, since the option `power_loss` is set"
+    if plan.resizing:
+        yield plan.resizing
     if plan.flaws:
         yield f"the code was told to switch on: {', '.join(plan.flaws)}"
     if failure.steered_by:

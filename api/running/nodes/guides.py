@@ -40,17 +40,20 @@ class GuideTraces:
 
 def guides_of(model: Model | str, *, searches: bool = True) -> dict[str, Trace]:
     """The guides of a model by name; without `searches` only the stored ones."""
-    judging = judging_model(find(model) if isinstance(model, str) else model)
-    guides = stored_guides(judging, NO_DEADLINE)
+    named = find(model) if isinstance(model, str) else model
+    judging = judging_model(named)
+    guides = stored_guides(named, judging, NO_DEADLINE)
     if searches:
         add_searched(guides, judging, NO_DEADLINE)
     return guides.traces
 
 
-def stored_guides(model: Model, deadline: Deadline, most: int | None = None) -> GuideTraces:
+def stored_guides(
+    named: Model, model: Model, deadline: Deadline, most: int | None = None
+) -> GuideTraces:
     """Read the user's traces and the corpus, or the first `most` of them. Raises UsageError."""
     guides = GuideTraces()
-    for path, owner in _files(model):
+    for path, owner in _files(named, model):
         name = path.name.removesuffix(SUFFIX)
         if name in guides.traces:
             name = f"{path.parent.name}/{name}"
@@ -62,10 +65,10 @@ def stored_guides(model: Model, deadline: Deadline, most: int | None = None) -> 
     return guides
 
 
-def _files(model: Model) -> Iterator[tuple[Path, Model]]:
-    for manifest in own_manifests(model):
+def _files(named: Model, model: Model) -> Iterator[tuple[Path, Model]]:
+    for manifest in own_manifests(named):
         places = [manifest.path.parent / place for place in manifest.nodes.traces]
-        yield from ((path, model) for path in files_of(places))
+        yield from ((path, named) for path in files_of(places))
     for manifest in _with_corpus(model):
         owner = from_manifest(manifest)
         yield from ((path, owner) for path in files_of([CORPUS / manifest.name]))

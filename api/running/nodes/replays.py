@@ -119,7 +119,7 @@ def replayed(
             return _repeated(document, replace(plan, flaws=flaws))
         trace = load(document, model, compiles=False).trace
         plan = planned(model, against, system)
-        plan = plan.changed(plan.sizes_for(trace))
+        plan = plan.resized(plan.sizes_for(trace))
         flawed = _steered(document, trace, replace(plan, flaws=flaws), seconds)
         if not (flaws and flawed.report.result.failures):
             return flawed
@@ -135,7 +135,7 @@ def replayed(
 
 def _steered(document: ItfDocument, trace: Trace, plan: ClusterPlan, seconds: float) -> NodeReplay:
     name = Path(document.path).name.removesuffix(SUFFIX)
-    with plan.tester() as tester:
+    with plan.testing() as tester:
         result = _finished(replay_trace(tester, name, trace, deadline=Deadline(seconds)))
         report = reported(plan, tester, result)
     best = result.steered[0]

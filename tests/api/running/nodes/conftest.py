@@ -1,0 +1,34 @@
+"""A small project with free nodes."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+
+MANIFEST = """
+[model]
+name = "tally"
+spec = "tally:Tally"
+title = "Counts"
+
+[[instances]]
+name = "two"
+parameters = { servers = 2 }
+
+[nodes]
+restarts = true
+runs = 2
+"""
+
+
+def extend_manifest(text):
+    Path("manifest.toml").write_text(MANIFEST + text)
+
+
+@pytest.fixture
+def project(quorate):
+    """The command, in a copy of the project."""
+    shutil.copytree(Path(__file__).parent / "tally", ".", dirs_exist_ok=True)
+    Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]\nworkers = 1')
+    extend_manifest("")
+    return quorate

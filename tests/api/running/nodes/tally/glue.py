@@ -1,0 +1,104 @@
+"""A right server for tally.py, and one for each way to fail."""
+
+import itertools
+from typing import ClassVar
+
+from quorate.harness.nodes import PlainNode
+
+MARKUP = "<script>[red]\x1b[2J"
+
+
+class Right(PlainNode):
+    def start(self):
+        self.count = self.stored or 0
+        self.set_timer("gossip", 100)
+
+    def keep(self, count):
+        self.count = count
+        self.store(count)
+
+    def request(self, request):
+        self.keep(self.count + 1)
+        self.send(self.peers[0], {"count": self.count, "text": MARKUP})
+
+    def receive(self, sender, message):
+        self.keep(max(self.count, message["count"]))
+
+    def timeout(self, timer):
+        self.set_timer(timer, 100)
+        if "expires" in self.flaws:
+            self.keep(0)
+
+    def state(self):
+        return {"count": self.count}
+
+
+class Overwrites(Right):
+    def receive(self, sender, message):
+        self.keep(-1)
+
+
+class Expires(Right):
+    ticks = 0
+
+    def timeout(self, timer):
+        super().timeout(timer)
+        self.ticks += 1
+        if self.ticks >= 4:
+            self.keep(0)
+
+
+class Panics(Right):
+    def receive(self, sender, message):
+        raise RuntimeError(MARKUP)
+
+
+class Idle(Right):
+    def request(self, request):
+        pass
+
+
+class Lies(Right):
+    options: ClassVar = {"answers": "counter"}
+
+    def request(self, request):
+        super().request(request)
+        if request.action == "read":
+            request.answer(-7)
+
+
+class Alone(Right):
+    def request(self, request):
+        self.keep(self.count + 1)
+
+
+class Random(Right):
+    lives = itertools.count()
+
+    def start(self):
+        super().start()
+        self.keep(self.count + next(self.lives))
+
+
+class OnlyTwo(Right):
+    def timeout(self, timer):
+        assert len(self.nodes) == 2
+        super().timeout(timer)
+
+
+class Mute(Right):
+    def state(self):
+        return {}
+
+
+class HidesCount(Right):
+    def state(self):
+        return {"spare": 0}
+
+
+class Demanding(Right):
+    options: ClassVar = {"restarts": False, "needs": ["order"], "skip": ["natural", "counts_again"]}
+
+
+class IdleWithoutRule(Idle):
+    options: ClassVar = {"skip": ["counts_again"]}

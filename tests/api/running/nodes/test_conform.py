@@ -1,0 +1,152 @@
+"""`quorate conform` on free nodes: verdicts, doubts, guides and saved failures."""
+
+import shlex
+
+import pytest
+
+from quorate import api
+from quorate.api.running.nodes import guides, guides_of
+from quorate.tests.api.running.nodes.conftest import extend_manifest
+
+
+def conform(project, code, *words):
+    return project("conform", "tally", "--against", f"glue.py:{code}", *words)
+
+
+def subjects(found, key):
+    return {(omission["kind"], omission["subject"]) for omission in found[key]}
+
+
+def test_right_nodes_pass_with_a_doubt_about_what_they_do_not_report(project):
+    ran = conform(project, "Right", "--runs", 4, "--json", "-")
+    assert (ran.status, ran.json["verdict"], ran.json["runs"]) == (0, "passed", 4)
+    assert subjects(ran.json, "doubts") == {("unreported_variable", "no_spare (needs spare)")}
+    assert [trace["name"] for trace in ran.json["steered"]] == ["all_count", "expires"]
+    other = conform(project, "Right", "--runs", 4, "--seed", 1, "--json", "-")
+    assert other.json["happened"] != ran.json["happened"]
+
+
+def test_assumptions_are_named(project):
+    ran = conform(project, "Demanding", "--workers", 2, "--json", "-")
+    assert ran.status == 0
+    assert "--workers is not used" in ran.err
+    assert ("no_progress_rule", "") in subjects(ran.json, "doubts")
+    assert subjects(ran.json, "limits") >= {
+        ("skipped_claim", "natural"),
+        ("spared_host", "server1"),
+        ("assumed_guarantee", "order"),
+        ("unchecked_answers", ""),
+    }
+
+
+@pytest.mark.parametrize(
+    ("code", "words"),
+    [
+        ("Mute", "no claim could be judged"),
+        ("HidesCount", "its progress could not be judged"),
+        ("IdleWithoutRule", "witnesses never reached: all_count"),
+        ("Right --time-limit 0.001", "the time limit was reached"),
+    ],
+)
+def test_runs_that_show_nothing_are_no_pass(project, code, words):
+    ran = conform(project, *code.split())
+    assert ran.status == 3
+    assert words in ran.out
+
+
+@pytest.mark.parametrize(
+    ("code", "words"),
+    [
+        ("Expires", "grows is broken in the code's own state"),
+        ("Right --flaw expires", "the code was told to switch on: expires"),
+        ("Panics", "has panicked: RuntimeError"),
+        ("Lies", "answers are not linearizable"),
+        ("Idle", "no progress"),
+    ],
+)
+def test_a_failure_is_repeated_by_the_printed_command(project, code, words):
+    ran = conform(project, *code.split())
+    assert (ran.status, words in ran.out) == (1, True), ran
+    command = next(line for line in ran.out.splitlines() if line.startswith("replay: "))
+    again = project(*shlex.split(command)[2:])
+    assert (again.status, words in again.out) == (1, True), again
+    assert again.out.startswith("reproduced")
+
+
+def test_the_first_failure_is_drawn_and_the_others_are_listed(project):
+    out = conform(project, "Overwrites", "--runs", 4).out
+    assert out.count("false because") == 1
+    assert "also: grows is broken" in out
+    assert "────" in out
+    assert "→ -1" in out
+    assert "<script>[red]" in out
+
+
+def test_idle_timeouts_are_folded(project):
+    assert conform(project, "Expires").out.count("timeout(") == 1
+
+
+def test_a_result_has_counterexamples_that_can_be_replayed_and_shown(project):
+    result = api.conform("tally", against="glue.py:Panics")
+    (found,) = result.counterexamples
+    assert found.trace.labels[-1].action == "panic"
+    assert api.replay(result, against="glue.py:Panics").outcome == "reproduced"
+    assert api.replay(result, against="glue.py:Right")
+    page = result._repr_html_()
+    assert "<iframe" in page
+    assert "<script>" not in page
+    assert "\x1b" not in page + str(result)
+    assert "sequenceDiagram" in project("export", found.path, "--to", "mermaid").out
+
+
+@pytest.mark.parametrize(
+    "option", ["--stages crashes", "--cover edges", "--beyond", "--schedules 5", "--max-states 9"]
+)
+def test_options_of_adapters_are_refused(project, option):
+    ran = conform(project, "Right", *option.split())
+    assert ran.status == 2
+    assert f"{option.split()[0]} is for step-by-step adapters" in ran.err
+
+
+def test_runs_are_refused_for_an_adapter(quorate):
+    assert "--runs is for free nodes" in quorate("conform", "raft", "--runs", 3).err
+
+
+@pytest.mark.parametrize(
+    "command", ["mutate", "check --engine stateful", "check --engine simulate"]
+)
+def test_other_commands_say_what_to_use(project, command):
+    ran = project(*command.split(), "tally", "--against", "glue.py:Right")
+    assert ran.status == 2
+    assert ran.err.count("test the nodes with `quorate conform`") == 1
+
+
+def test_a_trace_gets_its_own_size_unless_the_user_has_fixed_that(project):
+    project("check", "tally", "--flaw", "expires", "--set", "servers=3", "--trace-dir", "kept")
+    extend_manifest('traces = ["kept"]')
+    ran = conform(project, "OnlyTwo", "--runs", 10)
+    assert ran.status == 1
+    assert "this is with servers=3" in ran.out
+    fixed = conform(project, "OnlyTwo", "--runs", 10, "--set", "servers=2")
+    assert fixed.status == 0
+    assert "steering by tally.two.servers-3" in fixed.out
+
+
+def test_searches_for_guides_are_cached(project, monkeypatch):
+    first = guides_of("tally")
+    monkeypatch.setattr(guides, "_search", None)
+    assert guides_of("tally")["expires"].labels == first["expires"].labels
+
+
+def test_a_trace_of_the_spec_steers(project):
+    project("check", "tally", "--flaw", "expires", "--trace-dir", "kept")
+    for code, status, words in [
+        ("Right", 0, "reproduced, as it should be"),
+        ("Right --fixed", 0, "not reproduced: led 1 of 2 steps; "),
+        ("Right/correct", 1, "not reproduced"),
+        ("Expires --fixed", 1, "reproduced: grows is broken"),
+        ("Panics --fixed", 1, "the code fails in another way"),
+        ("HidesCount --fixed", 3, "inconclusive"),
+    ]:
+        ran = project("replay", "kept", "--against", *f"glue.py:{code}".split())
+        assert (ran.status, ran.out.startswith(words)) == (status, True), ran

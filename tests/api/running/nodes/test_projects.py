@@ -1,0 +1,125 @@
+"""Free nodes and programs in a manifest: `ci`, its outputs, the report and the fixtures."""
+
+import json
+import shutil
+import sys
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+
+from quorate import api
+from quorate.api.catalog.registry import find
+from quorate.api.running.replay import files_of
+from quorate.tests.api.running.nodes.conftest import extend_manifest
+from quorate.tests.depth import by_depth
+
+PROGRAM = f"""
+[[implementations]]
+name = "piped"
+build = ["sh", "-c", "cp source step && echo >> builds"]
+command = [{json.dumps(sys.executable)}, "-S", "program.py"]
+"""
+FLAWED = """
+[[instances]]
+name = "expires"
+parameters = {}
+flaws = ["expires"]
+properties = ["grows"]
+expected = "violated"
+violates = "grows"
+"""
+ATTACHED = '[model]\nname = "mine"\nextends = "raft"\n'
+
+
+def entry(code, more=""):
+    return f'\n[[implementations]]\nname = "{code.lower()}"\nadapter = "glue:{code}"\n{more}\n'
+
+
+def test_every_output_has_the_failure_and_the_doubts(project):
+    extend_manifest(entry("Right") + entry("Overwrites"))
+    forms = ["json", "junit", "sarif", "markdown"]
+    ran = project("ci", *(f"--{form}={form}.out" for form in forms))
+    assert ran.status == 1
+    assert "replay: quorate replay" in ran.out
+    report = api.report(out=None, trials=0)
+    page = report.page()
+    for text in (ran.out, page, *(Path(f"{form}.out").read_text() for form in forms)):
+        assert "is broken in the code" in text
+        assert "(needs spare)" in text.replace("\\", "")
+    assert len(ElementTree.parse("junit.out").findall(".//failure")) == 1
+    assert 'id="tally/code/overwrites"' in page
+    assert "<script>[red]" not in page
+    assert api.replay(report, against="overwrites").outcome == "reproduced"
+
+
+def test_known_bugs_and_counterexamples_are_compared_with_the_manifest(project):
+    known = 'expected = "diverges"\nbecause = "it is known"'
+    extend_manifest(FLAWED + entry("Right", known) + entry("Expires", known) + entry("Panics"))
+    jobs = [job for job in api.ci().evidence if job.implementation]
+    assert {(job.implementation, job.engine): job.ci_verdict.value for job in jobs} == {
+        ("right", "conform"): "surprising",
+        ("right", "replay"): "expected",
+        ("expires", "conform"): "expected",
+        ("expires", "replay"): "expected",
+        ("panics", "conform"): "surprising",
+        ("panics", "replay"): "surprising",
+    }
+
+
+def test_a_program_is_never_cached_and_runs_only_if_it_is_named(project):
+    extend_manifest(PROGRAM)
+    Path("source").write_text("1")
+    assert project("ci").status == 0
+    Path("source").write_text("-1")
+    assert project("ci").status == 1
+    Path("builds").unlink()
+    assert "add --against piped" in project("replay", "quorate-traces", "--fixed").err
+    assert not Path("builds").exists()
+    assert project("replay", "quorate-traces", "quorate-traces", "--against", "piped").status == 1
+    assert Path("builds").read_text() == "\n"
+
+
+def test_code_is_attached_to_a_built_in_model(project):
+    own = Path(__file__).parents[2] / "judging" / "own-raft"
+    shutil.copy(own / "nodes.py", "glue.py")
+    shutil.copy(own / "peer.py", ".")
+    runs = by_depth(2, 100)
+    Path("manifest.toml").write_text(f"{ATTACHED}[nodes]\nruns = {runs}\n{entry('plain')}")
+    result = api.ci()
+    assert result, result
+    (job,) = result.evidence
+    assert job.document["steered"][0]["name"] == "R01-vote-not-persisted"
+    assert find("mine").properties == find("raft").properties
+    corpus = list(files_of([Path("corpus:mine")]))
+    assert corpus == list(files_of([Path("corpus:raft")]))
+    words = by_depth([corpus[0], "--model", "mine"], ["corpus:mine"])
+    assert project("replay", *words, "--fixed").status == 0
+
+
+@pytest.mark.parametrize(
+    ("text", "words"),
+    [
+        (ATTACHED.replace("raft", "rafft"), "extends: unknown built-in model 'rafft'"),
+        (ATTACHED + 'spec = "a:B"', "`extends` goes with neither"),
+        (ATTACHED + "[nodes]\ntik = 3", "manifest.toml:5: unknown key 'tik'"),
+        (ATTACHED + "[nodes]\ntick = 0", "manifest.toml:5: nodes.tick"),
+        (ATTACHED + "[nodes]\nruns = 0", "runs = 0"),
+        (ATTACHED + entry("Right", 'command = ["x"]'), "`command` goes with neither"),
+        (ATTACHED + entry("Right", 'build = ["x"]'), "`build` needs the `command`"),
+    ],
+)
+def test_a_wrong_manifest_gets_one_message(project, text, words):
+    Path("manifest.toml").write_text(text)
+    ran = project("conform", "manifest.toml")
+    assert (ran.status, words in ran.err) == (2, True), ran
+
+
+def test_the_fixtures_take_nodes(project, check_code, replay_corpus, tmp_path):
+    glue = Path("glue.py").absolute()
+    assert check_code("tally", against=f"{glue}:Right", runs=3).runs == 3
+    with pytest.raises(pytest.fail.Exception, match=r"(?s)grows is broken.*timeout.*replay: "):
+        check_code("tally", against=f"{glue}:Expires")
+    with pytest.raises(pytest.fail.Exception, match="reproduced: grows is broken"):
+        replay_corpus(tmp_path, against=f"{glue}:Expires")
+    assert replay_corpus(tmp_path, against=f"{glue}:Right") == 1

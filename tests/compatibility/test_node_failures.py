@@ -1,0 +1,53 @@
+"""A failure of free nodes that version 1 of the format has saved is repeated, and validated."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from quorate.tests.api.running.nodes.conftest import project
+from quorate.tests.cli.conftest import own_imports, quorate
+
+__all__ = ["own_imports", "project", "quorate"]
+
+KEPT = Path(__file__).parent / "nodes-version-1.itf.json"
+
+
+@pytest.mark.parametrize(
+    ("code", "status", "words"),
+    [
+        ("Overwrites", 1, "reproduced: natural is broken"),
+        ("Panics", 1, "the code fails in another way"),
+        ("Right", 0, "not reproduced"),
+        ("Alone", 0, "no longer fits the code"),
+        ("Random", 3, "the code has its own randomness"),
+        ("HidesCount", 3, "natural could not be judged"),
+    ],
+)
+def test_the_failure_is_repeated(project, code, status, words):
+    ran = project("replay", KEPT, "--against", f"glue.py:{code}")
+    assert (ran.status, words in ran.out) == (status, True), ran
+
+
+def test_it_is_no_trace_of_the_spec(project):
+    assert "this is a run of free nodes" in project("replay", KEPT).err
+
+
+@pytest.mark.parametrize(
+    ("change", "words"),
+    [
+        ({"version": 2}, "this Quorate reads no other"),
+        ({"seed": "7"}, "nodes, seed"),
+        ({"steps": None}, "a list of steps"),
+        ({"steps": [{"kind": "jump"}]}, "step 1, kind"),
+        ({"steps": [{"kind": "request", "node": "server1"}]}, "step 1, request"),
+        ({"steps": [{"kind": "crash", "node": "server1", "cut": [1]}]}, "step 1, cut"),
+        ({"steps": [{"kind": "crash", "node": "server9"}]}, "no node 'server9'"),
+    ],
+)
+def test_a_damaged_file_gets_one_message(project, change, words):
+    document = json.loads(KEPT.read_text())
+    document["#meta"]["nodes"] |= change
+    Path("damaged.itf.json").write_text(json.dumps(document))
+    ran = project("replay", "damaged.itf.json", "--against", "glue.py:Right")
+    assert (ran.status, words in ran.err) == (2, True), ran
