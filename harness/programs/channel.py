@@ -9,10 +9,10 @@ import signal
 import subprocess
 from collections.abc import Mapping
 from contextlib import suppress
-from time import monotonic
 from typing import Any
 
 from ...support.errors import UsageError
+from ...support.limits import Deadline
 from ...support.programs import SupervisedProcess
 from ...support.suggestions import suggestion
 from .error_output import ErrorOutput, ending, quoted
@@ -170,7 +170,7 @@ class Channel:
         earlier_errors = self._errors_before_question
         self._errors_before_question = self._error_output.size
         remaining = self.seconds
-        due = monotonic() + remaining
+        deadline = Deadline(remaining)
         if unsent := self._write(unsent):
             self._poll.register(self._input, select.POLLOUT)
         while remaining > 0:
@@ -190,7 +190,7 @@ class Channel:
                     raise self.fault(f"has written more than {LONGEST_ANSWER >> 20} MiB at once")
             elif chunk is not None:
                 raise self._ended(earlier_errors)
-            remaining = due - monotonic()
+            remaining = deadline.remaining
         missed = "read its input" if unsent else "answered"
         raise self.fault(f"has not {missed} within {self.seconds:g} s", _FLUSH)
 

@@ -11,10 +11,10 @@ from collections.abc import Mapping
 from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
-from time import monotonic
 from typing import Any
 
 from ...support.errors import UsageError
+from ...support.limits import Deadline
 from ...support.programs import SupervisedProcess, scratch_folder
 from ..nodes.options import NodeOptions
 from .channel import OUT_OF_STEP, Channel, ProgramDied, ProgramError, encode
@@ -200,13 +200,13 @@ def without_nulls(given: Mapping[str, Any]) -> dict[str, Any]:
 
 def _build(command: Command) -> None:
     output = ErrorOutput()
-    due = monotonic() + BUILD_SECONDS
+    deadline = Deadline(BUILD_SECONDS)
     problem = f"has not ended within {BUILD_SECONDS:g} s"
     process = command.start(stdin=subprocess.DEVNULL, stderr=subprocess.STDOUT)
     with process, selectors.DefaultSelector() as waiting:
         assert process.stdout
         waiting.register(process.stdout, selectors.EVENT_READ)
-        while monotonic() < due and waiting.select(due - monotonic()):
+        while not deadline.is_over and waiting.select(deadline.remaining):
             if written := process.stdout.read(1 << 16):
                 output.add(written)
             elif process.wait() == 0:
