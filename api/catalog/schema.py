@@ -13,8 +13,8 @@ import typing
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from ...harness.guarantees import NetworkGuarantee
 from ...harness.nodes.options import ANSWERS, NodeOptions
-from ...harness.sessions.guarantees import NetworkGuarantee
 from ...traces.trace import Outcome
 from . import manifest
 

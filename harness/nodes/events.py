@@ -10,12 +10,14 @@ from abc import ABC, abstractmethod
 from collections.abc import Hashable, Mapping
 from dataclasses import dataclass, field
 from enum import Enum
-from typing import Any, NamedTuple, Protocol
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from ...support.errors import UsageError
 from ...traces.trace import Setting
-from ..simulation.steps import CrashPoint
 from .options import NodeOptions
+
+if TYPE_CHECKING:
+    from ..simulation.steps import CrashPoint
 
 TICK = "tick"
 """The timer that the driver itself keeps running, for nodes with the option `tick`."""

@@ -8,7 +8,7 @@ from typing import Any
 
 from ...support.errors import UsageError
 from ...support.suggestions import brief, unknown
-from ..sessions.guarantees import NetworkGuarantee
+from ..guarantees import NetworkGuarantee
 
 ANSWERS = ("register", "counter", "spec")
 _NEEDS = {guarantee.name.lower(): guarantee for guarantee in NetworkGuarantee}

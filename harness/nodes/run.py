@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ...support.suggestions import unknown
-from ..sessions.guarantees import NetworkGuarantee
+from ..guarantees import NetworkGuarantee
 from ..simulation.session import RAISES
 from ..simulation.steps import CrashPoint
 from .events import TICK, Cluster, ClusterSetup, EventKind, NodeEvent, Reaction, RecordedEvent

@@ -15,7 +15,7 @@ from itertools import count
 from random import Random
 from typing import Any
 
-from ..sessions.guarantees import NetworkGuarantee
+from ..guarantees import NetworkGuarantee
 from ..simulation.faults import NO_FAULTS, Faults
 from ..simulation.links import USUAL, FaultyLinks
 from ..simulation.session import SentMessage

@@ -5,12 +5,12 @@ the steps of `models.environment`: deliver, drop, duplicate, time-out, crash, re
 heal. An adapter adds the protocol's own steps, its messages, and the projection of its state.
 """
 
+from ..guarantees import NetworkGuarantee
 from .bindings import OpaqueValueBindings
 from .clocks import DriftingClocks
 from .connections import ConnectedSession
 from .detectors import detector_actions
 from .dialing import DialingSession
-from .guarantees import NetworkGuarantee
 from .in_process import InProcess
 from .networks import (
     CountingNetwork,

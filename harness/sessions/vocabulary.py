@@ -14,7 +14,7 @@ from ...runtime import contract
 from ...runtime.storage import StorageLog
 from ...support.errors import UsageError
 from ...support.suggestions import suggestion
-from .guarantees import NetworkGuarantee
+from ..guarantees import NetworkGuarantee
 from .networks import Network, StepArguments, UnorderedNetwork
 from .results import effects_of
 from .site import NodeUnderTest, TimerEffects

@@ -27,7 +27,7 @@ _LENGTHS = (150, 400, 1000)  # steps of a random run
 _TAILS = (0, 40, 150)  # random steps after a trace
 _COMPARED_RUNS = 3
 _FIRST_SHRINKING = 120_000  # events
-_LATER_SHRINKING = 15_000
+_LATER_SHRINKING = 40_000
 _SEEDS = 1 << 31
 _WORDS = {
     EventKind.START: "starts",
