@@ -19,6 +19,8 @@ from .options import NodeOptions
 if TYPE_CHECKING:
     from ..simulation.steps import CrashPoint
 
+READ = "read"
+"""The action of the requests that the option `answers` adds."""
 TICK = "tick"
 """The timer that the driver itself keeps running, for nodes with the option `tick`."""
 

@@ -67,6 +67,11 @@ class NodeOptions:
         """True if a run is only valid while all clocks keep step."""
         return self.leases or NetworkGuarantee.BOUNDED_DELAY in self.guarantees
 
+    @property
+    def has_reads(self) -> bool:
+        """True if clients also send requests with the action `read`."""
+        return self.answers in ("register", "counter")
+
     def updated(self, given: Mapping[str, object]) -> NodeOptions:
         """These options with some of them replaced; `skip` only grows. Raises UsageError."""
         changes = {name: _checked(name, value) for name, value in given.items()}

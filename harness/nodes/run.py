@@ -15,7 +15,17 @@ from ...support.suggestions import unknown
 from ..guarantees import NetworkGuarantee
 from ..simulation.session import RAISES
 from ..simulation.steps import CrashPoint
-from .events import TICK, Cluster, ClusterSetup, EventKind, NodeEvent, Reaction, RecordedEvent
+from .events import (
+    READ,
+    TICK,
+    Cluster,
+    ClusterSetup,
+    EventKind,
+    NodeEvent,
+    Reaction,
+    RecordedEvent,
+    Request,
+)
 from .schedule import NodeStep
 
 Watch = Callable[[RecordedEvent], str | None]
@@ -322,3 +332,8 @@ def delivery(envelope: Envelope, *, again: bool = False) -> NodeStep:
     return NodeStep(
         EventKind.DELIVER, envelope.to, peer=envelope.sender, origin=envelope.origin, again=again
     )
+
+
+def reading(run: NodeRun, node: str) -> NodeStep:
+    """The step in which a client asks a node for the latest value."""
+    return NodeStep(EventKind.REQUEST, node, request=Request(run.next_request, READ, {}))

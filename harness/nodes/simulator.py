@@ -21,7 +21,7 @@ from ..simulation.links import USUAL, FaultyLinks
 from ..simulation.session import SentMessage
 from ..simulation.steps import CrashPoint
 from .events import EventKind
-from .run import Envelope, NodeRun
+from .run import Envelope, NodeRun, reading
 from .schedule import NodeStep
 from .timing import TIMEOUT
 
@@ -53,6 +53,8 @@ class FaultMix:
     """The number of times, in 1000 units, that a clock jumps to its node's next action."""
     aimed: float = 0
     """The chance that a fault hits a node just after a kind of change that is new in this run."""
+    probed: float = 0
+    """The chance that clients read at all nodes after a change, when a stale answer is likely."""
     asked_every: int = 50
     requests: int = 0
     """The most requests that change a state. Long logs take long to judge, and show little more."""
@@ -60,8 +62,12 @@ class FaultMix:
     @classmethod
     def drawn(cls, random: Random, run: NodeRun) -> FaultMix:
         """Some faults are off in each run, and others frequent, as in swarm testing."""
+        faults = FAULTS.some(random).keeping(run.needs)
+        if run.options.once:  # The whole run has only a few events.
+            faults = replace(faults, within=random.choice((0, 0.1, 0.3)))
         return cls(
-            faults=FAULTS.some(random).keeping(run.needs),
+            faults=faults,
+            probed=random.choice((0, 0.1, 0.5)) if run.options.has_reads else 0,
             jumps=0 if run.options.is_timed else random.choice((0, 3, 10, 40)),
             aimed=random.choice((0, 0.15, 0.5)),
             asked_every=random.choice((8, 30, 100)),
@@ -165,6 +171,8 @@ class NodeSimulator:
         if run.changed or step.kind is EventKind.START:
             self._last_change = self._now
             self._aim_at(step.node)
+            if self._mix.probed and self._random.random() < self._mix.probed:
+                self._plan(self._now, self._probe, None)
         if step.cut is not None and step.kind is not EventKind.CRASH:
             self._count("crashes within an event")
             if self._random.random() < 0.5:
@@ -278,6 +286,15 @@ class NodeSimulator:
             self._requests += 1
             self._serving = step.node
         return has_effect
+
+    def _probe(self, _: None) -> None:
+        """Read at each node. Reads that change the state, as through a log, end the probing."""
+        for node in self._run.nodes:
+            self._take(
+                self._step(EventKind.REQUEST, node, request=reading(self._run, node).request)
+            )
+            if self._run.changed:
+                self._mix = replace(self._mix, probed=0)
 
     # Faults
 

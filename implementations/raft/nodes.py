@@ -36,7 +36,7 @@ class RaftNode(CoreNode[raft.RaftCore]):
     def request(self, request: ClientRequest) -> None:
         """If the model has sessions, the client sends its command again a little later."""
         if request.action == "read":
-            self.call(raft.ReadRequest(request.id), request)
+            self.call(raft.ReadRequest(1), request)  # as one client that retries
             return
         value = request.arguments["value"]
         command = raft.ClientRequest(value.encode(), client=value)

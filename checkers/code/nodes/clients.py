@@ -6,9 +6,9 @@ from collections.abc import Iterable, Mapping
 from random import Random
 from typing import Any
 
-from ....harness.nodes.events import EventKind, RecordedEvent, Request
+from ....harness.nodes.events import READ, EventKind, RecordedEvent, Request
 from ....harness.nodes.options import NodeOptions
-from ....harness.nodes.run import NodeRun
+from ....harness.nodes.run import NodeRun, reading
 from ....harness.nodes.schedule import NodeStep
 from ....harness.sessions.clients import ClientHistory
 from ....language.base.kinds import Kind
@@ -19,7 +19,6 @@ from ....support.suggestions import unknown
 from .claims import as_argument
 from .layout import ClusterLayout
 
-READ = "read"
 _READ_SHARE = 0.4
 
 
@@ -44,7 +43,7 @@ class Workload:
         self._places = {action: layout.host_parameter(action) or "" for action in self.actions}
         for action in self.actions:
             self._domains[action].pop(self._places[action], None)
-        self._has_reads = options.answers in ("register", "counter")
+        self._has_reads = options.has_reads
 
     def drawn(self, run: NodeRun, random: Random, preferred: str) -> NodeStep | None:
         """A random request, for the `preferred` host if that can take it."""
@@ -53,8 +52,7 @@ class Workload:
         action = random.choice(self.actions)
         hosts = self._hosts[action]
         if self._has_reads and random.random() < _READ_SHARE:
-            request = Request(run.next_request, READ, {})
-            return NodeStep(EventKind.REQUEST, random.choice(hosts), request=request)
+            return reading(run, random.choice(hosts))
         values = {name: random.choice(domain) for name, domain in self._domains[action].items()}
         host = preferred if preferred in hosts else random.choice(hosts)
         return self.step(run, host, action, values)

@@ -13,7 +13,7 @@ from random import Random
 from typing import NamedTuple
 
 from ....harness.nodes.events import EventKind
-from ....harness.nodes.run import Envelope, NodeRun, delivery
+from ....harness.nodes.run import Envelope, NodeRun, delivery, reading
 from ....harness.nodes.schedule import NodeStep
 from ....harness.nodes.timing import undisturbed_steps
 from ....language.base.kinds import Kind
@@ -133,6 +133,8 @@ class Steering:
         workload = self._tester.workload
         if label.action in workload.actions:
             yield workload.step(self._run, waypoint.host, label.action, dict(label.parameters))
+        elif label.kind is Kind.REQUEST and self._run.options.has_reads:
+            yield from (reading(self._run, host) for host in self._run.nodes)
         elif label.kind is Kind.DELIVER:
             yield from self._arriving(self._counterparts(waypoint), again=waypoint.again)
         elif label.kind is Kind.TIMEOUT or self._random.random() < 0.5:
