@@ -1,0 +1,85 @@
+"""Our own cores as free nodes: the right ones are quiet, and their flaws are found."""
+
+import pytest
+
+from quorate.api.running import nodes
+from quorate.benchmarks.nodes.cores import NODES, OUT_OF_REACH, CoreCase, flawed_cases
+from quorate.checkers.code.nodes.campaign import run_campaign
+from quorate.harness.nodes.events import ClusterSetup, EventKind, NodeEvent, Request
+from quorate.harness.nodes.options import NodeOptions
+from quorate.harness.simulation.steps import CrashPoint
+from quorate.implementations.paxos.nodes import PaxosNode
+from quorate.implementations.raft.nodes import RaftNode
+from quorate.support.errors import UsageError
+from quorate.tests.depth import by_depth, when_deep
+
+
+@pytest.mark.parametrize("model", NODES)
+def test_a_right_core_is_quiet_and_reports_all_that_is_needed(model):
+    result = CoreCase(model).campaign(steers=False, runs=by_depth(2, 60))
+    assert not result.failures
+    assert not result.coverage.lacking
+    assert result.coverage.has_progress_rule
+    assert result.settled
+
+
+@pytest.mark.parametrize(
+    ("model", "flaw", "failure"),
+    [
+        ("paxos-system", "accept_without_check", "P1a"),
+        ("paxos-system", "accept_gt", "settles-after-faults"),
+        ("multi-paxos", "multi_repropose_highest_only", "agreement"),
+        ("two-phase-commit-system", "decision_not_forced", "AC1"),
+        ("three-phase-commit-system", "recover_aborts", "AC1"),
+        *when_deep(("raft-reads", "local_read_at_leader", "linearizable")),
+    ],
+)
+def test_a_flaw_is_found(model, flaw, failure):
+    result = CoreCase(model, flaws=(flaw,)).campaign(steers=False)
+    assert failure in result.failures[0].name
+
+
+def test_ballots_may_be_timestamps():
+    class Stamping(PaxosNode):
+        def _number(self, ballot):
+            return 10**12 + 1000 * super()._number(ballot) if ballot else -1
+
+    with nodes.tester_of("paxos", Stamping) as tester:
+        result = run_campaign(tester, {}, runs=3)
+    assert not result.failures
+    assert not result.coverage.undefined
+    assert "some-chosen" in result.coverage.reached
+
+
+def test_flaws_that_are_out_of_reach_still_count():
+    assert OUT_OF_REACH.keys() <= {flaw for case in flawed_cases() for flaw in case.flaws}
+
+
+def started(names, flaws=()):
+    setup = ClusterSetup(names, {"batch": 1, "check_quorum": False}, flaws, 0, NodeOptions())
+    cluster = RaftNode.system().open(setup)
+    cluster.handle(NodeEvent(EventKind.START, "a", 0))
+    return cluster
+
+
+@pytest.mark.parametrize(("effects", "term", "sent"), [(0, 0, 0), (1, 1, 0), (2, 1, 1), (9, 1, 2)])
+def test_a_crash_can_come_between_any_two_effects(effects, term, sent):
+    cluster = started(("a", "b", "c"))
+    event = NodeEvent(EventKind.TIMEOUT, "a", 0, timer="election", cut=CrashPoint(effects))
+    assert len(cluster.handle(event).sent) == sent
+    assert cluster.handle(NodeEvent(EventKind.START, "a", 0)).state["current_term"] == term
+
+
+@pytest.mark.parametrize("kept", [0, 1])
+def test_a_crash_loses_unforced_writes(kept):
+    cluster = started(("a",), ("ack_before_fsync",))
+    cluster.handle(NodeEvent(EventKind.TIMEOUT, "a", 0, timer="election"))
+    request = Request(1, "client_request", {"value": "value1"})
+    cluster.handle(NodeEvent(EventKind.REQUEST, "a", 0, request=request))
+    cluster.handle(NodeEvent(EventKind.CRASH, "a", 0, cut=CrashPoint(0, kept)))
+    assert len(cluster.handle(NodeEvent(EventKind.START, "a", 0)).state["log"].rest) == kept
+
+
+def test_an_unknown_flaw_is_refused():
+    with pytest.raises(UsageError, match="RaftCore cannot start"):
+        started(("a",), ("no_such_flaw",))
