@@ -22,8 +22,8 @@ from ..support.limits import Limit, LimitReached
 from .arguments import refusal
 from .catalog.imports import fresh_imports
 from .catalog.objects import holding_objects
-from .catalog.programs import ending_programs
 from .observer import Observer, is_observed, notify, observed_by
+from .programs import ending_programs
 from .progress import CallbackObserver
 
 P = ParamSpec("P")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from ..language.instance import Instance
     from ..traces.itf.document import ItfDocument
     from .catalog.registry import Model
+    from .running.nodes.verdict import NodeReport
 
 
 @dataclass(frozen=True)
@@ -34,6 +35,12 @@ class Counterexample:
     instance: Instance = field(repr=False)
     document: ItfDocument | None = field(default=None, repr=False)
     """For a run of free nodes, the stored form, which has its schedule."""
+
+
+def failures_of(report: NodeReport) -> Iterator[Counterexample]:
+    """The failed runs of free nodes."""
+    for found in report.summary.failures:
+        yield Counterexample(found.trace, found.path, report.model, report.instance, found.document)
 
 
 @dataclass(frozen=True, repr=False, eq=False)

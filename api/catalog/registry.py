@@ -11,6 +11,7 @@ import dataclasses
 import difflib
 import functools
 import inspect
+import os
 import sys
 import typing
 from collections.abc import Callable, Mapping
@@ -42,6 +43,7 @@ from ...support.installation import ROOT
 from ...support.suggestions import unknown
 from ...traces.trace import Setting
 from ..observer import notify
+from ..programs import EXEC, kept_for_call, program_of
 from . import loading
 from .built_in import CODE_PACKAGES, is_built_in, manifests_in
 from .manifest import (
@@ -56,7 +58,6 @@ from .manifest import (
 from .notebooks import names_another_spec, require_present_classes
 from .objects import held, module_of, name_of
 from .packages import installed
-from .programs import kept_for_call, program_named
 from .projects import project_of
 from .remote import RemoteAdapter
 
@@ -285,16 +286,27 @@ class Model:
             f"or under [[implementations]] in a {MANIFEST}"
         )
 
+    def _program(self, name: str) -> object | None:
+        """The program of `exec:COMMAND`, or of an entry with a `command`."""
+        if name.startswith(EXEC):
+            return program_of(name.removeprefix(EXEC), (), os.getcwd())
+        if self.nearest is not None:
+            folder = os.path.abspath(self.nearest.path.parent)
+            for entry in self.nearest.implementations:
+                if entry.name == name and entry.command:
+                    return program_of(entry.command, entry.build, folder)
+        return None
+
     def is_program(self, name: str) -> bool:
         """True if an implementation is given by its command."""
-        return program_named(name, self.nearest) is not None
+        return self._program(name) is not None
 
     def nodes(self, name: str) -> NodeSystem | None:
         """The free nodes that a name stands for. Raises UsageError for a program that fails.
 
         None stands for everything else, of which `adapter` says if something is wrong with it.
         """
-        if (program := program_named(name, self.nearest)) is not None:
+        if (program := self._program(name)) is not None:
             return node_system(program)
         try:
             code = self._named("implementation", name, self.adapters, "adapter")
@@ -315,7 +327,7 @@ class Model:
                 raise unknown(f"implementation of {self.name} with versions", name, self.packages)
             return _of_version(self.name, name, self.packages[name], version)
         try:
-            program = program_named(name, self.nearest)
+            program = self._program(name)
             adapter = program or self._named("implementation", name, self.adapters, "adapter")
         except UsageError as error:
             if name not in self.packages:

@@ -17,7 +17,7 @@ from ..calls import api_function
 from ..figures import Figure, node_figures, trace_figure
 from ..folders import require_trace_dir
 from ..progress import ProgressCallback
-from ..results import Counterexample, Result
+from ..results import Counterexample, Result, failures_of
 from ..running.campaign_verdict import conformance_document, conformance_result, decisive
 from ..running.conform import ConformanceReport, ConformRequest, resolved, run
 from ..running.instances import free_nodes, implementation
@@ -71,7 +71,7 @@ class JudgedNodes(Result["NodeReport"]):
         return nodes_json(self.evidence.summary)
 
     def _counterexamples(self) -> Iterator[Counterexample]:
-        return self.evidence.counterexamples()
+        return failures_of(self.evidence)
 
     def _figures(self) -> Iterator[Figure]:
         report = self.evidence

@@ -23,7 +23,7 @@ from ..catalog.registry import Model, find
 from ..figures import Figure, node_figures, trace_figure
 from ..observer import doing, notify
 from ..progress import ProgressCallback
-from ..results import Counterexample, Result
+from ..results import Counterexample, Result, failures_of
 from ..running.instances import CORRECT, free_nodes, implementation, runnable, under_python
 from ..running.replay import corpus_model, files_of, load, model_of
 from ..running.replay_verdict import (
@@ -93,7 +93,7 @@ class ReplayedTraces(Result[list[ReplayedFile]]):
             path = None if loaded.path == _UNSAVED else loaded.path
             yield Counterexample(loaded.trace, path, loaded.model, loaded.instance)
         for report in self.failed_nodes:
-            yield from report.counterexamples()
+            yield from failures_of(report)
 
     def _figures(self) -> Iterator[Figure]:
         from ...reports.counterexample import replay_lane

@@ -32,7 +32,7 @@ from ...support.stalls import WorkerStalled
 from ...traces.display.glossary import roles_of
 from ...traces.itf.document import ItfDocument
 from ...traces.trace import Outcome, Trace
-from ..cache.verdicts import code_key, read_entry, source_digest, write_entry
+from ..cache.entries import code_key, read_entry, source_digest, write_entry
 from ..catalog.locations import actions, entry_in
 from ..catalog.manifest import ImplementationEntry, InstanceEntry, Manifest
 from ..catalog.named_code import replay_command

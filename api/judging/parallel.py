@@ -22,7 +22,7 @@ from ...support.plurals import counted
 from ...support.processes import FinishedTask, ProcessDied, ProcessPool
 from ...support.stalls import WorkerStalled
 from ...support.system import machine_memory
-from ..cache.verdicts import engine_version
+from ..cache.entries import engine_version
 from ..catalog.loading import is_file, split
 from ..catalog.registry import spec_place
 from ..folders import DEFAULT_TRACE_DIR

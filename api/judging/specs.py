@@ -20,15 +20,7 @@ from ...support.errors import UsageError
 from ...support.omissions import SourceLine
 from ...traces.display.glossary import roles_of
 from ...traces.itf.document import ItfDocument
-from ..cache.verdicts import (
-    CachedVerdict,
-    VerdictCacheQuery,
-    cached_digests,
-    cached_verdict,
-    source_digest,
-    store_digests,
-    store_verdict,
-)
+from ..cache.entries import source_digest
 from ..catalog.expectations import unmet_expectations
 from ..catalog.locations import actions, entry_in, place_of, relative
 from ..catalog.manifest import DEADLOCK, InstanceEntry, Manifest
@@ -40,6 +32,14 @@ from ..running.instances import build, runnable
 from ..running.results import CheckReport
 from ..running.saving import in_memory
 from ..spec_errors import entries_of, failures_of
+from .cached_verdicts import (
+    CachedVerdict,
+    VerdictCacheQuery,
+    cached_digests,
+    cached_verdict,
+    store_digests,
+    store_verdict,
+)
 
 
 @dataclass(frozen=True)

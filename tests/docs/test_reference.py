@@ -12,6 +12,7 @@ import pytest
 import quorate.language
 from quorate.api.catalog import manifest
 from quorate.harness import adapter
+from quorate.harness.nodes.options import NodeOptions
 from quorate.support.omissions import OmissionKind, omission_keys
 from quorate.tools.reference_pages import PAGES, renewed
 
@@ -48,7 +49,7 @@ def test_every_name_of_the_language_is_there_once() -> None:
 
 def test_every_key_of_a_manifest_is_there() -> None:
     tables = [one for name, one in vars(manifest).items() if re.fullmatch(r".+Entry", name)]
-    keys = [field.name for table in tables for field in dataclasses.fields(table)]
+    keys = [field.name for table in (*tables, NodeOptions) for field in dataclasses.fields(table)]
     listed = re.findall(r"^\| `(\w+)` \|", text_of("manifest.md"), re.MULTILINE)
     assert sorted(listed) == sorted(keys) != []
 

@@ -13,7 +13,7 @@ from ....support.errors import UsageError
 from ....support.limits import NO_DEADLINE, Deadline
 from ....traces.itf.document import ItfDocument, read_document
 from ....traces.trace import Trace
-from ...cache.verdicts import guides_key, read_entry, write_entry
+from ...cache.entries import guides_key, read_entry, write_entry
 from ...catalog.built_in import CORPUS, is_built_in, manifests_in
 from ...catalog.manifest import Manifest
 from ...catalog.manifest import load as load_manifest

@@ -17,7 +17,6 @@ from ....support.results import CommandResult
 from ....traces.trace import stored
 from ...catalog.registry import Model
 from ...observer import current_observer
-from ...results import Counterexample
 from .clusters import ClusterPlan
 from .failures import summarised
 
@@ -47,11 +46,6 @@ class NodeReport:
             covered=test.tried,
             omissions=test.omissions,
         )
-
-    def counterexamples(self) -> Iterator[Counterexample]:
-        """The failures as traces."""
-        for found in self.summary.failures:
-            yield Counterexample(found.trace, found.path, self.model, self.instance, found.document)
 
 
 def reported(

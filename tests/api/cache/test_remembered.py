@@ -16,11 +16,11 @@ from typing import Any
 
 import pytest
 
-from quorate.api.cache import verdicts
-from quorate.api.cache.verdicts import VerdictCacheQuery
+from quorate.api.cache import entries as cache_entries
 from quorate.api.catalog.manifest import load
 from quorate.api.catalog.registry import from_manifest
 from quorate.api.catalog.settings import resolve_settings
+from quorate.api.judging.cached_verdicts import VerdictCacheQuery, cached_digests, store_digests
 from quorate.api.running.engines import CheckLimits
 from quorate.api.running.instances import build
 from quorate.checkers.specs.explorer.compiled import restricted_to
@@ -492,18 +492,18 @@ def looked_up(folder: Path) -> tuple[bool, str]:
     question = VerdictCacheQuery(
         model, resolve_settings(model, instance="plain"), entry, CheckLimits()
     )
-    source = verdicts.source_digest(model)
-    remembered = verdicts.cached_digests(question, source)
+    source = cache_entries.source_digest(model)
+    remembered = cached_digests(question, source)
     instance = build(model, question.settings.parameters, question.settings.flaws)
     now = spec_digests(restricted_to(instance.ir, question.settings.properties))
     assert remembered in (None, replace(now, places="")), "remembered is what it does not mean"
-    verdicts.store_digests(question, now, source)
+    store_digests(question, now, source)
     return remembered is not None, question.key(now)
 
 
 def apart(folder: Path, work: Callable[[], object]) -> Any:
     """The answer of a process that has imported nothing of the folder yet."""
-    verdicts.engine_version()  # computed once, and inherited
+    cache_entries.engine_version()  # computed once, and inherited
 
     def answered() -> None:
         try:
@@ -614,8 +614,8 @@ def test_code_is_known_by_all_that_it_imports(
 
     def key() -> str | None:
         model = from_manifest(load(tmp_path / "manifest.toml"))
-        found = verdicts.code_key(model, "code")
-        assert found is None or found != verdicts.code_key(model, "code", "edges")
+        found = cache_entries.code_key(model, "code")
+        assert found is None or found != cache_entries.code_key(model, "code", "edges")
         return found
 
     before = apart(tmp_path, key)

@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 
-from quorate.api.cache import verdicts
 from quorate.api.catalog.manifest import load
 from quorate.api.judging.specs import SpecCheckJob, cases_of, judge, recalled
 from quorate.api.running.engines import CheckLimits
@@ -199,7 +198,7 @@ def test_a_limit_is_no_verdict_to_keep(tmp_path: Path) -> None:
 
 def test_another_engine_answers_for_itself(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     judged(tmp_path)
-    monkeypatch.setattr(verdicts, "engine_version", lambda: "another")
+    monkeypatch.setattr("quorate.api.cache.entries.engine_version", lambda: "another")
     assert not any(one.cached for one in judged(tmp_path).values())
 
 

@@ -51,11 +51,17 @@ def test_every_manifest_of_the_repository_is_valid():
     assert [(file, one) for file in files for one in problems(manifest.read_table(file))] == []
 
 
+def is_target_of_stress(table):
+    """Such a file has a table `[nodes]` too."""
+    return "command" in json.dumps(table.get("nodes"))
+
+
 def test_every_manifest_and_part_of_one_in_the_documents_is_valid():
     pages = [ROOT / "README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob("models/*/*.md")]
     text = "".join(page.read_text(encoding="utf-8") for page in pages)
     tables = map(tomllib.loads, re.findall(r"^```toml\n(.*?)^```", text, re.DOTALL | re.MULTILINE))
     ours = [one for one in tables if one.keys() & SCHEMA["properties"].keys()]
+    ours = [table for table in ours if not is_target_of_stress(table)]
     assert {"model", "instances", "rates", "dependencies"} < {key for one in ours for key in one}
     assert [found for one in ours for found in problems({"model": MODEL} | one)] == []
 
@@ -83,6 +89,7 @@ def is_parsed(table, file: Path):
 
 WHOLE = {
     "model": MODEL,
+    "nodes": {"tick": 2.5, "needs": ["order"], "parameters": {"n": 3}},
     "flaws": {"a": "a paper"},
     "no_code": {"a": "a reason"},
     "properties": [{"name": "p", "target": "m:p"}],
@@ -136,6 +143,11 @@ def test_both_refuse_a_key_that_is_misspelt_missing_or_of_the_wrong_type(family,
         changed("instances", "expected", "hold"),
         changed("instances", "empty", {"p": " "}),
         changed("implementations", "expected", "holds"),
+        changed("model", "spec", None),
+        changed("model", "title", None),
+        changed("nodes", "tik", 1),
+        changed("nodes", "tick", 0),
+        changed("nodes", "needs", ["luck"]),
         changed("flaws", "a", 1),
         changed("bounds", "startup", []),
         changed("counters", "sent", {"send": "1"}),

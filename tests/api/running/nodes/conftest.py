@@ -5,6 +5,8 @@ from pathlib import Path
 
 import pytest
 
+from quorate.tests.depth import by_depth
+
 MANIFEST = """
 [model]
 name = "tally"
@@ -26,9 +28,10 @@ def extend_manifest(text):
 
 
 @pytest.fixture
-def project(quorate):
+def project(quorate, monkeypatch):
     """The command, in a copy of the project."""
     shutil.copytree(Path(__file__).parent / "tally", ".", dirs_exist_ok=True)
     Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]\nworkers = 1')
+    monkeypatch.setattr("quorate.checkers.code.nodes.campaign._ATTEMPTS", by_depth(3, 30))
     extend_manifest("")
     return quorate

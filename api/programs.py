@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from ...harness.nodes.events import NodeSystem
-    from .manifest import Manifest
+    from ..harness.nodes.events import NodeSystem
 
 EXEC = "exec:"
 """The prefix of a command in place of an implementation's name."""
@@ -30,7 +28,7 @@ def ending_programs() -> Iterator[None]:
 
 def kept_for_call(key: Hashable, make: Callable[[], object]) -> object:
     """Make some code. If it is a program, the same key gives it again during this call."""
-    from ...harness.nodes.events import NodeSystem
+    from ..harness.nodes.events import NodeSystem
 
     kept = _calls[-1] if _calls else {}
     code = kept.get(key) or make()
@@ -39,19 +37,9 @@ def kept_for_call(key: Hashable, make: Callable[[], object]) -> object:
     return code
 
 
-def program_named(name: str, manifest: Manifest | None) -> object | None:
-    """The program of `exec:COMMAND`, or of an entry with a `command`. Nothing runs yet."""
-    if name.startswith(EXEC):
-        return _program(name.removeprefix(EXEC), (), os.getcwd())
-    if manifest is not None:
-        for entry in manifest.implementations:
-            if entry.name == name and entry.command:
-                return _program(entry.command, entry.build, os.path.abspath(manifest.path.parent))
-    return None
-
-
-def _program(command: str | tuple[str, ...], build: tuple[str, ...], folder: str) -> object:
-    from ...harness.programs import Program
+def program_of(command: str | tuple[str, ...], build: tuple[str, ...], folder: str) -> object:
+    """The `Program` of a command. Nothing runs yet. Raises UsageError."""
+    from ..harness.programs import Program
 
     return kept_for_call(
         (command, build, folder), lambda: Program(command, cwd=folder, build=build)
