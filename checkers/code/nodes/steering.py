@@ -51,8 +51,8 @@ class Steering:
 
     def follow(self, waypoints: Sequence[Waypoint]) -> Progress:
         """Try each step, even after one that has failed: the code may catch up."""
-        warm_up = self._tester.world.timeout * self._random.choice((0, 0.3))
-        if warm_up:  # Nodes connect.
+        warm_up = self._tester.world.timeout * 0.3
+        if self._random.choice((False, True)) or self._tester.has_streams:  # Nodes connect.
             self._take(takewhile(lambda step: step.at <= warm_up, undisturbed_steps(self._run)))
         obstacles: dict[int, str] = {}
         history = self._run.history

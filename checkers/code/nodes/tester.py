@@ -57,6 +57,8 @@ class NodeTester:
         self.instance = instance
         self.system = system
         self.flaws = flaws
+        self.has_streams = False
+        """True once the nodes have used a connection in some run."""
         try:
             self.options = options.updated(system.options())
             semantics = observable(instance)
@@ -106,7 +108,9 @@ class NodeTester:
         )
         self.monitor.begin()
         with closing(self.system.open(setup)) as cluster:
-            yield NodeRun(cluster, setup, watch, longest_delay)
+            run = NodeRun(cluster, setup, watch, longest_delay)
+            yield run
+            self.has_streams |= run.has_streams
 
     def _see(self, recorded: RecordedEvent) -> str | None:
         if recorded.reaction.panic and RAISES not in self.monitor.muted:
