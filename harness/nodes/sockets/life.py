@@ -129,6 +129,7 @@ class NodeLife:
         try:
             with (
                 self._output,
+                warnings.catch_warnings(action="ignore"),  # The caller may make errors of them.
                 self._modules.installed(),
                 replaced(sys.modules["_signal"], "signal", lambda *_: 0),
                 replaced(atexit, "register", lambda function, *_, **__: function),
@@ -298,7 +299,7 @@ class NodeLife:
         if run.is_closed():
             return
         self._stop()
-        with self._as_process(), warnings.catch_warnings(action="ignore"):
+        with self._as_process():
             if run.threads.running is not None:
                 hangs.interrupt(run.threads.running.real)
             elif not self._host.dead:
