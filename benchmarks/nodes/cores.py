@@ -28,7 +28,7 @@ from ...implementations.paxos.nodes import PaxosNode
 from ...implementations.raft.nodes import LeasingNode, RaftNode, ReconfiguringNode
 from ...implementations.three_phase_commit.nodes import ThreePhaseNode
 from ...implementations.two_phase_commit.nodes import TwoPhaseNode
-from ...implementations.zab.nodes import ZabNode
+from ...implementations.zab.nodes import OracleNode, ZabNode
 from ...traces.trace import Setting
 
 FAMILIES = ("raft", "paxos", "zab", "atomic_commit")
@@ -42,8 +42,8 @@ NODES: Mapping[str, type[FreeNode]] = {
     "raft-full": RaftNode,
     "paxos-system": PaxosNode,
     "multi-paxos": MultiPaxosNode,
-    "zab": ZabNode,
-    "zab-zookeeper": ZabNode,
+    "zab": OracleNode,
+    "zab-zookeeper": OracleNode,
     "two-phase-commit-system": TwoPhaseNode,
     "two-phase-commit-backup": TwoPhaseNode,
     "three-phase-commit-system": ThreePhaseNode,
@@ -74,14 +74,18 @@ class CoreCase:
     model: str
     variant: tuple[tuple[str, Setting], ...] = ()
     flaws: tuple[str, ...] = ()
+    glue: type[FreeNode] | None = None
 
     def __str__(self) -> str:
         settings = (f"{name}={value}" for name, value in self.variant)
-        return " ".join([self.model, *self.flaws, *settings])
+        glue = [self.glue.__name__] if self.glue else []
+        return " ".join([self.model, *self.flaws, *settings, *glue])
 
     @property
     def nodes(self) -> type[FreeNode]:
         """The glue for this variant."""
+        if self.glue is not None:
+            return self.glue
         parameters = dict(self.variant)
         if parameters.get("reads") == "lease":
             return LeasingNode
@@ -94,6 +98,9 @@ class CoreCase:
             return run_campaign(
                 tester, guides, seed=seed, runs=runs, stops_at_first=True, shrinks=False
             )
+
+
+USUAL_CASES = (*map(CoreCase, NODES), CoreCase("zab-zookeeper", glue=ZabNode))
 
 
 def flawed_cases() -> list[CoreCase]:
@@ -115,7 +122,7 @@ def flawed_cases() -> list[CoreCase]:
 def correct_cases() -> list[CoreCase]:
     """Each model with nodes, and each variant in which a flaw is sought."""
     variants = [replace(case, flaws=()) for case in flawed_cases() if case.model in NODES]
-    return list(dict.fromkeys([*map(CoreCase, NODES), *variants]))
+    return list(dict.fromkeys([*USUAL_CASES, *variants]))
 
 
 def _variant(model: Model, instance: InstanceEntry) -> tuple[tuple[str, Setting], ...]:

@@ -71,6 +71,15 @@ class CoreNode(FreeNode, Generic[C]):
             self._clients[call_id] = client
         self.feed(contract.Call(call_id, request))
 
+    def send(self, to: str, message: object) -> None:
+        """Send a message of the core."""
+        self._cluster.pass_point()
+        self._cluster.reaction.sent.append(Outgoing(to, message))
+
+    def receive(self, sender: str, message: Any) -> None:
+        """Give the core a message."""
+        self.feed(contract.Received(sender, message))
+
     def set_timer(self, timer: str, milliseconds: float | None) -> None:
         """Start a timer of the application, which ends in `timeout`. None cancels it."""
         self._cluster.reaction.timers[timer] = milliseconds
@@ -101,7 +110,7 @@ class CoreNode(FreeNode, Generic[C]):
             case EventKind.START:
                 self.start()
             case EventKind.DELIVER:
-                self.feed(contract.Received(event.peer, event.message))
+                self.receive(event.peer, event.message)
             case EventKind.TIMEOUT if event.timer in self._timers:
                 self.feed(contract.TimedOut(self._timers.pop(event.timer)))
             case EventKind.TIMEOUT:
@@ -117,8 +126,7 @@ class CoreNode(FreeNode, Generic[C]):
     def _perform(self, effect: Any) -> None:
         match effect:
             case contract.Send():
-                self._cluster.pass_point()
-                self._cluster.reaction.sent.append(Outgoing(effect.to, effect.message))
+                self.send(effect.to, effect.message)
             case contract.Persist() | contract.Discard():
                 self._cluster.pass_point()
                 self._journal.write([effect])

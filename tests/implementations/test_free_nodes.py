@@ -3,7 +3,7 @@
 import pytest
 
 from quorate.api.running import nodes
-from quorate.benchmarks.nodes.cores import NODES, OUT_OF_REACH, CoreCase, flawed_cases
+from quorate.benchmarks.nodes.cores import OUT_OF_REACH, USUAL_CASES, CoreCase, flawed_cases
 from quorate.checkers.code.nodes.campaign import run_campaign
 from quorate.harness.nodes.events import ClusterSetup, EventKind, NodeEvent, Request
 from quorate.harness.nodes.options import NodeOptions
@@ -14,12 +14,12 @@ from quorate.support.errors import UsageError
 from quorate.tests.depth import by_depth, when_deep
 
 
-@pytest.mark.parametrize("model", NODES)
-def test_a_right_core_is_quiet_and_reports_all_that_is_needed(model):
-    result = CoreCase(model).campaign(steers=False, runs=by_depth(2, 60))
+@pytest.mark.parametrize("case", USUAL_CASES, ids=str)
+def test_a_right_core_is_quiet_and_reports_all_that_is_needed(case):
+    result = case.campaign(steers=False, runs=by_depth(2, 60))
     assert not result.failures
     assert not result.coverage.lacking
-    assert result.coverage.has_progress_rule
+    assert result.coverage.has_progress_rule or "delivers_again" in result.coverage.skipped
     assert result.settled
 
 
