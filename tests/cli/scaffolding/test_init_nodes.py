@@ -69,7 +69,7 @@ def test_the_project_passes(quorate, raft):
 @pytest.mark.parametrize("language", [*PROGRAMS, *when_deep("python")])
 def test_the_readmes_mistake_is_found(quorate, raft):
     replace_the_readmes_line("")
-    ran = quorate("conform", "my-raft", "--runs", by_depth(10, 100))
+    ran = quorate("conform", "my-raft", "--runs", by_depth(20, 100))
     assert ran.status == 1
     assert "LeaderCompleteness is broken" in ran.out
 
