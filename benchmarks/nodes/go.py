@@ -64,11 +64,11 @@ class _CountedCluster:
         sent = {outgoing.message.body["type"] for outgoing in reaction.sent}
         if received == "MsgPreVoteResp" and "MsgVote" in sent:
             self._counts["pre-votes won"] += 1
-        if received in ("MsgSnap", "InstallSnapshot") and "#compacted" in state["log"]:
-            dropped = state["log"]["#compacted"]["dropped"]
+        dropped = state["log"]["#compacted"]["dropped"] if "#compacted" in state["log"] else 0
+        if received in ("MsgSnap", "InstallSnapshot"):
             self._counts["snapshots installed"] += dropped > self._committed[event.node]
         self._counts["values read"] += sum(answer.value is not None for answer in reaction.answers)
-        self._committed[event.node] = state["commit_index"]
+        self._committed[event.node] = max(state["commit_index"], dropped)
         return reaction
 
     def close(self) -> None:

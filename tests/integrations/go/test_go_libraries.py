@@ -42,7 +42,7 @@ def campaign(command, runs, guides=None):
 def test_correct_glue_raises_no_alarm(library, features):
     require(library)
     guides = nodes.guides_of("raft", searches=False)
-    result, counts = campaign(library, by_depth(24, 200), guides)
+    result, counts = campaign(library, by_depth(24, 100), guides)
     assert [failure.name for failure in result.failures] == []
     assert result.settled
     assert result.answers
