@@ -8,7 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
-from ....checkers.code.nodes.campaign import RUNS, run_campaign
+from ....checkers.code.nodes.campaign import RUNS, NodeTester, run_campaign
 from ....checkers.code.nodes.results import NodeResult
 from ....support.errors import UsageError
 from ....support.limits import Deadline
@@ -64,7 +64,7 @@ def run(
     listed = (manifest.nodes.runs for manifest in (*plan.named.lineage, *plan.model.lineage))
     runs = asked.runs or next(filter(None, listed), RUNS)
     total = NodeResult()
-    testers = []
+    testers: list[NodeTester] = []
     with progress_meter(quiet=quiet) as progress, running_user_code():
 
         def tell(result: NodeResult) -> None:
