@@ -29,6 +29,7 @@ class RaftNode(CoreNode[raft.RaftCore]):
             "max_batch": self.parameters["batch"],
             "check_quorum": self.parameters["check_quorum"],
             "pre_vote": self.parameters.get("pre_vote", False),
+            "no_op": False,  # as in the specs
             "reads": str(self.parameters.get("reads", "none")).lower(),
             "deduplicate": bool(self.parameters.get("max_executions")),
         }

@@ -16,6 +16,8 @@ from ....harness.nodes.events import EventKind
 from ....harness.nodes.run import Envelope, NodeRun, delivery, reading
 from ....harness.nodes.schedule import NodeStep
 from ....harness.nodes.timing import undisturbed_steps
+from ....harness.sessions.guarantees import NetworkGuarantee
+from ....harness.simulation.steps import CrashPoint
 from ....language.base.kinds import Kind
 from ....traces.formatting import show_briefly
 from .tester import NodeTester
@@ -60,7 +62,7 @@ class Steering:
             if self._run.violated is not None:
                 break
             start = len(history)
-            obstacles[waypoint.number] = self._reach(waypoint)
+            obstacles[waypoint.number] = self._reach(waypoint, self._cut_in(waypoint, waypoints))
             self._spans[waypoint.number] = range(start, len(history))
         for led, waypoint in enumerate(waypoints):
             if obstacle := obstacles.get(
@@ -79,7 +81,18 @@ class Steering:
                 break
         return taken
 
-    def _reach(self, waypoint: Waypoint) -> str:
+    def _cut_in(self, waypoint: Waypoint, waypoints: Sequence[Waypoint]) -> CrashPoint | None:
+        """Where nothing is lost, a host's last messages stay unheard only if it crashes earlier."""
+        world = self._tester.world
+        returns = waypoint.host in world.crashing & world.returning
+        if NetworkGuarantee.NO_LOSS not in self._run.needs or not returns:
+            return None
+        later = (x.label.kind for x in waypoints[waypoint.number :] if x.host == waypoint.host)
+        if next(later, None) is not Kind.CRASH or self._random.random() < 0.2:
+            return None
+        return CrashPoint(len(waypoint.audience) + self._random.choice((0, 1, 1, 1, 2)))
+
+    def _reach(self, waypoint: Waypoint, cut: CrashPoint | None) -> str:
         """Lead the code through one step. Returns the way in which it has not followed."""
         host = waypoint.host
         share = self._tester.monitor.share
@@ -97,6 +110,10 @@ class Steering:
         if kind in (Kind.CRASH, Kind.RESTART, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL):
             return self._fault(waypoint)
         if has_followed() and kind is not Kind.DELIVER:
+            return ""
+        if cut is not None and kind is Kind.DELIVER:
+            self._take(step._replace(cut=cut) for step in self._obvious_steps(waypoint))
+            self._run.take(NodeStep(EventKind.CRASH, host))
             return ""
         taken = self._take(self._obvious_steps(waypoint), has_followed)
         if unmet() and self._random.random() < self._insists:
