@@ -49,7 +49,6 @@ NODES: Mapping[str, type[FreeNode]] = {
     "three-phase-commit-system": ThreePhaseNode,
 }
 OUT_OF_REACH = {
-    "identity_reused_after_wipe": "no fault wipes a disk",
     "mark_nonvoting_rejoin": "no fault wipes a disk",
     "lease_ignores_skew": "with `leases`, all clocks keep step",
     "leader_grants_prevote": "its claim reads messages, which are opaque",
