@@ -20,7 +20,7 @@ from ..simulation.faults import NO_FAULTS, Faults
 from ..simulation.links import USUAL, FaultyLinks
 from ..simulation.session import SentMessage
 from ..simulation.steps import CrashPoint
-from .events import EventKind
+from .events import READ, EventKind
 from .run import Envelope, NodeRun, reading
 from .schedule import NodeStep
 from .timing import TIMEOUT
@@ -263,7 +263,7 @@ class NodeSimulator:
         """Hand over a request, most often to the node whose state the last one has changed."""
         pause = self._mix.asked_every
         if self._is_settling:  # Requests that interrupt each other get ever more time.
-            pause = 2 * USUAL + int(self._now / 8)
+            pause = min(2 * USUAL + int(self._now / 8), 4 * TIMEOUT)
         self._plan(self._now + self._random.randint(1, 2 * pause), self._ask, None)
         if self._requests >= self._mix.requests and not self._is_settling:
             return
@@ -277,7 +277,7 @@ class NodeSimulator:
                 return
 
     def _hand_over(self, preferred: str) -> bool:
-        """Make one request. True if it changes a state or sends."""
+        """Make one request. True if it is no read, and changes a state or sends."""
         if (step := self._world.request(self._run, self._random, preferred)) is None:
             return False
         step = self._step(step.kind, step.node, request=step.request, cut=self._cut(step.node))
@@ -285,7 +285,7 @@ class NodeSimulator:
         if self._run.changed:
             self._requests += 1
             self._serving = step.node
-        return has_effect
+        return has_effect and step.request is not None and step.request.action != READ
 
     def _probe(self, _: None) -> None:
         """Read at each node. Reads that change the state, as through a log, end the probing."""

@@ -19,7 +19,7 @@ from ....traces.trace import Trace
 from .novelty import RareStates, outline
 from .repeating import FailureShrinker, failure_of, states_of
 from .results import NodeFailure, NodeResult, SteeredTrace
-from .steering import Steering
+from .steering import Attempt, Progress, Steering
 from .tester import NodeTester
 from .waypoints import waypoints_of
 
@@ -45,14 +45,23 @@ class Guide:
     def __init__(self, name: str, trace: Trace, tester: NodeTester) -> None:
         self.waypoints = waypoints_of(trace, tester.layout)
         self.best = SteeredTrace(name, trace.meta.property, len(trace.labels), led=0, attempts=0)
+        self._furthest: Attempt | None = None
 
-    def note(self, led: int, obstacle: str, *, is_reproduced: bool) -> None:
+    def next_attempt(self, random: Random) -> Attempt:
+        """A new attempt, or more often the best one with other choices at its obstacle."""
+        if self._furthest and self.best.led < len(self.waypoints) and random.random() < 0.6:
+            return self._furthest.varied_at(self.best.led + 1, random)
+        return Attempt(random.randrange(_SEEDS))
+
+    def note(self, attempt: Attempt, progress: Progress, *, is_reproduced: bool) -> None:
         """Count an attempt."""
+        led, obstacle = progress
         best = self.best
         if led == len(self.waypoints) < best.steps:
             obstacle = f"step {led + 1} needs a node that the cluster lacks"
         if (is_reproduced, led) >= (best.is_reproduced, best.led):
             best = replace(best, led=led, obstacle=obstacle, is_reproduced=is_reproduced)
+            self._furthest = attempt
         self.best = replace(best, attempts=best.attempts + 1)
 
 
@@ -96,15 +105,16 @@ class NodeSearch:
         monitor = self._tester.monitor
         claim = guide.best.claim
         monitor.wanted.add(claim)
-        with self._running(self._random.randrange(_SEEDS)) as run:
-            steering = Steering(self._tester, run, self._random, self._deadline.check)
+        attempt = guide.next_attempt(self._random)
+        with self._running(attempt.seed) as run:
+            steering = Steering(self._tester, run, attempt, self._deadline.check)
             progress = steering.follow(guide.waypoints)
             tail = _TAILS[guide.best.attempts % len(_TAILS)]
             self._disturb(run, tail)
             broken = self._conclude(run, settles=not tail, steered_by=guide.best.name)
             is_reproduced = broken == claim or claim in monitor.reached_now
         monitor.wanted.discard(claim)
-        guide.note(progress.led, progress.obstacle, is_reproduced=is_reproduced)
+        guide.note(attempt, progress, is_reproduced=is_reproduced)
 
     @contextmanager
     def _running(self, seed: int) -> Iterator[NodeRun]:

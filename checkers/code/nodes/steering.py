@@ -7,16 +7,17 @@ Steering only chooses steps. Whatever it chooses, the run is a real one.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from itertools import islice, takewhile
 from random import Random
 from typing import NamedTuple
 
+from ....harness.guarantees import NetworkGuarantee
 from ....harness.nodes.events import EventKind
 from ....harness.nodes.run import Envelope, NodeRun, delivery, reading
 from ....harness.nodes.schedule import NodeStep
 from ....harness.nodes.timing import undisturbed_steps
-from ....harness.sessions.guarantees import NetworkGuarantee
 from ....harness.simulation.steps import CrashPoint
 from ....language.base.kinds import Kind
 from ....traces.formatting import show_briefly
@@ -35,15 +36,29 @@ class Progress(NamedTuple):
     obstacle: str
 
 
+@dataclass(frozen=True)
+class Attempt:
+    """The chances of a steered run: its `seed`, and other seeds for the steps that are `varied`."""
+
+    seed: int
+    varied: Mapping[int, int] = field(default_factory=dict)
+
+    def varied_at(self, obstacle: int, random: Random) -> Attempt:
+        """The same attempt, but for the step that was not followed, and maybe a few before it."""
+        numbers = range(obstacle - random.choice((0, 0, 1, 3)), obstacle + 1)
+        return Attempt(self.seed, {**self.varied, **{x: random.getrandbits(31) for x in numbers}})
+
+
 class Steering:
     """One attempt at a trace. `check` is called at each step, and may raise."""
 
     def __init__(
-        self, tester: NodeTester, run: NodeRun, random: Random, check: Callable[[], object]
+        self, tester: NodeTester, run: NodeRun, attempt: Attempt, check: Callable[[], object]
     ) -> None:
         self._tester = tester
         self._run = run
-        self._random = random
+        self._attempt = attempt
+        self._random = random = Random(attempt.seed)
         self._check = check
         self._likeness = Likeness(tester.layout, counts_own_entries=random.random() < 0.4)
         self._insists = random.choice((1, 1, 0.7))
@@ -58,16 +73,17 @@ class Steering:
             self._take(takewhile(lambda step: step.at <= warm_up, undisturbed_steps(self._run)))
         obstacles: dict[int, str] = {}
         history = self._run.history
+        attempt = self._attempt
         for waypoint in timeouts_first(waypoints) if self._random.random() < 0.3 else waypoints:
             if self._run.violated is not None:
                 break
             start = len(history)
+            self._random.seed(attempt.varied.get(waypoint.number, attempt.seed + waypoint.number))
             obstacles[waypoint.number] = self._reach(waypoint, self._cut_in(waypoint, waypoints))
             self._spans[waypoint.number] = range(start, len(history))
         for led, waypoint in enumerate(waypoints):
-            if obstacle := obstacles.get(
-                waypoint.number, f"{self._run.violated} has failed before"
-            ):
+            obstacle = obstacles.get(waypoint.number, f"{self._run.violated} has failed before")
+            if obstacle:
                 return Progress(led, f"step {waypoint.number}, {waypoint.label.action}: {obstacle}")
         return Progress(len(waypoints), "")
 
@@ -153,6 +169,8 @@ class Steering:
         elif label.kind is Kind.REQUEST and self._run.options.has_reads:
             yield from (reading(self._run, host) for host in self._run.nodes)
         elif label.kind is Kind.DELIVER:
+            if waypoint.number in self._attempt.varied and self._random.random() < 0.4:
+                yield from self._waiting(waypoint.host, _ROUNDS)  # It may still trust a leader.
             yield from self._arriving(self._counterparts(waypoint), again=waypoint.again)
         elif label.kind is Kind.TIMEOUT or self._random.random() < 0.5:
             yield from self._waiting(waypoint.host)

@@ -161,8 +161,8 @@ class NodeTester:
         """Give the clients' history to the history checker."""
         if self.options.answers is None:
             return None
+        from ...result import Verdict
         from ..histories import check_history
-        from ..histories.result import Verdict
 
         events = self.workload.history(run.history).events
         if not (answers := sum(event["type"] == "ok" for event in events)):
