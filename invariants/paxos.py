@@ -9,7 +9,7 @@ Votes and messages are history: they are never removed.
 from __future__ import annotations
 
 from collections import Counter
-from typing import Protocol
+from typing import Protocol, cast
 
 from ..language import (
     Set,
@@ -382,7 +382,7 @@ def _votes_safe(spec: PaxosSystem) -> bool:
     votes = _tally(spec)
     highest = {vote.value: vote.ballot for vote in sorted(votes, key=lambda vote: vote.ballot)}
     return all(
-        none_other_choosable_at(spec, earlier.ballot, value)
+        none_other_choosable_at(cast(VotingSpec, spec), earlier.ballot, value)
         for value, ballot in highest.items()
         for earlier in votes
         if earlier.ballot < ballot and earlier.value != value

@@ -35,14 +35,14 @@ class RaftNode(CoreNode[raft.RaftCore]):
         }
 
     def request(self, request: ClientRequest) -> None:
-        """If the model has sessions, the client sends its command again a little later."""
+        """If the model has sessions, a client that is not refused soon sends its command again."""
         if request.action == "read":
             self.call(raft.ReadRequest(1), request)  # as one client that retries
             return
         value = request.arguments["value"]
         command = raft.ClientRequest(value.encode(), client=value)
         self.call(command, request)
-        if self.parameters.get("max_executions"):
+        if self.parameters.get("max_executions") and self.core.role is raft.RaftRole.LEADER:
             self.retries.append(command)
             self.set_timer("retry", self.random.randint(1, 60))
 
