@@ -43,6 +43,7 @@ if TYPE_CHECKING:
     from .progress import Progress
     from .results import Counterexample, Result
     from .running.conform import ConformanceReport
+    from .running.nodes.replays import NodeReplay
     from .running.nodes.verdict import NodeReport
     from .running.replay_verdict import FinishedReplay, ReplayedFile
     from .running.results import CheckReport
@@ -76,6 +77,7 @@ __all__ = [
     "ReplayedFile",
     "FinishedReplay",
     "ConformanceReport",
+    "NodeReplay",
     "NodeReport",
     "JobResult",
     "CiConfiguration",
@@ -126,6 +128,7 @@ _HOMES = {
     "ReplayedFile": ".running.replay_verdict",
     "FinishedReplay": ".running.replay_verdict",
     "ConformanceReport": ".running.conform",
+    "NodeReplay": ".running.nodes.replays",
     "NodeReport": ".running.nodes.verdict",
     "JobResult": "..reports.judged",
     "CiConfiguration": ".catalog.configuration",

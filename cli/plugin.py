@@ -200,7 +200,7 @@ def check_code(
 
 
 @pytest.fixture
-def replay_corpus(request: pytest.FixtureRequest) -> Callable[..., int]:
+def replay_corpus(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[..., int]:
     """`replay_corpus(PATH, ..., against=NAME)` fails unless each trace has its recorded outcome.
 
     With `fixed=True`, the implementation must reproduce none of the bugs. Returns the number of
@@ -215,7 +215,13 @@ def replay_corpus(request: pytest.FixtureRequest) -> Callable[..., int]:
             for path in paths
         ]
         code = _found(request.config, against)
-        return replayed(places, against=code, fixed=fixed, doubted=partial(_record, request.node))
+        return replayed(
+            places,
+            against=code,
+            fixed=fixed,
+            doubted=partial(_record, request.node),
+            trace_dir=tmp_path,
+        )
 
     return _failing_plainly(replay)
 

@@ -218,6 +218,7 @@ def replayed(
     against: AdapterLike | None,
     fixed: bool = False,
     doubted: Doubted = lambda _: None,
+    trace_dir: Path | None = None,
 ) -> int:
     """Replay traces and return their number. Raises UnexpectedResult for an unexpected outcome.
 
@@ -229,11 +230,13 @@ def replayed(
         return 0
     wrong: list[str] = []
 
-    def describe(replay: api.FinishedReplay) -> None:
-        if replay.status is not Status.HOLDS:
+    def describe(replay: api.FinishedReplay | api.NodeReplay) -> None:
+        if isinstance(replay, api.FinishedReplay) and replay.status is not Status.HOLDS:
             wrong.extend(_wrong_replay(replay))
 
-    result = api.replay(paths, against=against, fixed=fixed, trusted=True, on_replay=describe)
+    result = api.replay(
+        paths, against=against, fixed=fixed, trusted=True, trace_dir=trace_dir, on_replay=describe
+    )
     for outcome in result.evidence:
         if outcome.nodes is not None and outcome.status is not Status.HOLDS:
             wrong += [str(outcome.path), f"{outcome.word}: {outcome.reason}"]

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from ...checkers.specs.second_opinion.aliasing import may_differ
 from ...language.base.diagnostics import SpecErrors
@@ -21,6 +21,7 @@ from ..arguments import AdapterLike, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.registry import Model, find
 from ..figures import Figure, node_figures, trace_figure
+from ..folders import DEFAULT_TRACE_DIR, require_trace_dir
 from ..observer import doing, notify
 from ..progress import ProgressCallback
 from ..results import Counterexample, Result, failures_of
@@ -35,7 +36,7 @@ from ..running.replay_verdict import (
     replay_result,
     unfinished,
 )
-from ..running.saving import in_memory
+from ..running.saving import in_memory, say_unsaved
 from ..spec_errors import SpecErrorEntry, entries_of
 
 if TYPE_CHECKING:
@@ -116,18 +117,21 @@ def replay(
     model: SpecLike | None = None,
     fixed: bool = False,
     trusted: bool = False,
-    on_replay: Callable[[FinishedReplay], object] | None = None,
+    trace_dir: PathLike | None = None,
+    on_replay: Callable[[Any], object] | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[list[ReplayedFile]]:
     """Replay traces on their spec, and then on an implementation, as `quorate replay` does.
 
     A trace that cannot be used gives the result the status `USAGE`, and the others still run. Only
     `trusted` files may name a spec outside this project. `on_replay` gets each finished replay in
-    full, whereas the result keeps the traces of only ten. It is not called for free nodes, whose
-    runs are under `nodes` in each outcome.
+    full, whereas the result keeps the traces of only ten. That is a `FinishedReplay`, or for free
+    nodes a `NodeReplay`. New failures of free nodes are saved in `trace_dir`.
     """
     code = None if against is None else arguments.code_name(against)
     spec = None if model is None else arguments.model_name(model)
+    folder = arguments.optional_path("trace_dir", trace_dir)
+    require_trace_dir(folder)
     sources = list(_sources(traces, spec))
     if not sources:
         raise UsageError("there is no trace to replay")
@@ -139,15 +143,15 @@ def replay(
     for number, source in enumerate(sources):
         try:
             with doing(f"replaying trace {number + 1} of {len(sources)}"):
-                finished = _replayed(source, spec, code, fixed=fixed, trusted=trusted)
+                finished = _replayed(source, spec, code, folder, fixed=fixed, trusted=trusted)
+                if on_replay is not None:
+                    on_replay(finished)
                 if not isinstance(finished, FinishedReplay):
                     outcomes.append(finished.judged(fixed=fixed))
                     if finished.report.result.failures and len(failed_nodes) < _KEPT:
                         failed_nodes.append(finished.report)
                     continue
                 outcome = ReplayedFile.of(finished)
-                if on_replay is not None:
-                    on_replay(finished)
         except KeyboardInterrupt:
             notify("interrupted: inconclusive")
             outcomes += unfinished(map(_path_of, sources[number:]))
@@ -225,7 +229,13 @@ def _path_of(source: _Source) -> Path:
 
 
 def _replayed(
-    source: _Source, spec: str | None, code: str | None, *, fixed: bool, trusted: bool
+    source: _Source,
+    spec: str | None,
+    code: str | None,
+    folder: Path | None,
+    *,
+    fixed: bool,
+    trusted: bool,
 ) -> FinishedReplay | NodeReplay:
     document = _document(source)
     model = model_of(document, spec or source.model, anywhere=trusted)
@@ -237,7 +247,10 @@ def _replayed(
         if code is not None and (system := free_nodes(model, code)) is not None:
             from ..running.nodes.replays import replayed
 
-            return replayed(document, model, corrected(code) if fixed else code, system)
+            against = corrected(code) if fixed else code
+            done = replayed(document, model, against, system, folder=folder or DEFAULT_TRACE_DIR)
+            say_unsaved(done.report.unsaved, folder, "traces")
+            return done
     if code is not None and document.is_of_nodes:
         implementation(model, code, ())  # A name that is wrong has a better message.
     return judged_replay(load(document, model), code, fixed=fixed)

@@ -179,7 +179,7 @@ def _of_nodes(
     with closing(system):
         if case.trace is not None:
             seconds = limits.time_limit or conform.SECONDS
-            return judge.replay(case.trace, _said(case.entry, case.code), seconds)
+            return judge.replay(case.trace, _said(case.entry, case.code), seconds, trace_dir)
         asked = conform.ConformRequest(
             case.code.name, time_limit=limits.time_limit, seed=case.seed, stages=case.stages
         )

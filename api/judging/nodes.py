@@ -42,11 +42,20 @@ class NodeJudge:
             found = replace(found, surprises=(told,))
         return replace(found, instance=code.instance or "nodes", unsaved=report.unsaved)
 
-    def replay(self, trace: Path | ItfDocument, said: str | None, seconds: float) -> JobResult:
+    def replay(
+        self, trace: Path | ItfDocument, said: str | None, seconds: float, trace_dir: Path
+    ) -> JobResult:
         """Steer along an instance's counterexample, whose outcome the manifest may have `said`."""
         code = self._code
         document = read_document(trace) if isinstance(trace, Path) else trace
-        correct = replayed(document, self._model, corrected(code.name), self._system, seconds)
+        correct = replayed(
+            document,
+            self._model,
+            corrected(code.name),
+            self._system,
+            seconds=seconds,
+            folder=trace_dir,
+        )
         test = replace(correct.report.summary, omissions=correct.omissions)
         if isinstance(trace, Path):
             command = replay_command(trace, self._model.name, code.name)
@@ -57,10 +66,15 @@ class NodeJudge:
         if mistake and test.verdict is NodeVerdict.PASSED:
             surprises.append(f"{code.name} does not fail, but its manifest lists: {mistake}")
         if said is not None:
-            flawed = replayed(document, self._model, code.name, self._system, seconds)
+            flawed = replayed(document, self._model, code.name, self._system, seconds=seconds)
             if flawed.outcome.value != said:
                 surprises.append(f"expected {said} with the flaw, got {flawed.reading.text}")
-        return replace(found, surprises=tuple(surprises), readings=(correct.reading,))
+        return replace(
+            found,
+            surprises=tuple(surprises),
+            readings=(correct.reading,),
+            unsaved=correct.report.unsaved,
+        )
 
     def _result(self, test: NodeSummary, *, is_known: bool) -> JobResult:
         found = replace(self._blank, evidence=test, verdict=test.verdict, reason=test.reason)

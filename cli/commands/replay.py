@@ -19,7 +19,14 @@ from ...traces.itf.document import read_document
 from ..rendering.nodes import described_on_nodes
 from ..rendering.replays import outcome_of, replay_details
 from ..terminal.hash_seed import with_hash_seed
-from ..terminal.options import AGAINST_HELP, JsonOption, TracedOption, path_argument, text_option
+from ..terminal.options import (
+    AGAINST_HELP,
+    JsonOption,
+    TraceDirOption,
+    TracedOption,
+    path_argument,
+    text_option,
+)
 from ..terminal.outputs import JsonOutput
 from ..terminal.screen import present
 from ..terminal.status import guarded
@@ -55,10 +62,13 @@ def command(
     model: TracedOption = None,
     fixed: Annotated[bool, typer.Option("--fixed", help=_FIXED_HELP)] = False,
     json: JsonOption = None,
+    trace_dir: TraceDirOption = None,
 ) -> Result[list[ReplayedFile]]:
     """Replay traces on their spec, then on an implementation, comparing each state."""
     with_hash_seed(next(_hash_seeds(traces), ""))
-    return replay_all(traces, against=against, json=json, model=model, fixed=fixed)
+    return replay_all(
+        traces, against=against, json=json, model=model, fixed=fixed, trace_dir=trace_dir
+    )
 
 
 def _hash_seeds(traces: Iterable[Path]) -> Iterator[object]:
@@ -77,6 +87,7 @@ def replay_all(
     json: str | None,
     model: str | None = None,
     fixed: bool = False,
+    trace_dir: Path | None = None,
 ) -> Result[list[ReplayedFile]]:
     """Replay every trace, even if some are unusable, and print the result. Raises UsageError."""
     output = JsonOutput(json)
@@ -84,13 +95,17 @@ def replay_all(
     paths = list(files_of(traces))
     described: list[ReplayedFile] = []
 
-    def describe(finished: FinishedReplay) -> None:
+    def describe(finished: object) -> None:
+        if not isinstance(finished, FinishedReplay):
+            return  # The result keeps all that describes a replay on free nodes.
         all_good = all(earlier.status is Status.HOLDS for earlier in described)
         first_wrong = all_good and finished.status is not Status.HOLDS
         described.append(outcome_of(finished, alone=len(paths) == 1, first_wrong=first_wrong))
 
     on_replay = None if output.on_stdout else describe
-    result = replay(traces, against=against, model=model, fixed=fixed, on_replay=on_replay)
+    result = replay(
+        traces, against=against, model=model, fixed=fixed, trace_dir=trace_dir, on_replay=on_replay
+    )
     if not output.on_stdout:
         described += described_on_nodes(result.evidence)
     if described:

@@ -30,9 +30,18 @@ _LONGEST = 200  # characters of a panic's first line
 
 
 def summarised(
-    failure: NodeFailure, plan: ClusterPlan, tester: NodeTester, command: str, folder: Path | None
+    failure: NodeFailure,
+    plan: ClusterPlan,
+    tester: NodeTester,
+    *,
+    command: str,
+    folder: Path | None,
+    replayed: str,
 ) -> tuple[NodeFailureSummary, str]:
-    """Describe a failure, and save it if there is a folder. The text says why that has failed."""
+    """Describe a failure, and save it if there is a folder. The text says why that has failed.
+
+    The file is also named after a `replayed` trace, since many traces can break the same claim.
+    """
     headline = plain(_headline(failure))
     meta = TraceMeta(
         model=plan.named.name,
@@ -64,7 +73,7 @@ def summarised(
         return summary, ""
     model = plan.named.manifest.name if plan.named.manifest else plan.named.spec.__name__
     code = " ".join(Path(word).name for word in plan.against.split())
-    path = folder / joined_name([model, code, *plan.flaws, failure.name])
+    path = folder / joined_name(filter(None, [model, code, replayed, *plan.flaws, failure.name]))
     try:
         require_writable(folder, f"--trace-dir {folder}", create=True)
         write_atomically(path, render_json(encoded))

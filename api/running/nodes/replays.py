@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import NamedTuple
 
-from ....checkers.code.nodes.campaign import repeat_schedule, replay_trace
+from ....checkers.code.nodes.campaign import NodeTester, repeat_schedule, replay_trace
 from ....checkers.code.nodes.results import NodeResult
 from ....harness.judgement import CodeGrade, ReplayVerdict
 from ....harness.nodes.events import NodeSystem
@@ -105,9 +106,18 @@ class NodeReplay:
 
 
 def replayed(
-    document: ItfDocument, model: Model, against: str, system: NodeSystem, seconds: float = SECONDS
+    document: ItfDocument,
+    model: Model,
+    against: str,
+    system: NodeSystem,
+    *,
+    seconds: float = SECONDS,
+    folder: Path | None = None,
 ) -> NodeReplay:
-    """Replay either kind of file. Raises UsageError, SpecErrors, KeyboardInterrupt."""
+    """Replay either kind of file. The failures along a spec's trace are saved in `folder`.
+
+    Raises UsageError, SpecErrors, KeyboardInterrupt.
+    """
     header = document.required_header()
     flaws = () if against.endswith(CORRECT) else header.flaws
     with running_user_code():
@@ -120,24 +130,35 @@ def replayed(
         trace = load(document, model, compiles=False).trace
         plan = planned(model, against, system)
         plan = plan.resized(plan.sizes_for(trace))
-        flawed = _steered(document, trace, replace(plan, flaws=flaws), seconds)
-        if not (flaws and flawed.report.result.failures):
-            return flawed
-        correct = _steered(document, trace, plan, seconds)
-    if correct.report.result.failures:  # Most code has no switches for flaws.
-        return correct
-    if flawed.outcome is not Outcome.REPRODUCED:
-        return flawed
-    detail = "the code has the flaw switched on"
-    reading = ReplayVerdict(CodeGrade.GOOD, "reproduced, as it should be", detail)
-    return replace(flawed, reading=reading)
+        name = Path(document.path).name.removesuffix(SUFFIX)
+        runs = _steered(name, trace, replace(plan, flaws=flaws), seconds)
+        if flaws and runs.result.failures:
+            correct = _steered(name, trace, plan, seconds)
+            if correct.result.failures:  # Most code has no switches for flaws.
+                runs = correct
+        report = reported(runs.plan, runs.tester, runs.result, folder=folder, replayed=name)
+    replay = _outcome(document, report, has_all_nodes=plan.has_room_for(trace))
+    if runs.plan.flaws and runs.result.failures and replay.outcome is Outcome.REPRODUCED:
+        detail = "the code has the flaw switched on"
+        reading = ReplayVerdict(CodeGrade.GOOD, "reproduced, as it should be", detail)
+        return replace(replay, reading=reading)
+    return replay
 
 
-def _steered(document: ItfDocument, trace: Trace, plan: ClusterPlan, seconds: float) -> NodeReplay:
-    name = Path(document.path).name.removesuffix(SUFFIX)
+class _SteeredRuns(NamedTuple):
+    plan: ClusterPlan
+    tester: NodeTester
+    result: NodeResult
+
+
+def _steered(name: str, trace: Trace, plan: ClusterPlan, seconds: float) -> _SteeredRuns:
     with plan.testing() as tester:
         result = _finished(replay_trace(tester, name, trace, deadline=Deadline(seconds)))
-        report = reported(plan, tester, result)
+    return _SteeredRuns(plan, tester, result)
+
+
+def _outcome(document: ItfDocument, report: NodeReport, *, has_all_nodes: bool) -> NodeReplay:
+    result = report.result
     best = result.steered[0]
     if result.failures:
         return _failed(document, report, best.claim, best.led)
@@ -149,8 +170,8 @@ def _steered(document: ItfDocument, trace: Trace, plan: ClusterPlan, seconds: fl
     if report.summary.verdict is NodeVerdict.INCONCLUSIVE:
         return _undecided(document, report, f"{report.summary.reason}; {led}", best.led)
     doubts = tuple(_unjudged(best.claim, result))
-    if not plan.has_room_for(trace):
-        doubts += (OmissionKind.UNTRIED_TRACE.of(f"{name} (needs more nodes)"),)
+    if not has_all_nodes:
+        doubts += (OmissionKind.UNTRIED_TRACE.of(f"{best.name} (needs more nodes)"),)
     detail = f"{led}; {best.obstacle or 'nothing has failed'}"
     reading = ReplayVerdict(CodeGrade.GOOD, "not judged" if doubts else "not reproduced", detail)
     outcome = Outcome.INCONCLUSIVE if doubts else Outcome.NOT_REPRODUCED

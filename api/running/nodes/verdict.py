@@ -55,11 +55,15 @@ def reported(
     *,
     command: str = "",
     folder: Path | None = None,
+    replayed: str = "",
     sizes: Iterable[int] = (),
     left_out: Iterable[Omission] = (),
 ) -> NodeReport:
     """Judge a result, and save its failures in `folder`. Clusters of further `sizes` have run."""
-    described = [summarised(found, plan, tester, command, folder) for found in result.failures]
+    described = [
+        summarised(found, plan, tester, command=command, folder=folder, replayed=replayed)
+        for found in result.failures
+    ]
     failures = tuple(failure for failure, _ in described)
     hosts = tuple(tester.layout.hosts)
     tried = _tried(result, sorted({len(hosts), *sizes}))

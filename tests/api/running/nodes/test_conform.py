@@ -1,6 +1,8 @@
 """`quorate conform` on free nodes: verdicts, doubts, guides and saved failures."""
 
 import shlex
+import shutil
+from pathlib import Path
 
 import pytest
 
@@ -150,3 +152,16 @@ def test_a_trace_of_the_spec_steers(project):
     ]:
         ran = project("replay", "kept", "--against", *f"glue.py:{code}".split())
         assert (ran.status, ran.out.startswith(words)) == (status, True), ran
+
+
+def test_each_failure_along_a_trace_is_saved_and_repeated(project):
+    project("check", "tally", "--flaw", "expires", "--trace-dir", "kept")
+    shutil.copy(next(Path("kept").iterdir()), "kept/second.itf.json")
+    ran = project("replay", "kept", "--against", "glue.py:Expires", "--trace-dir", "found")
+    assert len(list(Path("found").glob("*.itf.json"))) == 2
+    command = next(line for line in ran.out.splitlines() if line.startswith("replay: "))
+    again = project(*shlex.split(command)[2:])
+    assert (again.status, again.out.startswith("reproduced")) == (1, True), again
+    seen = []
+    assert api.replay("found", against="glue.py:Right", on_replay=seen.append)
+    assert [type(replay) for replay in seen] == [api.NodeReplay, api.NodeReplay]
