@@ -20,7 +20,7 @@ from ...observer import notify, progress_meter, running_user_code
 from ..conform import SECONDS, ConformRequest
 from .clusters import ClusterPlan
 from .guides import GuideTraces, add_searched, stored_guides
-from .verdict import NodeReport, reported
+from .verdict import NodeReport, reported, unstarted
 
 _SEARCH_SECONDS = 20
 _GUIDE_SHARE = 1 / 3  # of the time
@@ -71,27 +71,32 @@ def run(
             failed = "".join(f"; {failure.name} fails" for failure in result.failures[:1])
             progress.say(f"{total.runs + result.runs:,} of {counted(runs, 'run')}{failed}")
 
-        with plan.tester() as trial, trial.running(asked.seed):
-            pass  # A mistake in the glue is told before the slower work begins.
-        progress.say("gathering traces")
-        guides = _guides(plan, runs, deadline)
-        parts = _parts(plan, guides.traces, runs)
-        for number, part in enumerate(parts):
-            share = part.runs / sum(later.runs for later in parts[number:])
-            resized = plan.resized(part.sizes)
-            with resized.testing() as tester:
-                result = run_campaign(
-                    tester,
-                    part.guides,
-                    seed=asked.seed,
-                    runs=part.runs,
-                    deadline=deadline.within(deadline.remaining * share),
-                    on_progress=tell,
-                )
-            total = _added(total, result) if testers else result
-            testers.append(tester)
-            if result.failures or result.was_interrupted:
-                break
+        try:
+            with plan.tester() as trial, trial.running(asked.seed):
+                pass  # A mistake in the glue is told before the slower work begins.
+            progress.say("gathering traces")
+            guides = _guides(plan, runs, deadline)
+            parts = _parts(plan, guides.traces, runs)
+            for number, part in enumerate(parts):
+                share = part.runs / sum(later.runs for later in parts[number:])
+                resized = plan.resized(part.sizes)
+                with resized.testing() as tester:
+                    result = run_campaign(
+                        tester,
+                        part.guides,
+                        seed=asked.seed,
+                        runs=part.runs,
+                        deadline=deadline.within(deadline.remaining * share),
+                        on_progress=tell,
+                    )
+                total = _added(total, result) if testers else result
+                testers.append(tester)
+                if result.failures or result.was_interrupted:
+                    break
+        except KeyboardInterrupt:
+            if not testers:
+                return unstarted(plan, _command(plan, asked))
+            total.was_interrupted = True
         return reported(
             resized,
             testers[-1] if total.failures else testers[0],

@@ -17,6 +17,7 @@ from ....support.results import CommandResult
 from ....traces.trace import stored
 from ...catalog.registry import Model
 from ...observer import current_observer
+from ..instances import under_python
 from .clusters import ClusterPlan
 from .failures import summarised
 
@@ -93,6 +94,25 @@ def reported(
     )
     unsaved = next((problem for _, problem in described if problem), "")
     return NodeReport(plan.named, tester.instance, result, summary, unsaved)
+
+
+def unstarted(plan: ClusterPlan, command: str) -> NodeReport:
+    """The report of a campaign that was interrupted before its first run. No code runs for it."""
+    instance = under_python(plan.model, plan.parameters, ())
+    parameters = stored(instance.parameters)
+    result = NodeResult(was_interrupted=True)
+    summary = NodeSummary(
+        inputs=RunInputs(plan.named.name, plan.instance, parameters, plan.flaws, command=command),
+        against=plan.against,
+        hosts=(),
+        verdict=NodeVerdict.INCONCLUSIVE,
+        reason=INTERRUPTED,
+        tried="no run",
+        result=result,
+        failures=(),
+        omissions=(OmissionKind.SAMPLE.of("all runs"), INTERRUPTION),
+    )
+    return NodeReport(plan.named, instance, result, summary)
 
 
 def _tried(result: NodeResult, sizes: list[int]) -> str:

@@ -3,11 +3,12 @@
 import shlex
 import shutil
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from quorate import api
-from quorate.api.running.nodes import guides, guides_of
+from quorate.api.running.nodes import campaign, guides, guides_of
 from quorate.tests.api.running.nodes.conftest import extend_manifest
 
 
@@ -165,3 +166,11 @@ def test_each_failure_along_a_trace_is_saved_and_repeated(project):
     seen = []
     assert api.replay("found", against="glue.py:Right", on_replay=seen.append)
     assert [type(replay) for replay in seen] == [api.NodeReplay, api.NodeReplay]
+
+
+def test_an_interrupt_before_the_first_run_gives_the_usual_keys(project, monkeypatch):
+    usual = conform(project, "Right", "--json", "-").json
+    monkeypatch.setattr(campaign, "stored_guides", Mock(side_effect=KeyboardInterrupt))
+    ran = conform(project, "Right", "--json", "-")
+    assert ran.json.keys() == usual.keys()
+    assert (ran.status, ran.json["reason"], ran.json["runs"]) == (3, "interrupted", 0)
