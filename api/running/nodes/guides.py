@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ....checkers.errors import SpecProblem
-from ....checkers.result import INTERRUPTED
+from ....checkers.result import INTERRUPTED, PYTHON
 from ....language.ir.capacity import CapacityLimitReached
 from ....support.errors import UsageError
 from ....support.limits import NO_DEADLINE, Deadline
@@ -19,7 +19,7 @@ from ...catalog.manifest import Manifest
 from ...catalog.manifest import load as load_manifest
 from ...catalog.registry import Model, find, from_manifest
 from ...catalog.settings import CheckSettings, assignments, resolve_settings, stored
-from ..engines import EXPLORE, CheckLimits, answer
+from ..engines import CheckLimits, answer
 from ..instances import runnable
 from ..replay import files_of, load
 from ..results import sign
@@ -132,11 +132,9 @@ def _search(model: Model, settings: CheckSettings, deadline: Deadline) -> dict[s
                 time_limit=seconds,
                 witness_traces=True,
             )
-        elif settings.flaws:
-            limits = CheckLimits(max_states=_STATES_UNDER_CPYTHON, time_limit=seconds)
-            result = answer(EXPLORE, model, instance, settings, limits, quiet=True)
         else:
-            return {}  # Only the compiled explorer keeps the runs to witnesses.
+            limits = CheckLimits(max_states=_STATES_UNDER_CPYTHON, time_limit=seconds)
+            result = answer(PYTHON, model, instance, settings, limits, quiet=True)
     except (UsageError, SpecProblem, CapacityLimitReached):
         return {}  # The result names the guides that are missing, and `check` says why.
     if result.stopped_by == INTERRUPTED:

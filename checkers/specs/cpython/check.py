@@ -36,7 +36,7 @@ from ...result import (
 from .. import growth
 from ..string_coverage import untried_by
 from . import cycles
-from .search import CPythonStateSearch, EvidenceRun, PythonSearchLimits, reason_for
+from .search import CPythonStateSearch, EvidenceRun, PathToState, PythonSearchLimits, reason_for
 
 DEEPEST = 10_000
 """The default limit of depth: a lone counter would otherwise run until the memory is full."""
@@ -122,8 +122,7 @@ class _CPythonModelCheck:
             stop = NO_START
         verdict, why = conclusion(self._violations, stop, *remark_lines(self._open.items()))
         growing = self._growing() if reason and verdict is Verdict.INCONCLUSIVE else {}
-        paths = {name: one.path for name, one in search.witnesses.items()}
-        runs = {name: search.run_along(path) for name, path in paths.items() if path}
+        runs = dict(self._witness_traces())
         return CheckResult(
             engine=PYTHON,
             verdict=verdict,
@@ -138,7 +137,8 @@ class _CPythonModelCheck:
             violations=tuple(self._violations),
             coverage=search.coverage,
             omissions=tuple(self._omissions()),
-            witnesses={name: len(states) for name, (states, _) in runs.items()},
+            witnesses={name: len(trace.states) for name, trace in runs.items()},
+            witness_traces=runs,
             covered=self._covered(complete),
             assumptions=remark_lines(self._empty.items()),
             remarks=tuple(self._empty.items()),
@@ -203,16 +203,25 @@ class _CPythonModelCheck:
             ending = TrapStep(label, trap) if label and trap else None
             meta = dataclasses.replace(self._meta, property=name, property_kind=kind, trap=ending)
             meta = dataclasses.replace(meta, note="" if ending else note)
-            snapshots, labels = self._search.run_along(path)
-            states = tuple(AliasedState.of(self._machine, one) for one in snapshots)
-            loop = None if repeated is None else len(labels) - repeated
-            trace = Trace(self._machine.program.names, states, tuple(labels), meta, loop)
+            trace = self._trace(path, meta, repeated)
         if all(one.property != name for one in self._violations):
             message = trace.claim if trace and not trap else note
             place = trap.place if trap else None
             self._violations.append(Violation(name, kind, trace, message, place, cause=trap))
         if kind != "bounds":
             self._verdicts[name] = PropertyVerdict.VIOLATED
+
+    def _witness_traces(self) -> Iterator[tuple[str, Trace]]:
+        for name, run in self._search.witnesses.items():
+            if run.path is not None:
+                meta = dataclasses.replace(self._meta, property=name, property_kind=run.kind)
+                yield name, self._trace(run.path, meta)
+
+    def _trace(self, path: PathToState, meta: TraceMeta, repeated: int | None = None) -> Trace:
+        snapshots, labels = self._search.run_along(path)
+        states = tuple(AliasedState.of(self._machine, snapshot) for snapshot in snapshots)
+        loop = None if repeated is None else len(labels) - repeated
+        return Trace(self._machine.program.names, states, tuple(labels), meta, loop)
 
     def _covered(self, complete: bool) -> str:
         search = self._search

@@ -174,3 +174,12 @@ def test_an_interrupt_before_the_first_run_gives_the_usual_keys(project, monkeyp
     ran = conform(project, "Right", "--json", "-")
     assert ran.json.keys() == usual.keys()
     assert (ran.status, ran.json["reason"], ran.json["runs"]) == (3, "interrupted", 0)
+
+
+def test_a_spec_that_is_not_compiled_has_the_same_guides(project):
+    source = Path("tally.py").read_text().replace("+= 1", '+= int("1".strip())')
+    Path("interpreted.py").write_text(source)
+    assert "under CPython" in project("check", "interpreted.py:Tally").out
+    found = guides_of("interpreted.py:Tally")
+    lengths = {name: len(trace.labels) for name, trace in found.items()}
+    assert lengths == {"all_count": 2, "expires": 2}
