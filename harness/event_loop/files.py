@@ -58,6 +58,8 @@ class FileWatcher:
         self.host: Callable[[], TaskGroup | None] = lambda: loop.hosts.owner(FILES)
         self.outside: dict[str, None] = {}
         """The lines at which hosts have written outside the run's folders."""
+        self.refuses_outside = False
+        """True if such a write raises PermissionError, and leaves the file as it is."""
         self.opened: set[Place] = set()
         self.changed: set[Inode] = set()
         """The files that hosts have opened and changed."""
@@ -136,6 +138,8 @@ class FileWatcher:
                 return self.disk.root(above), name
             if self.host() is not None and above != "/dev":
                 self.outside[self.line()] = None
+                if self.refuses_outside:
+                    raise PermissionError(f"{name} is outside the folders of the run")
         return (parent, name) if parent is not None and name in parent.entries else None
 
     def _named(self, entry: Entry | None) -> Inode | None:

@@ -107,6 +107,7 @@ class NodeLife:
         run.hosts.on_point = lambda *_: self._pass_point()
         run.databases.watch(is_on=True)
         run.files.is_on = True
+        run.files.refuses_outside = True
         folder.mkdir(exist_ok=True)
         run.files.disk.load(str(folder), run.files.disk.root(str(folder.parent)))
         self._run = run
@@ -261,17 +262,17 @@ class NodeLife:
 
     def _raise_mistake(self) -> None:
         run = self._run
+        for line in run.files.outside:
+            raise UsageError(
+                f"{self._name} writes a file that other nodes and runs would see ({line}): "
+                "keep its files in `self.folder`"
+            )
         if self._mistake is not None:
             raise self._mistake
         if run.scheduler.ending is not None and not self._is_over:
             raise UsageError(f"{self._name} cannot be scheduled: {run.scheduler.ending.text}")
         if run.threads.running is not None:
             raise hangs.overdue(self._name, run.threads.running.stack())
-        for line in run.files.outside:
-            raise UsageError(
-                f"{self._name} writes a file that other nodes and runs would see ({line}): "
-                "keep its files in `self.folder`"
-            )
 
     # -- the end -----------------------------------------------------------------------------------
 

@@ -412,6 +412,15 @@ class TestCluster:
         with pytest.raises(UsageError, match=message), driven(observer_with(**members)) as driver:
             driver.ask("a")
 
+    @pytest.mark.parametrize("harm", [lambda file: file.write_text(""), lambda file: file.unlink()])
+    def test_a_file_outside_the_folder_stays_as_it_is(self, harm, tmp_path):
+        file = tmp_path / "log"
+        file.write_text("precious")
+        node = observer_with(start=lambda _: harm(file))
+        with pytest.raises(UsageError, match="keep its files in"), driven(node):
+            pass
+        assert file.read_text() == "precious"
+
     @pytest.mark.parametrize("method", ["start", "request", "state"])
     def test_an_endless_loop_is_ended(self, method, monkeypatch):
         monkeypatch.setattr(hangs, "PATIENCE", 0.2)
