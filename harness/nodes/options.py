@@ -31,7 +31,7 @@ class NodeOptions:
     fresh: tuple[str, ...] = ()
     """The node sets that only name payloads, so that each request can have a new member."""
     answers: str | None = None
-    """The meaning of the clients' answers, as one of `ANSWERS`. None leaves them unchecked."""
+    """The model of the answers: `register`, `counter` or `spec`. By default, none is checked."""
     needs: tuple[str, ...] = ()
     """The guarantees of the network: `order`, `no_copies`, `no_loss` and `bounded_delay`."""
     connections: bool = False

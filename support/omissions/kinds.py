@@ -13,6 +13,7 @@ _DOUBT = True
 _SHORT = 45  # characters
 _EXPLORE = "let `quorate check --engine explore` run to its end"
 _LONGER = "raise `code_time` in [tool.quorate], or run `quorate conform` with a higher --time-limit"
+_SCHEDULE = "use `Control.SCHEDULED` for code in Python, or run a separate program as free nodes"
 _LOSSY = "add an instance with `lossy = true`"
 _COPIED = "declare them as Set, Seq or Map"
 _DECLARE = "declare the hosts in the adapter, with `Host`"
@@ -102,7 +103,7 @@ class OmissionKind(Enum):
         "side effects that the state does not show",
         "give the session a method `effects`",
     )
-    NO_OVERLAP = _LIMIT, "races: steps never overlapped", "use an adapter with `Control.SCHEDULED`"
+    NO_OVERLAP = _LIMIT, "races: steps never overlapped", _SCHEDULE
     FIXED_SLEEPS = _LIMIT, "other orders of sleeps with fixed lengths", "sleep for random times"
     NO_CRASH = _LIMIT, "crashes inside steps, as no instance allows one", "raise its bound"
     REPLAYED_CRASH = (
@@ -126,7 +127,7 @@ class OmissionKind(Enum):
     UNSCHEDULED = (
         _LIMIT,
         "{}overlaps need an adapter with `control = Control.SCHEDULED`",
-        "run the code on Quorate's event loop",
+        _SCHEDULE,
     )
     SAME_NODE_OVERLAP = (
         _LIMIT,
@@ -262,7 +263,7 @@ class OmissionKind(Enum):
         "set `threaded = True` in the adapter if the code blocks, or let fake stores await",
     )
     """No step waited while another one began, so no race was tested."""
-    UNRUN_STAGE = _DOUBT, "stages that could not run: {}", "use `Control.SCHEDULED` in the adapter"
+    UNRUN_STAGE = _DOUBT, "stages that could not run: {}", _SCHEDULE
     """A selected stage of the campaign cannot run with this adapter."""
     OPEN_TRANSACTION = (
         _DOUBT,

@@ -96,6 +96,9 @@ def _at(node: str, action: str, kind: Kind, detail: str = "") -> Label:
 def _text(value: object) -> str:
     try:
         text = str(value)
+        if text == object.__repr__(value):  # That has only an address, which differs in each run.
+            fields = (f"{name}={item}" for name, item in vars(value).items())
+            text = f"{type(value).__name__}({', '.join(fields)})"
     except Exception:  # noqa: BLE001 - the user's `__str__` raises anything
         text = type(value).__name__
     return abridged(_QUOTED_WORD.sub(r"\2", " ".join(text.split())), _LONGEST)

@@ -354,7 +354,11 @@ class Conformance:
         else:
             yield OmissionKind.FORBIDDEN_STEP.of()
         if self.control is not Control.SCHEDULED:
-            yield OmissionKind.UNSCHEDULED.of("" if self.can_tear else "crashes inside steps and ")
+            crashes = "" if self.can_tear else "crashes inside steps and "
+            detail = ""
+            if self.control is Control.PROCESS_NETWORK:
+                detail = "a separate program cannot have it, but can run as free nodes"
+            yield OmissionKind.UNSCHEDULED.of(crashes, detail)
         overlaps = self.overlaps
         if overlaps is not None and overlaps.search.trivial and not overlaps.search.schedules:
             yield OmissionKind.UNINTERRUPTED.of()

@@ -183,3 +183,7 @@ def test_a_spec_that_is_not_compiled_has_the_same_guides(project):
     found = guides_of("interpreted.py:Tally")
     lengths = {name: len(trace.labels) for name, trace in found.items()}
     assert lengths == {"all_count": 2, "expires": 2}
+
+
+def test_a_message_without_a_text_is_drawn_with_its_fields(project):
+    assert "Update(count=1)" in conform(project, "SendsObjects").out

@@ -102,3 +102,13 @@ class Demanding(Right):
 
 class IdleWithoutRule(Idle):
     options: ClassVar = {"skip": ["counts_again"]}
+
+
+class Update:
+    def __init__(self, count):
+        self.count = count
+
+
+class SendsObjects(Overwrites):
+    def send(self, to, message):
+        super().send(to, Update(message["count"]))
