@@ -177,9 +177,11 @@ def test_an_interrupt_before_the_first_run_gives_the_usual_keys(project, monkeyp
 
 
 def test_a_spec_that_is_not_compiled_has_the_same_guides(project):
-    source = Path("tally.py").read_text().replace("+= 1", '+= int("1".strip())')
+    source = (
+        Path("tally.py").read_text().replace("+= 1", "+= len(repr(self.count[server]).split())")
+    )
     Path("interpreted.py").write_text(source)
-    assert "under CPython" in project("check", "interpreted.py:Tally").out
+    assert project("check", "interpreted.py:Tally", "--json", "-").json["engine"] == "python"
     found = guides_of("interpreted.py:Tally")
     lengths = {name: len(trace.labels) for name, trace in found.items()}
     assert lengths == {"all_count": 2, "expires": 2}
