@@ -149,6 +149,7 @@ def _added(total: NodeResult, more: NodeResult) -> NodeResult:
         settled=total.settled + more.settled,
         undecided_progress=total.undecided_progress + more.undecided_progress,
         answers=total.answers + more.answers,
+        has_written=total.has_written or more.has_written,
         undecided_histories=total.undecided_histories + more.undecided_histories,
         is_deterministic=total.is_deterministic and more.is_deterministic,
         is_late=total.is_late or more.is_late,

@@ -145,7 +145,7 @@ def _why_undecided(result: NodeResult) -> str:
     else:
         has_worked = bool(coverage.reached) and result.distinct_states > 1
         lack = "no run has led to a witness, and there is no rule with @recovers"
-    if has_worked or result.answers:
+    if has_worked or result.has_written:
         return ""
     return f"nothing shows that the cluster has ever done its work: {lack}"
 

@@ -97,6 +97,8 @@ class NodeResult:
     """The runs without progress that had too many events to wait long enough. None follow them."""
     answers: int = 0
     """The successful answers that the history checker has judged."""
+    has_written: bool = False
+    """True if one of these answers was not that of a read."""
     undecided_histories: int = 0
     never_requested: tuple[str, ...] = ()
     """The requests of the spec for which no arguments could be made."""

@@ -10,7 +10,7 @@ from functools import cached_property
 from random import Random
 from typing import TYPE_CHECKING, NamedTuple, Self
 
-from ....harness.nodes.events import ClusterSetup, NodeSystem, RecordedEvent
+from ....harness.nodes.events import READ, ClusterSetup, NodeSystem, RecordedEvent
 from ....harness.nodes.options import NodeOptions
 from ....harness.nodes.run import NodeRun, Watch
 from ....harness.nodes.simulator import Environment, FaultMix, NodeSimulator
@@ -174,6 +174,8 @@ class NodeTester:
             return Violation(FailureKind.ANSWERS, LINEARIZABLE, "\n".join(judged.lines()))
         if judged:
             result.answers += answers
+            answered = {event["f"] for event in events if event["type"] == "ok"}
+            result.has_written |= answered != {READ}
         else:
             result.undecided_histories += 1
         return None

@@ -47,6 +47,7 @@ def test_assumptions_are_named(project):
     [
         ("Mute", "no claim could be judged"),
         ("HidesCount", "its progress could not be judged"),
+        ("OnlyReads", "its progress could not be judged"),
         ("IdleWithoutRule", "witnesses never reached: all_count"),
         ("Right --time-limit 0.001", "the time limit was reached"),
     ],

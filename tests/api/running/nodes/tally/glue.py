@@ -112,3 +112,11 @@ class Update:
 class SendsObjects(Overwrites):
     def send(self, to, message):
         super().send(to, Update(message["count"]))
+
+
+class OnlyReads(HidesCount):
+    options: ClassVar = {"answers": "counter"}
+
+    def request(self, request):
+        if request.action == "read":
+            request.answer(0)
