@@ -79,6 +79,8 @@ $(UV): | $(STAMP)
 test-deep: bytecode browser $(UV) $(if $(QUORATE_TLC),,$(TLC))
 	@sh .ci/system-package javac default-jdk-headless
 	@sh .ci/system-package go golang-go
+	@sh .ci/system-package go.etcd.io/etcd/raft golang-etcd-server-dev
+	@sh .ci/system-package github.com/hashicorp/raft golang-github-hashicorp-raft-dev
 	@sh .ci/system-package cargo cargo
 	@sh .ci/system-package rustfmt rustfmt
 	@sh .ci/system-package node nodejs
