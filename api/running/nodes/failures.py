@@ -21,6 +21,7 @@ from ....traces.trace import TraceMeta, stored
 from ...catalog.named_code import replay_command
 from ...catalog.objects import IN_MEMORY
 from ...folders import require_writable
+from ..instances import CORRECT
 from ..saving import joined_name
 from .clusters import ClusterPlan
 from .drawing import drawn, values_read
@@ -72,7 +73,8 @@ def summarised(
     if folder is None:
         return summary, ""
     model = plan.named.manifest.name if plan.named.manifest else plan.named.spec.__name__
-    code = " ".join(Path(word).name for word in plan.against.split())
+    against = plan.against.removesuffix(CORRECT)
+    code = " ".join(Path(word).name for word in against.split())
     path = folder / joined_name(filter(None, [model, code, replayed, *plan.flaws, failure.name]))
     try:
         require_writable(folder, f"--trace-dir {folder}", create=True)
@@ -81,7 +83,7 @@ def summarised(
         return summary, str(error)
     if IN_MEMORY in plan.against + plan.named.name:  # No command can name it.
         return replace(summary, path=path), ""
-    again = replay_command(path, plan.named.name, plan.against)
+    again = replay_command(path, plan.named.name, against)
     return replace(summary, path=path, replay=again), ""
 
 

@@ -8,6 +8,8 @@ from unittest.mock import Mock
 import pytest
 
 from quorate import api
+from quorate.api.catalog.registry import find
+from quorate.api.running.instances import runnable
 from quorate.api.running.nodes import campaign, guides, guides_of
 from quorate.tests.api.running.nodes.conftest import extend_manifest
 
@@ -159,8 +161,8 @@ def test_a_trace_of_the_spec_steers(project):
 def test_each_failure_along_a_trace_is_saved_and_repeated(project):
     project("check", "tally", "--flaw", "expires", "--trace-dir", "kept")
     shutil.copy(next(Path("kept").iterdir()), "kept/second.itf.json")
-    ran = project("replay", "kept", "--against", "glue.py:Expires", "--trace-dir", "found")
-    assert len(list(Path("found").glob("*.itf.json"))) == 2
+    ran = project("replay", "kept", "--against", "glue.py:Expires", "--fixed", "--trace-dir=found")
+    assert len(list(Path("found").glob("*Expires*.itf.json"))) == 2
     command = next(line for line in ran.out.splitlines() if line.startswith("replay: "))
     again = project(*shlex.split(command)[2:])
     assert (again.status, again.out.startswith("reproduced")) == (1, True), again
@@ -178,11 +180,10 @@ def test_an_interrupt_before_the_first_run_gives_the_usual_keys(project, monkeyp
 
 
 def test_a_spec_that_is_not_compiled_has_the_same_guides(project):
-    source = (
-        Path("tally.py").read_text().replace("+= 1", "+= len(repr(self.count[server]).split())")
-    )
+    refused = "+= 1\n        try: within(True)\n        finally: bytearray(self.count[server])"
+    source = Path("tally.py").read_text().replace("+= 1", refused)
     Path("interpreted.py").write_text(source)
-    assert project("check", "interpreted.py:Tally", "--json", "-").json["engine"] == "python"
+    assert not runnable(find("interpreted.py:Tally"), {}, ()).compiled
     found = guides_of("interpreted.py:Tally")
     lengths = {name: len(trace.labels) for name, trace in found.items()}
     assert lengths == {"all_count": 2, "expires": 2}
